@@ -44,6 +44,11 @@ async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -
     assert!(clone.part(AGENT)?.is_null(), "nobody has asked for it yet");
     let mut said = String::new();
     for time in ["first", "second"] {
+        if time == "second" {
+            // The GitHub mock loses the repository of the waiting proposal.
+            clone.must("devart down")?;
+            clone.up("")?;
+        }
         let told = clone.must("devart demo")?;
         let mut rest = told.as_str();
         let mut expected = vec![
@@ -81,6 +86,7 @@ async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -
             "devart/research is installed",
             "a search of devart's own docs",
             "found by keyword search",
+            "the agent has proposed a change",
             "a comment on a pull request is waiting for your approval",
             "demo-agent is running",
         ]);
@@ -130,9 +136,16 @@ async fn in_sandboxes(clone: &Clone) -> Result<Vec<&'static str>> {
 async fn work_goes_on(clone: &Clone) -> Result<()> {
     let inbox = clone.must("devart inbox")?;
     // An id, and below it what it is.
-    let things: Vec<_> = inbox.lines().zip(inbox.lines().skip(1)).collect();
+    // A proposal has its title on a third line too.
+    let lines = inbox.lines().filter(|it| !it.contains("have no name: "));
+    let things: Vec<_> = lines.clone().zip(lines.skip(1)).collect();
     let mut ids = Vec::new();
-    for title in ["Comment on", "Draw a banner", "Send the new prices"] {
+    for title in [
+        "Comment on",
+        "Draw a banner",
+        "devart-examples/greeter#",
+        "Send the new prices",
+    ] {
         let title = format!("    {title}");
         let mut found = things.iter().filter(|(_, it)| it.starts_with(&title));
         let (head, _) = found.next().with_context(|| format!("{title}: {inbox}"))?;
@@ -140,7 +153,7 @@ async fn work_goes_on(clone: &Clone) -> Result<()> {
         ids.push(head.split(' ').next().context("an id")?);
     }
     // Who signs in may decide, since others have asked.
-    for id in &ids[..2] {
+    for id in &ids[..3] {
         clone.must(&format!("devart approve {id} --as admin@devart.local"))?;
     }
     let mut database = PgConnection::connect(&clone.recorded("DATABASE_URL")?).await?;
@@ -151,11 +164,11 @@ async fn work_goes_on(clone: &Clone) -> Result<()> {
             let done: i64 = sqlx::query_scalar(
                 "select count(*) from devart.tasks t
                  where t.status = 'DONE'
-                   and t.title ~ '^(Comment on devart-examples|Draw a banner|Say hello)'",
+                   and t.title ~ '^(Comment on devart-examples|Draw a banner|Say hello)|greeter#'",
             )
             .fetch_one(&mut database)
             .await?;
-            if done == 3 {
+            if done == 4 {
                 return anyhow::Ok(());
             }
             sleep(Duration::from_millis(100)).await;

@@ -6,6 +6,7 @@ mod deploy;
 mod deployment;
 mod frameworks;
 mod gateway;
+mod issues;
 mod llama;
 mod mcp;
 mod nextjs;

@@ -2,6 +2,7 @@
 
 mod files;
 mod interruptions;
+pub mod issues;
 mod outages;
 mod outcomes;
 mod resume;
@@ -55,7 +56,7 @@ pub struct World {
 
 impl World {
     pub async fn start() -> Result<Self> {
-        Self::start_in(Folder::new()?, &[]).await
+        Self::start_in(Folder::new()?, &[], &[]).await
     }
 
     /// One whose gateway has the tool server `mail`.
@@ -67,13 +68,17 @@ impl World {
             "mcp.json",
             json!({"mcpServers": {"mail": mail}}).to_string(),
         )?;
-        Self::start_in(folder, &[("GATEWAY_MCP_CONFIG", config.as_str())]).await
+        Self::start_in(folder, &[("GATEWAY_MCP_CONFIG", config.as_str())], &[]).await
     }
 
-    async fn start_in(folder: Folder, of_gateway: &[(&str, &str)]) -> Result<Self> {
+    async fn start_in(
+        folder: Folder,
+        of_gateway: &[(&str, &str)],
+        of_api: &[(&str, &str)],
+    ) -> Result<Self> {
         let (db, provider) = (Database::create().await?, MockProvider::start(0).await?);
         let gateway = Gateway::start_with(&db, &provider.url, of_gateway).await?;
-        let variables = [("GATEWAY_URL", gateway.url.as_str())];
+        let variables = [&[("GATEWAY_URL", gateway.url.as_str())], of_api].concat();
         let api = Api::start_with(&db.authenticator_url(), &variables).await?;
         Ok(Self {
             admin: api.client(db.person("admin").await?),

@@ -2,6 +2,7 @@
 
 mod alerts;
 mod approvals;
+mod proposals;
 mod setup;
 
 use anyhow::{Result, ensure};

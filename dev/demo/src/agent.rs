@@ -32,13 +32,27 @@ impl ExampleAgent {
         example: &str,
         environment: &[(&str, &str)],
     ) -> Result<Self> {
+        let mut command = Command::new(layout.venv().join("bin/python"));
+        command
+            .arg("agent.py")
+            .current_dir(layout.repo.join("agents/examples").join(example));
+        Self::spawn(layout, api, agent, command, environment).context(
+"could not start the example agent; run `devart setup` to create its Python environment")
+    }
+
+    /// Starts any command as this agent.
+    pub fn spawn(
+        layout: &Layout,
+        api: &Api,
+        agent: &Registered,
+        mut command: Command,
+        environment: &[(&str, &str)],
+    ) -> Result<Self> {
         // A log of this agent alone.
         let log = File::create(layout.log_file(LOG)).context("creating the agent's log")?;
         let errors = log.try_clone().context("sharing the agent's log")?;
         let installation = Installation::open(layout)?;
-        let child = Command::new(layout.venv().join("bin/python"))
-            .arg("agent.py")
-            .current_dir(layout.repo.join("agents/examples").join(example))
+        let child = command
             .env("DEVART_API_URL", &api.url)
             .env("DEVART_API_KEY", &agent.api_key)
             .env("DEVART_PREFETCH", "2")
@@ -53,8 +67,7 @@ impl ExampleAgent {
             .stdout(log)
             .stderr(errors)
             .kill_on_drop(true)
-            .spawn()
-            .context("could not start the example agent; run `devart setup` to create its Python environment")?;
+            .spawn()?;
         Ok(Self {
             layout: layout.clone(),
             child,

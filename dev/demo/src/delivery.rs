@@ -2,6 +2,7 @@
 //! rightly ignores a pull request that it knows already. And whether the App is at work there.
 
 use anyhow::{Context, Result};
+use devart_common::installation::Installation;
 use devart_core::signature;
 use devart_operator::api::Api;
 use rand::RngExt;
@@ -40,6 +41,12 @@ impl Delivery {
         api.post_from_outside("/api/webhooks/github", &headers, body)
             .await
     }
+}
+
+/// The secret that signs deliveries.
+pub fn secret(installation: &Installation) -> Result<&str> {
+    let secrets = installation.get("GITHUB_WEBHOOK_SECRET")?;
+    Ok(secrets.split(',').next().unwrap_or(secrets).trim())
 }
 
 /// The payload with a number and a head commit of its own.

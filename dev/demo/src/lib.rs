@@ -13,7 +13,9 @@ extern crate devart_common;
 mod agent;
 mod alerts;
 mod delivery;
+mod github;
 pub mod history;
+mod issue;
 mod knowledge;
 mod lossy_proxy;
 mod marketplace;
@@ -77,6 +79,8 @@ pub async fn run(layout: &Layout) -> Result<()> {
     say!("");
     knowledge::ask(&admin).await?;
     say!("");
+    issue::run(layout, &admin).await?;
+    say!("");
     present::run(layout, &admin, &supervisor).await
 }
 
@@ -91,6 +95,9 @@ pub async fn first_start(layout: &Layout, database_url: &str) -> Result<()> {
         .await
         .context("looking for tasks")?;
     if has_tasks {
+        if let Err(error) = issue::restore(layout, &mut connection).await {
+            warn!("the demo's repository was not restored; run `make demo`: {error:#}");
+        }
         return connection.close().await.context("closing the connection");
     }
     say!("");

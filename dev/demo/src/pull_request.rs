@@ -6,23 +6,18 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
-use devart_kit::http_client;
-use devart_stack::bridges::BRIDGES;
-use devart_stack::ports::Ports;
-use devart_stack::{health, mocks};
-use reqwest::{Client, Response};
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::delivery::Delivery;
+use super::github::MockGithub;
 
 /// How long the last word may be under way.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The pull request at the stand-in.
 pub struct PullRequest {
-    client: Client,
-    stand_in: String,
+    github: MockGithub,
     /// Repository and number.
     name: String,
 }
@@ -68,27 +63,16 @@ impl PullRequest {
         installation: &Installation,
         delivery: &Delivery,
     ) -> Result<Option<Self>> {
-        let bridge = BRIDGES.iter().find(|it| it.name == "github");
-        let bridge = bridge.context("there is no bridge to GitHub")?;
-        let Some(stand_in) = mocks::in_use(bridge, |setting| installation.has(setting)) else {
+        let Some(github) = MockGithub::find(layout, installation)? else {
             return Ok(None);
         };
-        let ports = Ports::recorded(&layout.ports_file()).context("no ports are recorded")?;
-        let client = http_client::local().timeout(Duration::from_secs(5)).build();
-        let opened = Self {
-            client: client.context("creating an HTTP client")?,
-            stand_in: health::local_url(ports.of(stand_in.part)?),
+        github
+            .post("_deliveries", &serde_json::from_slice(&delivery.body)?)
+            .await?;
+        Ok(Some(Self {
+            github,
             name: delivery.subject.clone(),
-        };
-        let known = opened
-            .client
-            .post(opened.at("_deliveries"))
-            .header("Content-Type", "application/json")
-            .body(delivery.body.clone())
-            .send();
-        let known = known.await.and_then(Response::error_for_status);
-        known.context("the mock of GitHub refused the pull request")?;
-        Ok(Some(opened))
+        }))
     }
 
     /// Waits until it has a review, and its check has ended; gives all that is there then.
@@ -110,17 +94,9 @@ impl PullRequest {
     }
 
     async fn look(&self) -> Result<Seen> {
-        let answer = self.client.get(self.at("_seen")).send();
-        let answer = answer.await;
-        let answer = answer.context("the mock of GitHub does not respond")?;
-        let mut all: Value = answer.json().await.context("reading pull requests")?;
-        match all[&self.name].take() {
+        match self.github.seen().await?[&self.name].take() {
             Value::Null => Ok(Seen::default()),
             seen => serde_json::from_value(seen).context("reading the pull request"),
         }
-    }
-
-    fn at(&self, path: &str) -> String {
-        format!("{}/{path}", self.stand_in)
     }
 }

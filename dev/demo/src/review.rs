@@ -58,8 +58,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
         pull_request: PullRequest::open(layout, &installation, &delivery).await?,
         steps,
     };
-    let secret = installation.get("GITHUB_WEBHOOK_SECRET")?;
-    let secret = secret.split(',').next().unwrap_or(secret).trim();
+    let secret = delivery::secret(&installation)?;
     let app = delivery::installation(cast.pull_request.is_some())?;
     app.send(admin, secret).await?;
     let task = deliver(&cast, &delivery, secret).await?;

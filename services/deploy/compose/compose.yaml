@@ -124,6 +124,7 @@ services:
       API_PUBLIC_URL: *public-url
       GATEWAY_URL: ${GATEWAY_URL:-http://127.0.0.1:${GATEWAY_PORT:-8100}}
       REALTIME_URL: http://realtime:8095
+      API_GITHUB_BRIDGE_URL: http://github:8090
       API_POSTGREST_URL: http://postgrest:3000
     healthcheck:
       <<: *health
@@ -197,6 +198,7 @@ services:
     command: [devart-telegram]
     env_file: [*network, {path: telegram.env, required: false}]
     environment:
+      API_PUBLIC_URL: *public-url
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_telegram:${DEVART_PASSWORD_BRIDGE_TELEGRAM}@postgres:5432/devart
 
   kubernetes:

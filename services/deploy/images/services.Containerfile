@@ -7,7 +7,7 @@ FROM ${BASE_IMAGE}
 # curl is for health checks.
 RUN --mount=type=bind,from=packages,target=/packages \
     apt-get update \
-    && apt-get install -y --no-install-recommends curl /packages/devart*.deb \
+    && apt-get install -y --no-install-recommends curl git /packages/devart*.deb \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --user-group --no-create-home devart
 ENV API_BIND=0.0.0.0:8080 \

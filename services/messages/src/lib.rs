@@ -1,6 +1,7 @@
 //! The text of alerts and approval requests, shared by Telegram, Slack and webhooks.
 
 pub mod alert;
+pub mod links;
 pub mod question;
 pub mod replay_question;
 mod slack;

@@ -65,6 +65,8 @@ pub struct Question {
     pub summary: Option<String>,
     /// The exact action that the agent wants to perform.
     pub action: Option<String>,
+    /// Present if it would publish a change to a repository, whose diff a message cannot show.
+    pub proposal_id: Option<Uuid>,
     /// Present if it is decided by an answer with a name.
     pub replay_question: Option<ReplayQuestion>,
     /// Whether a message can show the whole request exactly.
@@ -143,6 +145,7 @@ impl Question {
             "allowance" => ("💰 ", "Raise this member's budget?"),
             "grant" => ("🔁 ", "Approve such actions from now on?"),
             "item" => ("📦 ", "Allow all users to install this?"),
+            _ if self.proposal_id.is_some() => ("❓ ", "Publish this change on GitHub?"),
             _ => ("❓ ", "Approve this action?"),
         };
         let sign = match self.status {

@@ -2,8 +2,8 @@
 
 use clap::Parser;
 use devart_kit::sidecar::SidecarArgs;
+use devart_messages::links::Links;
 
-use crate::links::Links;
 use crate::slack::SlackArgs;
 use crate::traces::TraceArgs;
 

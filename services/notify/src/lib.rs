@@ -2,7 +2,6 @@
 //! connection pool. Each has its own queue, so an outage of one does not delay the others.
 
 pub mod config;
-pub mod links;
 mod retry_after;
 pub mod slack;
 mod topics;

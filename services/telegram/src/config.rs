@@ -8,6 +8,7 @@ use devart_kit::config::comma_separated;
 use devart_kit::http_client::HttpOptions;
 use devart_kit::sidecar::SidecarArgs;
 use devart_kit::strong_secret::require_token;
+use devart_messages::links::Links;
 use secrecy::{ExposeSecret, SecretString};
 
 use crate::bot::{Bot, LONGEST_WAIT};
@@ -62,6 +63,10 @@ pub struct Config {
     )]
     pub telegram_poll_seconds: u64,
 
+    /// Public URL of the API, for links to the console.
+    #[arg(long, env = "API_PUBLIC_URL", value_name = "URL", default_value = "")]
+    pub public_url: String,
+
     #[command(flatten)]
     pub sidecar: SidecarArgs,
 }
@@ -72,6 +77,7 @@ pub struct Telegram {
     /// The alert chats. There is at least one.
     pub chats: Vec<String>,
     pub updates: Updates,
+    pub links: Option<Links>,
 }
 
 /// How the bridge receives updates.
@@ -117,10 +123,12 @@ impl Config {
         require_token("TELEGRAM_BOT_TOKEN", token, url)?;
         let bot = Bot::new(url, token, self.http_options())
             .context("TELEGRAM_API_URL or TELEGRAM_PROXY_URL cannot be used")?;
+        let links = (!self.public_url.is_empty()).then(|| self.public_url.parse());
         Ok(Some(Telegram {
             bot,
             chats,
             updates: self.updates()?,
+            links: links.transpose().map_err(anyhow::Error::msg)?,
         }))
     }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use devart_messages::alert::Alert;
+use devart_messages::links::Links;
 use devart_messages::text::Text;
 use devart_messages::wording;
 use futures::future::join_all;
@@ -35,6 +36,7 @@ struct Way {
     told_of_all: Vec<String>,
     /// Whether the bridge receives updates, without which buttons would do nothing.
     has_buttons: bool,
+    links: Option<Links>,
     told: Told,
 }
 
@@ -47,13 +49,20 @@ enum ForAll {
 
 impl Alerts {
     /// A handler that sends alerts to `chats` and replies to users.
-    pub fn to(bot: Arc<Bot>, chats: Vec<String>, people: People, has_buttons: bool) -> Self {
+    pub fn to(
+        bot: Arc<Bot>,
+        chats: Vec<String>,
+        people: People,
+        has_buttons: bool,
+        links: Option<Links>,
+    ) -> Self {
         let way = Way {
             chats: Chats::new(Arc::clone(&bot)),
             bot,
             people,
             told_of_all: chats,
             has_buttons,
+            links,
             told: Told::default(),
         };
         Self { way: Some(way) }
@@ -180,7 +189,7 @@ impl Way {
         let place = self
             .chats
             .get(chat)
-            .show(self.message(&shown, None))
+            .show(self.message(approval_id, &shown, None))
             .await?;
         match place {
             Some(place) => self.note(place, &shown).await,
@@ -193,13 +202,21 @@ impl Way {
         let outdated = self.people.outdated(approval_id).await;
         let outdated = outdated.map_err(HandlerError::retry)?;
         let changes = outdated.iter();
-        let changes = changes.map(|(place, shown)| self.change(*place, shown));
+        let changes = changes.map(|(place, shown)| self.change(approval_id, *place, shown));
         together(join_all(changes).await)
     }
 
-    async fn change(&self, place: Place, shown: &Shown) -> Result<(), HandlerError> {
+    async fn change(
+        &self,
+        approval_id: Uuid,
+        place: Place,
+        shown: &Shown,
+    ) -> Result<(), HandlerError> {
         let chat = self.chats.get(&place.chat_id.to_string());
-        match chat.show(self.message(shown, Some(place))).await {
+        match chat
+            .show(self.message(approval_id, shown, Some(place)))
+            .await
+        {
             // An edit fails permanently if the message was deleted or is too old, or its group
             // migrated.
             Ok(_) | Err(HandlerError::Permanent(_)) => self.note(place, shown).await,
@@ -207,10 +224,18 @@ impl Way {
         }
     }
 
-    fn message(&self, shown: &Shown, replaces: Option<Place>) -> Message {
+    fn message(&self, approval_id: Uuid, shown: &Shown, replaces: Option<Place>) -> Message {
         let question = &shown.question;
+        let mut text = question.text();
+        if question.is_open && question.proposal_id.is_some() {
+            text = text.plain("\nread the diff and decide: ");
+            text = match &self.links {
+                Some(links) => text.plain(links.approval(question.project.as_deref(), approval_id)),
+                None => text.code(&format!("devart inbox {approval_id}")),
+            };
+        }
         Message {
-            markdown: question.text().markdown(),
+            markdown: text.markdown(),
             buttons: if self.has_buttons {
                 question.buttons()
             } else {

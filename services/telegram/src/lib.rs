@@ -70,6 +70,7 @@ async fn speak(telegram: Telegram, mut sidecar: Sidecar) -> anyhow::Result<()> {
         telegram.chats,
         people.clone(),
         has_buttons,
+        telegram.links,
     );
     match telegram.updates {
         Updates::Poll(wait) => {

@@ -58,6 +58,8 @@ fn how_to_decide(question: &Question) -> &'static str {
     // Each named answer has a button.
     let needs_reply = question.action.is_some() && question.replay_question.is_none();
     match (question.is_open, question.is_whole, needs_reply) {
+        // The handler adds a link to the diff.
+        _ if question.proposal_id.is_some() => "",
         (false, _, _) | (true, true, false) => "",
         (true, true, true) => "\nto decline, reply with /reject WHY or /revise WHAT",
         (true, false, false) => {

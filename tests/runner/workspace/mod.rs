@@ -63,7 +63,7 @@ fn start(world: &World, machine: &str, options: &[&str], script: &str) -> Result
 }
 
 /// Ends the lease of a killed runner, whose last heartbeat may still be on its way.
-async fn requeue(world: &World, id: Uuid) {
+pub async fn requeue(world: &World, id: Uuid) {
     eventually("the task is requeued", async || {
         let owner = &world.db.owner;
         if queue::status(owner, id).await.ok()? != "IN_PROGRESS" {
@@ -76,7 +76,7 @@ async fn requeue(world: &World, id: Uuid) {
 }
 
 /// Waits until the saved state has this file, and returns that state.
-async fn saves(world: &World, id: Uuid, path: &str) -> Value {
+pub async fn saves(world: &World, id: Uuid, path: &str) -> Value {
     eventually(&format!("{path} is saved"), async || {
         let listed = world
             .admin

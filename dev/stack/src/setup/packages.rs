@@ -18,13 +18,14 @@ use crate::shell::{as_root, run_logged};
 
 /// What is needed besides Postgres: compilers for pgrx, a broker, walls for sandboxes, Python for the
 /// agents, and what fetches a model.
-const ALWAYS: [&str; 12] = [
+const ALWAYS: [&str; 13] = [
     "bubblewrap",
     "build-essential",
     "ca-certificates",
     "clang",
     "curl",
     "dpkg-dev",
+    "git",
     "libclang-dev",
     "libssl-dev",
     "pkg-config",

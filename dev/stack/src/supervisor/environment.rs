@@ -132,8 +132,10 @@ pub fn of_bridge(bridge: &Bridge, mut settings: Settings) -> Settings {
     let is_own = |name: &str| bridge.owns(name) && !is_apis(name) && !is_of_no_service(name);
     let public_url = public_url(&settings);
     settings.retain(|name, _| is_own(name) || is_everybodys(name));
-    if bridge.name == "notify" {
+    if matches!(bridge.name, "notify" | "telegram") {
         settings.extend(public_url);
+    }
+    if bridge.name == "notify" {
         settings
             .entry("WEBHOOK_ALLOWED_NETWORKS".to_owned())
             .or_insert_with(|| "127.0.0.0/8,::1".to_owned());

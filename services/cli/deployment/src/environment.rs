@@ -33,6 +33,9 @@ pub struct Addresses {
     /// Where the API reaches the sandbox runner [default: http://127.0.0.1:8098]
     #[arg(long, env = "API_SANDBOX_URL", value_parser = http_url)]
     sandbox_url: Option<String>,
+    /// Where the API reaches the GitHub bridge [default: http://127.0.0.1:8096]
+    #[arg(long, env = "API_GITHUB_BRIDGE_URL", value_parser = http_url)]
+    github_bridge_url: Option<String>,
     /// RabbitMQ's URL, with the bridge's user and password
     #[arg(long, env = "RABBITMQ_BRIDGE_URL", hide_env_values = true)]
     rabbitmq_url: Option<String>,
@@ -65,12 +68,13 @@ impl Addresses {
         )
     }
 
-    fn of_api(&self) -> [Line; 4] {
+    fn of_api(&self) -> [Line; 5] {
         [
             ("API_PUBLIC_URL", &self.public_url, 8080),
             (gateway::URL, &self.gateway_url, 8100),
             (realtime::URL, &self.realtime_url, 8095),
             (sandboxes::URL, &self.sandbox_url, 8098),
+            (crate::bridges::GITHUB_URL, &self.github_bridge_url, 8096),
         ]
         .map(|(name, chosen, port)| {
             Line::or_default(name, given(chosen), &crate::probe::local_url(port))
@@ -216,7 +220,9 @@ impl Environment<'_> {
                     let url = url.map(|url| Line::set("RABBITMQ_URL", url));
                     services.push((bridge.name, lines(url)));
                 }
-                "notify" => services.push((bridge.name, lines(Some(self.public_url())))),
+                "notify" | "telegram" => {
+                    services.push((bridge.name, lines(Some(self.public_url()))))
+                }
                 name => services.push((name, lines(None))),
             }
         }

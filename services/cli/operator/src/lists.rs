@@ -217,9 +217,14 @@ pub const GITHUB_RULES: List = List {
         ("EVENT", "event"),
         ("WORKFLOW", "workflow"),
         ("CAPABILITIES", "required_capabilities"),
+        ("LABEL", "label"),
+        ("BUDGET", "budget_usd"),
+        ("APPROVAL", "needs_approval"),
+        ("CHECKOUT", "checkout"),
     ],
     sql: as_json!(
-        "select id, repository, event, workflow, required_capabilities, priority, trust
+        "select id, repository, event, workflow, required_capabilities, priority, trust, label,
+                budget_usd, needs_approval, checkout
          from devart.github_rules where project_id = (select devart.current_project())
          order by lower(repository), event"
     ),

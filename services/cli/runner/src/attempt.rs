@@ -1,6 +1,8 @@
 //! One attempt of a task: starts the command, waits for it, and reports how it ended.
 
+mod checkout;
 mod execution;
+mod proposal;
 
 use std::process::ExitStatus;
 use std::time::Duration;
@@ -16,13 +18,14 @@ use tokio::time::{Instant, sleep};
 use crate::api::{Api, Failure};
 use crate::cleanup;
 use crate::crashes::{self, Crashes};
-use crate::directory::{self, Directory, InUse};
+use crate::directory::{self, InUse};
 use crate::files;
+use crate::launch::Launcher;
 use crate::leases::{Interruption, Lease, Leases};
+use crate::obstacle::Obstacle;
 use crate::options::Options;
 use crate::output::{self, ERROR_BYTES, Printed};
 use crate::program::Program;
-use crate::pull_request::DiffPending;
 
 /// The API takes 256 KiB, and JSON needs six bytes for each escape character of colored output.
 const RESULT_JSON_BYTES: usize = 255 * 1024;
@@ -31,6 +34,8 @@ const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 
 enum Outcome {
     Completed(String),
+    /// The request for a proposal whose files are uploaded.
+    Proposed(Value),
     Failed(String),
     /// Another attempt would fail in the same way.
     FailedPermanently(String),
@@ -46,9 +51,10 @@ enum Outcome {
 impl From<anyhow::Error> for Outcome {
     fn from(error: anyhow::Error) -> Self {
         let text = format!("{error:#}");
-        if error.is::<DiffPending>() || error.is::<InUse>() {
+        let obstacle = error.downcast_ref::<Obstacle>();
+        if matches!(obstacle, Some(Obstacle::Temporary(_))) || error.is::<InUse>() {
             Self::Deferred(text)
-        } else if error.is::<TooLarge>() {
+        } else if obstacle.is_some() || error.is::<TooLarge>() {
             Self::FailedPermanently(text)
         } else {
             Self::Failed(text)
@@ -76,8 +82,8 @@ impl Attempt<'_> {
         } else {
             say!("task {id}: started: {}", one_line(self.text_of("title")));
             let missed_beats = self.api.missed_beats();
-            let executed = self.execute(&mut interrupted).await;
-            match executed.unwrap_or_else(Outcome::from) {
+            let (Ok(outcome) | Err(outcome)) = self.execute(&mut interrupted).await;
+            match outcome {
                 Outcome::Failed(error) if self.api.missed_beats() > missed_beats => {
                     Outcome::MetOutage(error)
                 }
@@ -86,7 +92,7 @@ impl Attempt<'_> {
         };
         let is_final = matches!(
             outcome,
-            Outcome::Completed(_) | Outcome::FailedPermanently(_)
+            Outcome::Completed(_) | Outcome::Proposed(_) | Outcome::FailedPermanently(_)
         );
         let reported = self.report(outcome).await;
         let has_ended = is_final && reported.is_ok();
@@ -111,7 +117,7 @@ impl Attempt<'_> {
         &self,
         status: ExitStatus,
         printed: Printed,
-        directory: &Directory,
+        launcher: &Launcher<'_>,
         needs_reply: bool,
         interrupted: &mut oneshot::Receiver<Interruption>,
     ) -> Result<Outcome> {
@@ -124,8 +130,8 @@ impl Attempt<'_> {
             false => Some(format!("the command failed ({status})")),
         };
         let Some(cause) = cause else {
-            let work = directory.path.join("work");
-            for problem in files::upload_outputs(self.api, self.lease, &work).await? {
+            let folder = launcher.directory.join("work").join(launcher.own_folder());
+            for problem in files::upload_outputs(self.api, self.lease, &folder).await? {
                 warn!("task {}: {}", self.lease.task_id, one_line(&problem));
                 self.log(&problem).await;
             }
@@ -209,7 +215,10 @@ impl Attempt<'_> {
 
     /// Returns a line for the runner's own output.
     async fn report(&self, outcome: Outcome) -> Result<String, Failure> {
-        let retryable = !matches!(outcome, Outcome::FailedPermanently(_));
+        let retryable = !matches!(
+            outcome,
+            Outcome::FailedPermanently(_) | Outcome::Proposed(_)
+        );
         let error = match outcome {
             Outcome::Completed(result) => {
                 let body = json!({"status": "DONE", "result": result});
@@ -220,6 +229,17 @@ impl Attempt<'_> {
                     completed => return completed.map(|_| "completed".to_owned()),
                 }
             }
+            Outcome::Proposed(body) => match self.change(Method::POST, "proposal", body).await {
+                Err(failure) if matches!(failure.status, Some(413 | 422)) => {
+                    format!("the change was refused: {failure}")
+                }
+                proposed => {
+                    return Ok(match proposed?["error"].as_str() {
+                        Some(error) => format!("failed: {}", one_line(error)),
+                        None => "proposed a change".to_owned(),
+                    });
+                }
+            },
             Outcome::Failed(error) | Outcome::FailedPermanently(error) => error,
             // Let the lease expire, because reporting a failure would disable replay.
             Outcome::Crashed(cause) => {
@@ -237,7 +257,7 @@ impl Attempt<'_> {
             Outcome::Deferred(reason) => {
                 let body = json!({"error": reason, "for_now": true});
                 self.change(Method::POST, "decline", body).await?;
-                return Ok(format!("requeued: {reason}"));
+                return Ok(format!("requeued: {}", one_line(&reason)));
             }
             Outcome::Untrusted => {
                 let reason = "it has untrusted input, and --allow-untrusted is not set";

@@ -13,12 +13,17 @@ use reqwest::{Method, Url};
 use crate::api::{Api, Failure};
 use crate::leases::Lease;
 
-const MAX_BYTES: u64 = 25 << 20;
+pub const MAX_BYTES: u64 = 25 << 20;
 const MAX_FILES: usize = 100;
 
 /// Downloads the input files, and returns their paths within `work`. They get a separate folder,
 /// because a coding agent could mistake a customer's file for its own settings.
-pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec<String>> {
+pub async fn download_inputs(
+    api: &Api,
+    lease: Lease,
+    work: &Path,
+    folder: &Path,
+) -> Result<Vec<String>> {
     let list = format!("/api/tasks/{}/files", lease.task_id);
     let files = match api.retrying(|| api.get(&list)).await {
         // An older API has no files endpoint.
@@ -32,7 +37,7 @@ pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec
             continue;
         }
         ensure!(!name.contains('/'), "{name} is not a file name");
-        let path = format!("inputs/{name}");
+        let path = folder.join("inputs").join(name).display().to_string();
         // A resumed attempt keeps the earlier attempt's changes to the file.
         if work.join(&path).symlink_metadata().is_err() {
             let url = format!("{list}/{id}");
@@ -50,10 +55,10 @@ pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec
 
 /// Returns a message for each file that was not saved. Those do not fail the task, since a command
 /// may use the folder for other purposes.
-pub async fn upload_outputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec<String>> {
-    let root = work.join("outputs");
+pub async fn upload_outputs(api: &Api, lease: Lease, folder: &Path) -> Result<Vec<String>> {
+    let root = folder.join("outputs");
     let (mut paths, mut problems) = (Vec::new(), Vec::new());
-    if root.symlink_metadata().is_ok() {
+    if root.symlink_metadata().is_ok() && !folder.is_symlink() {
         collect(root.clone(), &mut paths);
     }
     if paths.len() > MAX_FILES {
@@ -65,7 +70,7 @@ pub async fn upload_outputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec<
         if let Err(error) = upload(api, lease, &root, path).await {
             let problem = format!(
                 "{} was not saved: {error}",
-                path.strip_prefix(work)?.display()
+                path.strip_prefix(folder)?.display()
             );
             ensure!(
                 !error.downcast_ref().is_some_and(Failure::is_temporary),
@@ -102,11 +107,16 @@ async fn upload(api: &Api, lease: Lease, root: &Path, path: &Path) -> Result<()>
     let mut content = Vec::new();
     let size = file.take(MAX_BYTES + 1).read_to_end(&mut content)?;
     ensure!(size as u64 <= MAX_BYTES, "it is larger than 25 MiB");
+    store(api, lease, name, &content).await
+}
+
+/// Stores an output file.
+pub async fn store(api: &Api, lease: Lease, name: &str, content: &[u8]) -> Result<()> {
     let named = Url::parse_with_params(&api.url, [("name", name)])?;
     let query = named.query().unwrap_or_default();
     let url = format!("/api/tasks/{}/files?{query}", lease.task_id);
     let send = || {
-        let request = api.request(Method::POST, &url).body(content.clone());
+        let request = api.request(Method::POST, &url).body(content.to_vec());
         api.bytes(request.header("X-Lease-Token", lease.lease_token.to_string()))
     };
     api.retrying(send).await?;

@@ -10,8 +10,10 @@ use serde_json::{Value, json};
 use tokio::process::Command;
 
 use crate::api::{Api, gateway_root};
+use crate::checkout::{Checkout, OWN_FOLDER};
 use crate::environment::{self, Variables};
 use crate::files;
+use crate::issue;
 use crate::leases::Lease;
 use crate::preset::Servers;
 use crate::program::Program;
@@ -38,6 +40,8 @@ pub struct Launch {
     pub command: Command,
     pub input: Option<File>,
     pub needs_reply: bool,
+    /// Whether it may change the runner's own git repository.
+    pub owns_repository: bool,
 }
 
 /// What `--setup` and the command have in common.
@@ -45,6 +49,7 @@ pub struct Launcher<'a> {
     pub directory: &'a Path,
     pub continues_session: bool,
     program: &'a Program,
+    checkout: Option<&'a Checkout>,
     variables: Variables,
     servers: Servers,
     prompt_prefix: String,
@@ -59,12 +64,13 @@ impl<'a> Launcher<'a> {
         task: &Value,
         directory: &'a Path,
         notes: Option<&Notes>,
+        checkout: Option<&'a Checkout>,
     ) -> Result<Self> {
         for name in ["work", "state", "tmp"] {
             fs::create_dir_all(directory.join(name))?;
         }
         fs::write(directory.join("task.json"), task_json(task, notes))?;
-        fs::write(directory.join("task.txt"), task_text("", task))?;
+        fs::write(directory.join("task.txt"), task_text("", task, checkout))?;
         let continues_session =
             notes.is_some() || program.preset.has_session(&directory.join("state"));
         let prompt_prefix = match continues_session {
@@ -84,10 +90,20 @@ impl<'a> Launcher<'a> {
             directory,
             continues_session,
             program,
+            checkout,
             variables,
             servers,
             prompt_prefix,
         })
+    }
+
+    pub fn variable(&self, name: &str) -> &str {
+        self.variables.get(name).map_or("", String::as_str)
+    }
+
+    /// Where `inputs/` and `outputs/` are within the working directory. A repository may have its own.
+    pub fn own_folder(&self) -> &'static Path {
+        Path::new(self.checkout.map_or("", |_| OWN_FOLDER))
     }
 
     pub fn secrets(&self) -> Vec<String> {
@@ -108,22 +124,36 @@ impl<'a> Launcher<'a> {
             command,
             input: None,
             needs_reply: false,
+            owns_repository: false,
         }
     }
 
     /// Writes the command's files. This follows `--setup`, since git clones only into an empty
     /// directory.
-    pub async fn prepare(&self, api: &Api, lease: Lease, task: &Value) -> Result<Launch> {
+    pub async fn prepare(
+        &self,
+        api: &Api,
+        lease: Lease,
+        task: &Value,
+        instructions: &str,
+    ) -> Result<Launch> {
         let (program, preset) = (self.program, &self.program.preset);
         let [work, state, prompt_file] =
             ["work", "state", "task.txt"].map(|it| self.directory.join(it));
-        let mut prompt = task_text(&self.prompt_prefix, task);
-        let inputs = files::download_inputs(api, lease, &work).await?;
+        let mut prompt = task_text(&self.prompt_prefix, task, self.checkout) + instructions;
+        prompt.extend(issue::prompt(task));
+        let folder = self.own_folder();
+        let inputs = files::download_inputs(api, lease, &work, folder).await?;
         if !inputs.is_empty() {
             prompt += &format!("\nAttached files:\n{}\n", inputs.join("\n"));
         }
-        let review =
-            pull_request::prompt(api, lease.task_id, task, &work, program.has_preset).await?;
+        let review = match self.checkout {
+            Some(checkout) if checkout.is_turn => None,
+            _ => {
+                pull_request::prompt(api, lease.task_id, task, &work, folder, program.has_preset)
+                    .await?
+            }
+        };
         prompt.extend(review.as_ref().map(|it| it.text.as_str()));
         fs::write(&prompt_file, prompt)?;
         for (name, text) in &preset.files {
@@ -146,11 +176,15 @@ impl<'a> Launcher<'a> {
             command,
             input,
             needs_reply: review.is_some_and(|it| it.needs_reply),
+            owns_repository: false,
         })
     }
 }
 
-fn task_text(prefix: &str, task: &Value) -> String {
+fn task_text(prefix: &str, task: &Value, checkout: Option<&Checkout>) -> String {
+    if let Some(prompt) = checkout.and_then(|it| it.prompt.as_ref()) {
+        return format!("{prefix}{}\n", prompt.trim_end());
+    }
     let parts = ["title", "description"].map(|it| task[it].as_str().unwrap_or_default());
     format!("{prefix}{}\n", parts.join("\n\n").trim_end())
 }

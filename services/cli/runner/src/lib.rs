@@ -3,14 +3,17 @@
 
 mod api;
 mod attempt;
+mod checkout;
 mod cleanup;
 mod crashes;
 mod directory;
 mod environment;
 mod files;
 mod identity;
+mod issue;
 mod launch;
 mod leases;
+mod obstacle;
 mod options;
 mod output;
 mod preset;

@@ -1,6 +1,5 @@
 //! The command that runs for each task: the user's own, or a preset's.
 
-use std::fs::File;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf, absolute};
 
@@ -8,10 +7,10 @@ use anyhow::{Context, Result, bail, ensure};
 use devart_common::warn;
 use reqwest::Method;
 use serde_json::json;
-use tokio::process::Command;
 
 use crate::api::Api;
 use crate::environment::{self, Variables};
+use crate::launch::Launch;
 use crate::options::{Options, SandboxOptions};
 use crate::preset::Preset;
 use crate::process::Process;
@@ -71,15 +70,10 @@ impl Program {
 
     /// Starts a command for the task in `directory`, with only its explicit variables and with both
     /// outputs piped.
-    pub async fn start(
-        &self,
-        command: &Command,
-        input: Option<File>,
-        directory: &Path,
-    ) -> Result<Process> {
+    pub async fn start(&self, launch: Launch, directory: &Path) -> Result<Process> {
         match &self.sandbox {
-            Some(sandbox) => sandbox.start(command.as_std(), input, directory).await,
-            None => Process::start(command.as_std(), input).await,
+            Some(sandbox) => sandbox.start(launch, directory).await,
+            None => Process::start(launch.command.as_std(), launch.input).await,
         }
     }
 

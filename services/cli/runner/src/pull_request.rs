@@ -1,6 +1,5 @@
 //! The part of a prompt that describes a task's pull request: its diff, and the format of a review.
 
-use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -12,6 +11,7 @@ use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
 use crate::api::Api;
+use crate::obstacle::Obstacle;
 
 const FORMAT: &str = include_str!("review_format.txt");
 /// How long an attempt waits for the bridge to fetch the diff.
@@ -38,18 +38,6 @@ struct ChangedFile {
     patch: Option<String>,
 }
 
-/// The error for a task that cannot start yet.
-#[derive(Debug)]
-pub struct DiffPending;
-
-impl fmt::Display for DiffPending {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("the pull request's diff has not been fetched from GitHub yet")
-    }
-}
-
-impl std::error::Error for DiffPending {}
-
 /// The end of a task's prompt.
 pub struct Prompt {
     pub text: String,
@@ -63,6 +51,7 @@ pub async fn prompt(
     task_id: Uuid,
     task: &Value,
     work: &Path,
+    folder: &Path,
     is_for_model: bool,
 ) -> Result<Option<Prompt>> {
     let Some(pull) = fetch(api, task_id).await? else {
@@ -82,8 +71,9 @@ pub async fn prompt(
     if let Some(failure) = &pull.failure {
         text += &format!("The diff could not be read: {failure}\n\n");
     } else if is_for_model && diff.len() > PROMPT_BYTES {
-        Folder::open(work)?.write(DIFF_FILE, diff)?;
-        text += &format!("Read the diff in the file {DIFF_FILE}.\n\n");
+        let path = folder.join(DIFF_FILE);
+        Folder::open(work)?.write(&path, diff)?;
+        text += &format!("Read the diff in the file {}.\n\n", path.display());
     } else {
         text += &diff;
     }
@@ -107,7 +97,8 @@ async fn fetch(api: &Api, task_id: Uuid) -> Result<Option<PullRequest>> {
         if pull.files.is_some() || pull.failure.is_some() {
             return Ok(Some(pull));
         } else if Instant::now() > deadline {
-            return Err(DiffPending.into());
+            let reason = "the pull request's diff has not been fetched from GitHub yet";
+            return Err(Obstacle::Temporary(reason.to_owned()).into());
         }
         sleep(Duration::from_millis(500)).await;
     }

@@ -56,9 +56,7 @@ pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
         let owner = worker.program.owner(&worker.api);
         background.spawn(cleanup::run(worker.api.clone(), owner));
     }
-    if worker.options.workspace.is_enabled {
-        background.spawn(cleanup::remove_workspaces());
-    }
+    background.spawn(cleanup::remove_workspaces());
     let outcome = tokio::select! {
         outcome = claim_tasks(&worker) => outcome,
         _ = draining.wait_for(|it| *it) => Ok(()),

@@ -1,12 +1,11 @@
 //! Messages and dialogs in Block Kit.
 
+use devart_messages::links::Links;
 use devart_messages::question::Question;
 use devart_messages::text::Text;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
-
-use crate::links::Links;
 
 /// The request that a button or dialog is about. Slack returns it with the user's action.
 #[derive(Debug, Serialize, Deserialize)]
@@ -21,7 +20,10 @@ pub fn alert(payload: &Value, project: &str, links: &Links) -> Value {
     if project != "default" {
         text = text.plain("\nproject ").bold(project);
     }
-    with_buttons(&text, vec![console_button(&links.page(project, "/"))])
+    with_buttons(
+        &text,
+        vec![link_button("Open console", &links.page(project, "/"))],
+    )
 }
 
 /// An approval request. It offers Approve only if it shows all that would be approved.
@@ -31,7 +33,10 @@ pub fn request(question: &Question, target: &Target, links: &Links) -> Value {
         return text.slack();
     }
     let mut buttons = Vec::new();
-    if !question.is_whole {
+    if question.proposal_id.is_some() {
+        text =
+            text.plain("\nRead the diff in the console, and approve it or request changes there.");
+    } else if !question.is_whole {
         text = text.plain("\nThe request is not shown in full. Approve it in the console.");
     }
     if question.replay_question.is_some() {
@@ -42,9 +47,11 @@ pub fn request(question: &Question, target: &Target, links: &Links) -> Value {
         buttons.extend(question.is_whole.then_some(approve));
         buttons.push(button("reject", "Reject", Some("danger"), target));
     }
-    let project = question.project.as_deref().unwrap_or("default");
-    let path = format!("/inbox?item={}", target.approval);
-    buttons.push(console_button(&links.page(project, &path)));
+    let url = links.approval(question.project.as_deref(), target.approval);
+    let label = question
+        .proposal_id
+        .map_or("Open console", |_| "Review the diff");
+    buttons.push(link_button(label, &url));
     with_buttons(&text, buttons)
 }
 
@@ -87,8 +94,8 @@ fn button(action: &str, label: &str, style: Option<&str>, target: &Target) -> Va
     button
 }
 
-fn console_button(url: &str) -> Value {
-    json!({"type": "button", "action_id": "open", "text": plain("Open console"), "url": url})
+fn link_button(label: &str, url: &str) -> Value {
+    json!({"type": "button", "action_id": "open", "text": plain(label), "url": url})
 }
 
 fn plain(text: &str) -> Value {

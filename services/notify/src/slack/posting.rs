@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use devart_kit::db::{OneTrip, Pool};
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
+use devart_messages::links::Links;
 use devart_messages::question::Question;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -12,7 +13,6 @@ use uuid::Uuid;
 
 use super::api::Api;
 use super::blocks::{self, Target};
-use crate::links::Links;
 
 pub struct Posting {
     pub api: Arc<Api>,

@@ -3,13 +3,12 @@
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use devart_messages::describe;
+use devart_messages::links::Links;
 use devart_messages::text::Text;
 use ring::hmac;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
-
-use crate::links::Links;
 
 /// One event for one endpoint.
 #[derive(Deserialize)]

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, anyhow};
 use devart_kit::http_client;
 use devart_kit::http_client::GuardedClients;
+use devart_messages::links::Links;
 use reqwest::Response;
 use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
 use serde::Serialize;
@@ -15,7 +16,6 @@ use uuid::Uuid;
 
 use super::message::{Message, signature};
 use super::store::Batch;
-use crate::links::Links;
 
 const TIMEOUT: Duration = Duration::from_secs(15);
 

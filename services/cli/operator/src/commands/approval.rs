@@ -124,6 +124,9 @@ struct Waiting {
     full_arguments: Option<String>,
     #[sqlx(json(nullable))]
     replay_question: Option<ReplayQuestion>,
+    /// The change that it would publish. Read as `policies` is.
+    #[sqlx(skip)]
+    proposal: Option<serde_json::Value>,
     action: Option<Vec<u8>>,
     cost_usd: Option<Decimal>,
     detail: Option<String>,
@@ -161,6 +164,11 @@ const WAITING: &str = "
     where a.status = 'PENDING' and ($1 is null and a.project_id = (select devart.current_project())
                                     or a.id = $1)
     order by a.id";
+
+const PROPOSAL: &str = "
+    select devart.proposal(p.id) from devart.approvals a
+    join devart_private.proposals p on p.task_id = a.subject_id and p.approval_id = a.id
+    where a.id = $1";
 
 /// An inbox item other than an approval.
 #[derive(sqlx::FromRow)]
@@ -200,6 +208,10 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         .context("listing pending approvals")?;
     if let ([one], Some(id)) = (&mut waiting[..], id) {
         one.policies = policies::from_database(&mut connection, id).await?;
+        let proposal = sqlx::query_scalar(PROPOSAL)
+            .bind(id)
+            .fetch_optional(&mut connection);
+        one.proposal = proposal.await.context("reading the proposal")?;
     }
     // The cursor is the id minus one, so that the page starts with the requested item.
     let before = id.map(|id| Uuid::from_u128(id.as_u128().saturating_sub(1)));
@@ -474,6 +486,13 @@ impl Waiting {
             say!("    only if {}", shown(condition.as_bytes()));
         }
         self.policies.print();
+        if let Some(proposal) = &self.proposal {
+            say!("");
+            super::proposal::print(proposal);
+            say!("\n{}", self.summary.as_deref().unwrap_or_default());
+            self.print_decisions();
+            return say!("devart revise {} WHAT", self.id);
+        }
         for (name, text) in self.texts() {
             say!("\n{name}:\n{}", shown(text.as_bytes()));
         }
@@ -481,6 +500,10 @@ impl Waiting {
             say!("\n{}", shown(action));
         }
         self.print_defaults();
+        self.print_decisions();
+    }
+
+    fn print_decisions(&self) {
         say!("\ndevart approve {}", self.id);
         say!("devart reject {} WHY", self.id);
     }

@@ -1,10 +1,11 @@
-//! `devart github`: rules for pull requests, received deliveries, and the setup of a GitHub App.
+//! `devart github`: rules for events, received deliveries, and the setup of a GitHub App.
 
 mod app;
 
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use devart_common::output;
+use rust_decimal::Decimal;
 use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -61,6 +62,7 @@ pub enum Rules {
 
 /// The default event of a rule.
 const PULL_REQUEST: &str = "pull_request";
+const WORK: &str = "work";
 
 /// A rule.
 #[derive(Debug, Args)]
@@ -68,7 +70,7 @@ pub struct SetRule {
     /// owner/name, owner/* or *; the most specific rule applies
     #[arg(value_parser = names::name)]
     repository: String,
-    /// GitHub event other than a pull request, such as push or issues.opened
+    /// work, to turn labelled issues into pull requests, or an event such as push or issues.opened
     #[arg(long, default_value = PULL_REQUEST, value_parser = names::name)]
     event: String,
     /// Start this workflow
@@ -82,12 +84,24 @@ pub struct SetRule {
     /// Create a task that requires this capability; may be repeated
     #[arg(long = "capability", value_parser = names::name)]
     capabilities: Vec<String>,
-    /// Priority of the task, or of the workflow's task templates that set none
-    #[arg(long, default_value = "critical", value_parser = ["critical", "high", "medium", "low"])]
+    /// Priority of the task, or of the workflow's task templates that set none (medium for work)
+    #[arg(long, default_value = "critical", default_value_if("event", WORK, "medium"), value_parser = ["critical", "high", "medium", "low"])]
     priority: String,
     /// Trust authors with push access: agents need no approval for external actions on their behalf
     #[arg(long)]
     trusted: bool,
+    /// With --event work: the label that starts work on an issue [default: devart]
+    #[arg(long)]
+    label: Option<String>,
+    /// With --event work: the most that each turn may spend
+    #[arg(long, value_name = "USD", allow_negative_numbers = true)]
+    budget: Option<Decimal>,
+    /// With --event work: publish changes without approval, so CI runs code that no user has read
+    #[arg(long)]
+    no_approval: bool,
+    /// For pull requests: give the reviewing agent a checkout of the repository
+    #[arg(long)]
+    checkout: bool,
 }
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
@@ -143,6 +157,10 @@ struct Rule {
     required_capabilities: Option<Vec<String>>,
     priority: String,
     trust: String,
+    label: Option<String>,
+    budget_usd: Option<Decimal>,
+    needs_approval: bool,
+    checkout: bool,
 }
 
 impl Rule {
@@ -152,17 +170,31 @@ impl Rule {
             Some(workflow) => format!("{} run of {workflow}", self.priority),
             None => format!("{} task for {}", self.priority, capabilities.join(", ")),
         };
-        let line = format!(
+        let mut line = format!(
             "{}  {}  {what}  {}",
             self.repository, self.event, self.trust
         );
+        if self.event == WORK {
+            line.extend(self.label.as_ref().map(|it| format!("  label {it}")));
+            line.extend(
+                self.budget_usd
+                    .map(|it| format!("  ${} a turn", it.normalize())),
+            );
+            line += if self.needs_approval {
+                "  needs approval"
+            } else {
+                "  no approval"
+            };
+        }
+        line.extend(self.checkout.then_some("  with a checkout"));
         output::one_line(&line)
     }
 }
 
 async fn list_rules(db: &mut PgConnection) -> Result<()> {
     let rules: Vec<Rule> = sqlx::query_as(
-        "select repository, event, workflow, required_capabilities, priority::text, trust::text
+        "select repository, event, workflow, required_capabilities, priority::text, trust::text,
+                label::text, budget_usd::numeric, needs_approval, checkout
          from devart.github_rules where project_id = (select devart.current_project())
          order by lower(repository), event",
     )
@@ -178,10 +210,12 @@ async fn list_rules(db: &mut PgConnection) -> Result<()> {
 async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
     let capabilities = it.workflow.is_none().then_some(&it.capabilities);
     let rule: Rule = sqlx::query_as(
-        "select repository, event, workflow, required_capabilities, priority::text, trust::text
+        "select repository, event, workflow, required_capabilities, priority::text, trust::text,
+                label::text, budget_usd::numeric, needs_approval, checkout
          from devart.set_github_rule(
             repository => $1, event => $2, workflow => $3, required_capabilities => $4,
-            priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust)",
+            priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust,
+            label => $7, budget_usd => $8, needs_approval => $9, checkout => $10)",
     )
     .bind(&it.repository)
     .bind(&it.event)
@@ -189,6 +223,10 @@ async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
     .bind(capabilities)
     .bind(it.priority.to_uppercase())
     .bind(if it.trusted { "internal" } else { "external" })
+    .bind(&it.label)
+    .bind(it.budget)
+    .bind(!it.no_approval)
+    .bind(it.checkout)
     .fetch_one(db)
     .await
     .map_err(refusal)?;

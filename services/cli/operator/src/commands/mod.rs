@@ -21,6 +21,7 @@ pub mod model;
 pub mod outbox;
 pub mod policy;
 pub mod project;
+mod proposal;
 pub mod recovery;
 pub mod restore;
 pub mod retention;

@@ -14,7 +14,9 @@ use devart_common::text_file;
 use devart_core::status::{TaskPriority, TaskStatus};
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
+use uuid::Uuid;
 
+use super::proposal;
 use crate::ids::GivenId;
 use crate::remote::{Remote, without_nulls};
 use crate::search::TextSearch;
@@ -55,6 +57,13 @@ const CONCURRENCY_FIELDS: &[Column] = &[
 
 const CUSTOMER_FIELDS: &[Column] = &[("customer", "customer"), ("conversation", "conversation")];
 
+const ISSUE_FIELDS: &[Column] = &[
+    ("issue", "issue_url"),
+    ("pull request", "pull_request"),
+    ("proposal", "proposal"),
+    ("all turns cost", "all_turns_usd"),
+];
+
 /// The subcommands of `devart task`.
 #[derive(Debug, Subcommand)]
 pub enum Task {
@@ -64,6 +73,13 @@ pub enum Task {
     List(Box<List>),
     /// Show a task with its input and result
     Show {
+        /// Task ID or its last 8 characters
+        id: GivenId,
+        #[command(flatten)]
+        format: Format,
+    },
+    /// Print the change that a task has proposed for a GitHub issue
+    Diff {
         /// Task ID or its last 8 characters
         id: GivenId,
         #[command(flatten)]
@@ -213,9 +229,19 @@ pub async fn run(command: Task) -> Result<()> {
         Task::Show { id, format } => {
             let remote = Remote::to_read().await?;
             let id = remote.resolve(&id, &["task"]).await?;
-            show(&remote.get(&format!("/api/tasks/{id}")).await?, format);
+            let mut task = remote.get(&format!("/api/tasks/{id}")).await?;
+            if table::plain(&task["conversation"]).starts_with("github:")
+                && let Some(issue) = proposal::issue_of(&remote, id).await?
+            {
+                match format.json {
+                    true => task["issue"] = issue,
+                    false => add_issue_fields(&mut task, id, &issue),
+                }
+            }
+            show(&task, format);
             Ok(())
         }
+        Task::Diff { id, format } => proposal::of_task(&id, format).await,
         Task::Cancel {
             id,
             reason,
@@ -292,11 +318,23 @@ async fn create(it: &Create) -> Result<()> {
 fn show(task: &Value, format: Format) {
     let has = |field: &str| !task[field].is_null();
     let mut fields = FIELDS.to_vec();
-    fields.extend(CUSTOMER_FIELDS.iter().filter(|(_, field)| has(field)));
+    let optional = CUSTOMER_FIELDS.iter().chain(ISSUE_FIELDS);
+    fields.extend(optional.filter(|(_, field)| has(field)));
     if has("concurrency_key") && !has("conversation") {
         fields.extend(CONCURRENCY_FIELDS);
     }
     format.fields(task, &fields);
+}
+
+fn add_issue_fields(task: &mut Value, id: Uuid, issue: &Value) {
+    task["issue_url"] = issue["url"].clone();
+    task["all_turns_usd"] = issue["cost_usd"].clone();
+    if let Some(url) = issue["pull_url"].as_str() {
+        task["pull_request"] = format!("{url} ({})", table::plain(&issue["pull_state"])).into();
+    }
+    if let Some(state) = proposal::turn_of(issue, id).and_then(|it| it["proposal_state"].as_str()) {
+        task["proposal"] = format!("{state}; see `devart task diff {id}`").into();
+    }
 }
 
 async fn list(it: &List) -> Result<()> {

@@ -10,6 +10,7 @@ use tokio::sync::oneshot::Receiver;
 use tokio::time::sleep;
 
 use super::{Attempt, Outcome};
+use crate::checkout::{Checkout, Repository, Stage};
 use crate::crashes;
 use crate::directory::Directory;
 use crate::launch::{Launch, Launcher};
@@ -22,46 +23,73 @@ use crate::workspace::{Saved, Saver};
 type Ended = Result<ExitStatus, Outcome>;
 
 impl Attempt<'_> {
+    /// The error is the outcome of an attempt that ended early.
     pub(super) async fn execute(
         &self,
         interrupted: &mut Receiver<Interruption>,
-    ) -> Result<Outcome> {
+    ) -> Result<Outcome, Outcome> {
         let (api, program, lease) = (self.api, self.program, self.lease);
-        let saved = match self.options.workspace.is_enabled {
+        let checkout = tokio::select! {
+            checkout = Checkout::of(api, lease, &self.task) => checkout?,
+            Ok(interruption) = &mut *interrupted => return Err(Outcome::Interrupted(interruption)),
+        };
+        let checkout = checkout.as_ref();
+        let is_turn = checkout.is_some_and(|it| it.is_turn);
+        let saved = match self.options.workspace.is_enabled || is_turn {
             true => Some(Saved::open(api, lease, &program.preset).await?),
             false => None,
         };
-        let directory = self.directory(saved.as_ref()).await?;
+        // A checkout needs an empty directory.
+        let resumes = self.options.resume && checkout.is_none();
+        let directory = self.directory(saved.as_ref(), resumes).await?;
         let notes = saved.as_ref().and_then(Saved::session);
-        let launcher =
-            Launcher::new(api, program, lease, &self.task, &directory.path, notes).await?;
-        if self.options.resume {
+        let launcher = Launcher::new(
+            api,
+            program,
+            lease,
+            &self.task,
+            &directory.path,
+            notes,
+            checkout,
+        )
+        .await?;
+        if resumes {
             self.resume(&directory, launcher.continues_session).await?;
         }
-        if let Some(outcome) = self.set_up(&launcher, interrupted).await? {
-            return Ok(outcome);
+        let repository = checkout
+            .map(|it| Repository::create(it, &launcher))
+            .transpose()?;
+        let mut instructions = String::new();
+        match &repository {
+            Some(repository) => instructions = self.check_out(repository, interrupted).await?,
+            None => self.set_up(&launcher, interrupted).await?,
         }
-        let launch = launcher.prepare(api, lease, &self.task).await?;
+        let launch = launcher
+            .prepare(api, lease, &self.task, &instructions)
+            .await?;
         let needs_reply = launch.needs_reply;
         let saver = match saved {
             Some(saved) => Some(saved.restore(&self.options.workspace).await?),
             None => None,
         };
-        match self
+        let (ended, printed) = self
             .supervise(&launcher, launch, saver, interrupted)
-            .await?
-        {
-            (Ok(status), printed) => {
-                self.conclude(status, printed, &directory, needs_reply, interrupted)
-                    .await
+            .await?;
+        let outcome = self
+            .conclude(ended?, printed, &launcher, needs_reply, interrupted)
+            .await?;
+        match (outcome, &repository) {
+            (Outcome::Completed(result), Some(repository)) if is_turn => {
+                self.git(repository, Stage::Collect, interrupted).await?;
+                Ok(self.propose(repository, result).await?)
             }
-            (Err(outcome), _) => Ok(outcome),
+            (outcome, _) => Ok(outcome),
         }
     }
 
-    async fn directory(&self, saved: Option<&Saved>) -> Result<Directory> {
+    async fn directory(&self, saved: Option<&Saved>, resumes: bool) -> Result<Directory> {
         let (id, is_kept) = (self.lease.task_id, self.options.keep);
-        let owner = self.options.resume.then(|| self.program.owner(self.api));
+        let owner = resumes.then(|| self.program.owner(self.api));
         let directory = match saved {
             Some(saved) => Directory::for_workspace(saved.path(), is_kept).await?,
             None => Directory::create(id, is_kept, owner.as_deref()).await?,
@@ -94,49 +122,44 @@ impl Attempt<'_> {
         directory.set_last_attempt(attempt)
     }
 
-    /// Returns an outcome if the attempt cannot go on.
-    async fn set_up(
+    pub(super) async fn set_up(
         &self,
         launcher: &Launcher<'_>,
         interrupted: &mut Receiver<Interruption>,
-    ) -> Result<Option<Outcome>> {
+    ) -> Result<(), Outcome> {
         let Some(script) = &self.options.setup else {
-            return Ok(None);
+            return Ok(());
         };
         let (ended, printed) = self
             .supervise(launcher, launcher.setup(script), None, interrupted)
             .await?;
         let cause = match ended {
-            Ok(status) if status.success() => return Ok(None),
+            Ok(status) if status.success() => return Ok(()),
             Ok(status) if crashes::signal(status).is_some() => {
                 let printed = format!("in --setup\n{}", printed.ends());
-                return Ok(Some(self.diagnose(status, String::new(), &printed).await));
+                return Err(self.diagnose(status, String::new(), &printed).await);
             }
             Ok(status) => status.to_string(),
             Err(Outcome::Failed(cause)) => cause,
-            Err(outcome) => return Ok(Some(outcome)),
+            Err(outcome) => return Err(outcome),
         };
         let error = format!("--setup failed ({cause})\n{}", printed.ends());
-        Ok(Some(Outcome::Failed(error.trim_end().to_owned())))
+        Err(Outcome::Failed(error.trim_end().to_owned()))
     }
 
-    async fn supervise(
+    pub(super) async fn supervise(
         &self,
         launcher: &Launcher<'_>,
         launch: Launch,
         mut saver: Option<Saver>,
         interrupted: &mut Receiver<Interruption>,
     ) -> Result<(Ended, Printed)> {
-        let starting = || {
-            format!(
-                "starting {}",
-                launch.command.as_std().get_program().display()
-            )
-        };
-        let started = self
-            .program
-            .start(&launch.command, launch.input, launcher.directory);
-        let mut process = started.await.with_context(starting)?;
+        let starting = format!(
+            "starting {}",
+            launch.command.as_std().get_program().display()
+        );
+        let started = self.program.start(launch, launcher.directory).await;
+        let mut process = started.context(starting)?;
         let capture = Capture::start(&mut process.child, self.api, self.lease, launcher.secrets())?;
         let mut ended = self.wait(&mut process, saver.as_mut(), interrupted).await?;
         process.end().await;

@@ -2,7 +2,6 @@
 
 mod programs;
 
-use std::fs::File;
 use std::path::Path;
 use std::process::Command;
 
@@ -11,6 +10,8 @@ use devart_kit::sandbox::Egress;
 use devart_sandbox::confinement::{Confinement, View};
 use reqwest::Url;
 
+use crate::checkout::Repository;
+use crate::launch::Launch;
 use crate::options::SandboxOptions;
 use crate::process::Process;
 use crate::program::{self, Program};
@@ -58,12 +59,8 @@ impl Sandbox {
     }
 
     /// Starts a command in a new sandbox, with the files of a task's directory.
-    pub async fn start(
-        &self,
-        command: &Command,
-        input: Option<File>,
-        directory: &Path,
-    ) -> Result<Process> {
+    pub async fn start(&self, launch: Launch, directory: &Path) -> Result<Process> {
+        let command = launch.command.as_std();
         let mut confinement = Confinement {
             writable: WRITABLE.map(|it| directory.join(it)).into(),
             home: directory.join("home"),
@@ -73,7 +70,13 @@ impl Sandbox {
         for name in READABLE {
             confinement.view.show(&directory.join(name));
         }
-        Process::start_in(confinement, command, input).await
+        let repository = Repository::path_in(directory);
+        if launch.owns_repository {
+            confinement.writable.push(repository);
+        } else if repository.exists() {
+            confinement.view.show(&repository.join("objects"));
+        }
+        Process::start_in(confinement, command, launch.input).await
     }
 
     fn confinement(&self) -> Confinement {

@@ -1,11 +1,10 @@
 //! Refuses `--sandbox` on systems other than Linux.
 
-use std::fs::File;
 use std::path::Path;
-use std::process::Command;
 
 use anyhow::{Result, bail};
 
+use crate::launch::Launch;
 use crate::options::SandboxOptions;
 use crate::process::Process;
 use crate::program::Program;
@@ -17,7 +16,7 @@ impl Sandbox {
         bail!("--sandbox needs Linux; run the runner in a container instead")
     }
 
-    pub async fn start(&self, _: &Command, _: Option<File>, _: &Path) -> Result<Process> {
+    pub async fn start(&self, _: Launch, _: &Path) -> Result<Process> {
         match *self {}
     }
 }

@@ -24,7 +24,7 @@
   {{- if $values.services.gateway.enabled }}
     {{- $_ := set $plain "GATEWAY_URL" (include "devart.publicUrl" (list $root $values.gatewayUrl $values.ingress.gatewayHost "gateway")) }}
   {{- end }}
-  {{- range $service, $variable := dict "realtime" "REALTIME_URL" "postgrest" "API_POSTGREST_URL" "kubernetes" "API_SANDBOX_URL" }}
+  {{- range $service, $variable := dict "realtime" "REALTIME_URL" "postgrest" "API_POSTGREST_URL" "kubernetes" "API_SANDBOX_URL" "github" "API_GITHUB_BRIDGE_URL" }}
     {{- if (get $values.services $service).enabled }}
       {{- $_ := set $plain $variable (include "devart.serviceUrl" (list $root $service)) }}
     {{- end }}
@@ -39,7 +39,7 @@
   {{- $_ := set $secrets "PGRST_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
   {{- $_ := merge $plain (dict "PGRST_DB_SCHEMAS" "devart" "PGRST_DB_ANON_ROLE" "anon" "PGRST_DB_MAX_ROWS" "1000" "PGRST_ADMIN_SERVER_PORT" "3001") }}
   {{- $_ := set $plain "PGOPTIONS" "--statement_timeout=15s" }}
-{{- else if eq $name "notify" }}
+{{- else if has $name (list "notify" "telegram") }}
   {{- $_ := set $plain "API_PUBLIC_URL" (include "devart.publicUrl" (list $root $values.publicUrl $values.ingress.host "api")) }}
 {{- else if eq $name "kubernetes" }}
   {{- $_ := set $secrets "SANDBOX_SECRET" "API_SANDBOX_SECRET" }}

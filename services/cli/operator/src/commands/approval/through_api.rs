@@ -37,6 +37,9 @@ pub(super) async fn inbox(remote: &Remote, given: Option<&GivenId>, kinds: &[&st
             let call = remote.get(&format!("/api/tool-calls/{id}")).await?;
             one.full_arguments = optional(&call["full_arguments"]);
         }
+        if let Some(id) = items[0]["approval"]["detail"]["proposal_id"].as_str() {
+            one.proposal = Some(remote.get(&format!("/api/proposals/{id}")).await?);
+        }
         if items[0]["approval"]["detail"]["policies"].is_array() {
             one.policies = policies::from_api(remote, one.id).await?;
         }

@@ -3,12 +3,18 @@
 use std::str::FromStr;
 
 use url::Url;
+use uuid::Uuid;
 
 /// The console's address.
 #[derive(Debug, Clone)]
 pub struct Links(String);
 
 impl Links {
+    /// The URL of an approval request in the inbox.
+    pub fn approval(&self, project: Option<&str>, id: Uuid) -> String {
+        self.page(project.unwrap_or("default"), &format!("/inbox?item={id}"))
+    }
+
     /// The URL of a page, such as `/tasks/ID`, in the project of this name.
     pub fn page(&self, project: &str, path: &str) -> String {
         match project {

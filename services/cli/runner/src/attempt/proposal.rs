@@ -1,0 +1,77 @@
+//! Proposes the change that a turn's command has left in its checkout.
+
+use anyhow::{Context, Result};
+use serde_json::{Value, json};
+
+use super::{Attempt, Outcome};
+use crate::checkout::{BLOBS_FILE, Change, PATCH_FILE, Repository};
+use crate::files;
+
+impl Attempt<'_> {
+    /// Uploads the change. `result` is the command's output.
+    pub(super) async fn propose(
+        &self,
+        repository: &Repository<'_>,
+        result: String,
+    ) -> Result<Outcome> {
+        let (checkout, change) = (repository.checkout, Change::read(repository)?);
+        let stranded = repository.text("stranded")?;
+        if let Some(path) = repository.text("submodules")?.lines().next() {
+            return Ok(self.refuse(&format!("it edits files in the submodule {path:?}")));
+        } else if !stranded.is_empty() {
+            return Ok(self.refuse(&format!(
+                "it is not in the working tree, but in a stash or on another branch ({stranded})"
+            )));
+        } else if change.files.is_empty() {
+            self.log("git sees no change, so nothing is proposed").await;
+            return Ok(Outcome::Completed(result));
+        }
+        let secrets = repository.launcher.secrets();
+        if let Some(path) = change.find(|text| secrets.iter().any(|it| text.contains(it))) {
+            return Ok(self.refuse(&format!("{path:?} contains a token of the task")));
+        }
+        match &change.patch {
+            Some(patch) => self.store(PATCH_FILE, patch).await?,
+            None => {
+                self.log("the patch is larger than 25 MiB, so only the workspace has the change")
+                    .await
+            }
+        }
+        if !checkout.can_propose {
+            self.log("a fork or a replay proposes nothing").await;
+            return Ok(Outcome::Completed(result));
+        } else if let Err(cause) = change.check(checkout) {
+            return Ok(self.refuse(&cause.to_string()));
+        }
+        self.store(BLOBS_FILE, &change.blobs.unwrap_or_default())
+            .await?;
+        Ok(Outcome::Proposed(json!({
+            "parent": checkout.commit,
+            "tree": change.tree,
+            "files": change.files,
+            "body": summary(&result),
+        })))
+    }
+
+    async fn store(&self, name: &str, content: &[u8]) -> Result<()> {
+        let stored = files::store(self.api, self.lease, name, content).await;
+        stored.with_context(|| format!("uploading {name}"))
+    }
+
+    fn refuse(&self, cause: &str) -> Outcome {
+        let id = self.lease.task_id;
+        Outcome::FailedPermanently(format!(
+            "the change cannot be proposed: {cause}. `devart task download {id}` gets its files"
+        ))
+    }
+}
+
+/// A model may end with the JSON of a reply although there is a change. Readers get its text.
+fn summary(result: &str) -> String {
+    let unwrapped = result.rmatch_indices('{').take(100).find_map(|(at, _)| {
+        let (text, json) = result.split_at(at);
+        let reply: Value = serde_json::from_str(json).ok()?;
+        Some(format!("{text}{}", reply["comment"]["body"].as_str()?))
+    });
+    unwrapped.unwrap_or_else(|| result.to_owned())
+}

@@ -1,0 +1,89 @@
+//! The checkout of a task's repository, for a turn of an issue or for a review.
+
+mod change;
+mod repository;
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+use uuid::Uuid;
+
+use crate::api::Api;
+use crate::leases::Lease;
+use crate::obstacle::Obstacle;
+pub use change::{BLOBS_FILE, Change, PATCH_FILE};
+pub use repository::{Repository, Stage, is_outage};
+
+/// The folder of a checkout for `inputs/`, `outputs/` and the runner's other files.
+pub const OWN_FOLDER: &str = ".devart-task";
+pub const INSTRUCTIONS: &str = include_str!("checkout/instructions.txt");
+/// How long an attempt waits for the bridge to choose the commit.
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(20);
+
+#[derive(Deserialize)]
+pub struct Checkout {
+    pub repository: String,
+    pub commit: String,
+    pub branch: Option<String>,
+    pub is_turn: bool,
+    pub can_propose: bool,
+    pub prompt: Option<String>,
+    pub patch: Option<Patch>,
+    pub max_files: usize,
+    pub max_bytes: u64,
+}
+
+/// The unpublished change of an earlier turn.
+#[derive(Deserialize)]
+pub struct Patch {
+    task_id: Uuid,
+    file_id: Uuid,
+    parent: String,
+}
+
+impl Checkout {
+    /// Returns `None` if the task has no checkout.
+    pub async fn of(api: &Api, lease: Lease, task: &Value) -> Result<Option<Self>> {
+        let path = format!("/api/tasks/{}/checkout", lease.task_id);
+        let body = json!({"lease_token": lease.lease_token});
+        let request = || api.send(Method::POST, &path, Some(&body), None);
+        let deadline = Instant::now() + COMMIT_TIMEOUT;
+        while Instant::now() < deadline {
+            let found = match api.retrying(request).await {
+                // An older API lacks the route.
+                Err(failure) if matches!(failure.status, Some(404 | 405)) => {
+                    let payload = &task["payload"];
+                    ensure!(
+                        payload["source"] != "github" || payload["event"] != "work",
+                        "the task is work on an issue, but the API has no checkout for it. Upgrade \
+                         the API if it is older than the runner, or label the issue again"
+                    );
+                    return Ok(None);
+                }
+                found => found.context("requesting the checkout")?,
+            };
+            if !found["commit"].is_null() {
+                return Ok(Some(serde_json::from_value(found)?));
+            }
+            sleep(Duration::from_millis(250)).await;
+        }
+        let reason = "the GitHub bridge has not chosen the commit yet; see `devart outbox list`";
+        Err(Obstacle::Temporary(reason.to_owned()).into())
+    }
+}
+
+impl Patch {
+    /// Returns `None` if it has been deleted.
+    pub async fn download(&self, api: &Api) -> Result<Option<Vec<u8>>> {
+        let path = format!("/api/tasks/{}/files/{}", self.task_id, self.file_id);
+        let request = || api.bytes(api.request(Method::GET, &path));
+        match api.retrying(request).await {
+            Err(failure) if failure.status == Some(404) => Ok(None),
+            found => Ok(Some(found.context("downloading the earlier change")?)),
+        }
+    }
+}

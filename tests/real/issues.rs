@@ -1,0 +1,72 @@
+//! Codex works on an issue, in the runner's sandbox.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use super::coding_agents::{CODEX, install};
+use crate::runner::issues::Team;
+use crate::support::gateway::add_model;
+use crate::support::queue;
+use crate::support::wait::within;
+
+/// A text that makes the mock model run a shell command.
+fn call(script: &str) -> String {
+    format!(
+        "Please:\n\ncall exec_command {}\n",
+        json!({"cmd": script, "yield_time_ms": 30_000})
+    )
+}
+
+async fn publish(team: &Team, number: i32) -> Result<Value> {
+    let id = team.task(number).await;
+    within(Duration::from_secs(240), "Codex has finished", async || {
+        let status = queue::status(&team.world.db.owner, id).await.ok()?;
+        (!["TODO", "IN_PROGRESS"].contains(&&*status)).then_some(())
+    })
+    .await;
+    team.publish(id).await
+}
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn codex_goes_from_a_label_through_a_review() -> Result<()> {
+    let codex = install("codex", CODEX).await?;
+    let path = format!("{}:{}", codex.display(), std::env::var("PATH")?);
+    let team = Team::start().await?;
+    add_model(&team.world.db.owner, "smart", json!({})).await?;
+    let mut runner = team.world.command(&[
+        "--preset",
+        "codex",
+        "--sandbox",
+        "--setup",
+        "touch installed",
+    ])?;
+    let _runner = runner.env("PATH", path).spawn()?;
+    team.label(&call(
+        "sed -i s/bug/fixed/ code && git commit -qam Fix && echo now-$(cat code)",
+    ))
+    .await?;
+    let number = publish(&team, 1).await?["pull_number"].take();
+    assert!(
+        team.pull_requests()[0]["body"]
+            .to_string()
+            .contains("now-fixed")
+    );
+
+    team.act(json!({"action": "review", "number": number, "body": call("cp code test")}))
+        .await?;
+    publish(&team, 2).await?;
+    assert_eq!(team.git("ls-tree --name-only BRANCH")?, "code\ntest");
+    assert_eq!(team.git("show BRANCH:test")?, "fixed");
+    assert_eq!(team.git("rev-list --count main..BRANCH")?, "2");
+    assert_eq!(team.pull_requests().len(), 1);
+    let path = format!("/api/tasks/{}/issue", team.task(1).await);
+    let issue = team.world.admin.get(&path).await?.expect(200);
+    assert!(
+        issue["cost_usd"].as_f64() > issue["turns"][0]["cost_usd"].as_f64(),
+        "{issue}"
+    );
+    Ok(())
+}
