@@ -51,6 +51,10 @@ pub struct Config {
     #[arg(long, env = "API_POSTGREST_URL", default_value = "")]
     pub postgrest_url: String,
 
+    /// URL of devart-github, through which agents fetch their task's repository.
+    #[arg(long, env = "API_GITHUB_BRIDGE_URL", default_value = "")]
+    pub github_bridge_url: String,
+
     /// URL at which agents reach devart-gateway, without `/v1`.
     #[arg(long, env = "GATEWAY_URL", default_value = "")]
     pub gateway_url: String,

@@ -9,6 +9,7 @@ pub mod config;
 pub mod console;
 pub mod data;
 pub mod error;
+mod git_proxy;
 mod hints;
 pub mod http;
 pub mod intake;

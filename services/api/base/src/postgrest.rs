@@ -102,7 +102,7 @@ impl Postgrest {
     }
 }
 
-fn only(names: &[&str], headers: &HeaderMap) -> HeaderMap {
+pub(crate) fn only(names: &[&str], headers: &HeaderMap) -> HeaderMap {
     headers
         .iter()
         .filter(|(name, _)| names.contains(&name.as_str()))

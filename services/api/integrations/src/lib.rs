@@ -5,7 +5,16 @@ pub mod broker {
     pub mod model;
     pub mod routes;
 }
+mod git {
+    mod data;
+    pub mod routes;
+}
 mod github {
+    mod data;
+    mod model;
+    pub mod routes;
+}
+mod issues {
     mod data;
     mod model;
     pub mod routes;
@@ -56,7 +65,9 @@ pub fn router() -> OpenApiRouter<AppState> {
         postgrest::routes::router,
         webhook_endpoints::routes::router,
         webhooks::routes::router,
+        git::routes::router,
         github::routes::router,
+        issues::routes::router,
         broker::routes::router,
     ])
 }

@@ -9,6 +9,9 @@ use std::collections::BTreeSet;
 
 use crate::sandboxes;
 
+/// The API's setting with the address of the GitHub bridge, which serves the git proxy.
+pub const GITHUB_URL: &str = "API_GITHUB_BRIDGE_URL";
+
 /// All bridges, in the order in which they start.
 pub static BRIDGES: [Bridge; 6] = [
     Bridge {
@@ -94,6 +97,10 @@ pub static BRIDGES: [Bridge; 6] = [
             "github.review",
             "github.redelivery",
             "github.permission",
+            "github.turn",
+            "github.checkout",
+            "github.inspect",
+            "github.publish",
         ],
         needs: &["GITHUB_APP_ID", "GITHUB_APP_PRIVATE_KEY"],
         suffices: Some("GITHUB_BRIDGE_TOKEN"),

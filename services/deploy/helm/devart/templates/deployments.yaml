@@ -107,6 +107,10 @@ spec:
     {{- include "devart.selector" $id | nindent 4 }}
   ports:
     - {name: http, port: {{ $port }}, targetPort: http}
+  {{- if eq $name "github" }}
+  # One failed request to GitHub makes the bridge not ready, but its git proxy still works.
+  publishNotReadyAddresses: true
+  {{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -4,7 +4,7 @@
 {{- $isPublic := has $name (list "api" "gateway") }}
 {{- if $isPublic }}
   {{- $peers = concat $peers $.Values.networkPolicy.clients }}
-{{- else if has $name (list "realtime" "postgrest" "kubernetes") }}
+{{- else if has $name (list "realtime" "postgrest" "kubernetes" "github") }}
   {{- $api := include "devart.selector" (list $ "api") | fromYaml }}
   {{- $peers = append $peers (dict "podSelector" (dict "matchLabels" $api)) }}
 {{- end }}
