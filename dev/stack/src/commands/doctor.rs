@@ -10,6 +10,7 @@ use devart_common::installation::Installation;
 use devart_common::layout::{Layout, cache_dir, target_dir};
 use devart_deployment::checks::Finding::{self, Good, Hint};
 use devart_deployment::checks::{Check, bad, report};
+use devart_deployment::github_checks;
 use devart_deployment::model_checks;
 use devart_deployment::policy_checks;
 use devart_deployment::recovery_check;
@@ -332,6 +333,7 @@ async fn database(layout: &Layout) -> Vec<Check> {
     let mut checks = vec![version, preload, newcomers, walls];
     checks.extend(model_checks::run(&mut connection).await);
     checks.extend(policy_checks::run(&mut connection).await);
+    checks.extend(github_checks::run(&mut connection).await);
     checks.extend(tool_checks::run(&mut connection).await);
     checks.extend(recovery_check::run(&mut connection).await);
     let _ = connection.close().await;

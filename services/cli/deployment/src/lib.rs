@@ -13,6 +13,7 @@ pub mod commands;
 pub mod environment;
 pub mod files;
 pub mod gateway;
+pub mod github_checks;
 pub mod health;
 pub mod logins;
 pub mod model_checks;

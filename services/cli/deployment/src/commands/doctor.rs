@@ -5,7 +5,9 @@ use devart_operator::people;
 use devart_operator::target::Target;
 
 use crate::checks::{Check, Finding, bad, report};
-use crate::{health, model_checks, policy_checks, recovery_check, requirements, tool_checks};
+use crate::{
+    github_checks, health, model_checks, policy_checks, recovery_check, requirements, tool_checks,
+};
 
 /// Checks the database of `DATABASE_URL`, its server and its services.
 pub async fn run() -> Result<()> {
@@ -31,6 +33,7 @@ pub async fn run() -> Result<()> {
         checks.extend(accounts(&target).await);
         checks.extend(model_checks::run(&mut target.connect().await?).await);
         checks.extend(policy_checks::run(&mut target.connect().await?).await);
+        checks.extend(github_checks::run(&mut target.connect().await?).await);
         checks.extend(tool_checks::run(&mut target.connect().await?).await);
     }
     for part in parts {

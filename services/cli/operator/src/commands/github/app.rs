@@ -11,6 +11,9 @@ use crate::commands::user::setting;
 /// The events and the minimal permissions that the bridge needs.
 const MANIFEST: &str = include_str!("../../../../../github/app-manifest.json");
 
+/// The additions for `work` rules.
+const WORK_MANIFEST: &str = include_str!("../../../../../github/app-manifest-work.json");
+
 /// The options of the GitHub App to create.
 #[derive(Debug, Args)]
 pub struct AppManifest {
@@ -23,6 +26,9 @@ pub struct AppManifest {
     /// The App's name, which must be unique across GitHub; devart with a random suffix when left out
     #[arg(long, value_parser = app_name)]
     name: Option<String>,
+    /// Also ask for the permissions and events that turn issues into pull requests
+    #[arg(long)]
+    work: bool,
     /// Print only the manifest, for GitHub's "Register a GitHub App from a manifest"
     #[arg(long)]
     json: bool,
@@ -30,7 +36,10 @@ pub struct AppManifest {
 
 /// Prints the steps for creating the App.
 pub fn show(it: &AppManifest) -> Result<()> {
-    let manifest = manifest(&public_address(it.url.as_ref())?, it.name.as_deref())?;
+    let mut manifest = manifest(&public_address(it.url.as_ref())?, it.name.as_deref())?;
+    if it.work {
+        add_work(&mut manifest).context("the App's manifest for work")?;
+    }
     if it.json {
         say!("{}", output::json(&manifest));
         return Ok(());
@@ -90,6 +99,18 @@ fn manifest(address: &str, name: Option<&str>) -> Result<Value> {
     manifest["url"] = json!(address);
     manifest["hook_attributes"] = json!({"url": hook, "active": true});
     Ok(manifest)
+}
+
+fn add_work(manifest: &mut Value) -> Option<()> {
+    let mut work: Value = serde_json::from_str(WORK_MANIFEST).ok()?;
+    manifest["description"] = json!("Agents of devart work on issues and review pull requests.");
+    let permissions = manifest["default_permissions"].as_object_mut()?;
+    permissions.append(work["default_permissions"].as_object_mut()?);
+    let events = manifest["default_events"].as_array_mut()?;
+    events.append(work["default_events"].as_array_mut()?);
+    events.sort_by_key(Value::to_string);
+    events.dedup();
+    Some(())
 }
 
 /// The URL of GitHub's website for an API URL. An Enterprise Server has its API below `/api/v3`.
