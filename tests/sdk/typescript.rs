@@ -43,7 +43,8 @@ async fn succeeds(what: &str, command: &mut Command) -> Result<()> {
 
 #[tokio::test]
 async fn the_typescript_sdk_passes_its_tests() -> Result<()> {
-    passes("sdk workflow tools batches replay application chat", &[]).await
+    let names = "sdk workflow tools batches replay application chat proposals";
+    passes(names, &[]).await
 }
 
 in_two_sizes!(a_long_conversation_has_a_bounded_history, "60", "200");

@@ -18,6 +18,7 @@ export {
 } from "./errors.js";
 export type { TaskFile } from "./files.js";
 export type { GatewayOptions } from "./gateway.js";
+export type { Checkout, ProposalOptions } from "./proposals/repository.js";
 export type { Question, RemoteTask, StreamEvent, TaskOutput } from "./remote-task.js";
 export type { Logger } from "./runtime.js";
 export type { StepOptions } from "./steps.js";

@@ -129,6 +129,32 @@ export interface components {
             /** @description Paths that earlier calls changed in a sandbox that is not a workspace. */
             unrecorded?: string[] | null;
         };
+        /** @description The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`. */
+        Checkout: {
+            branch?: string | null;
+            /** @description False for a review, a fork and a replay. */
+            can_propose: boolean;
+            /** @description Null until the bridge has fetched it. It is the same in every attempt. */
+            commit?: string | null;
+            /** @description False for a review. */
+            is_turn: boolean;
+            /** Format: int32 */
+            issue_number?: number | null;
+            /**
+             * Format: int64
+             * @description The limit on their total size.
+             */
+            max_bytes: number;
+            /**
+             * Format: int64
+             * @description The limit on a proposal's changed files.
+             */
+            max_files: number;
+            patch?: components["schemas"]["EarlierPatch"] | null;
+            /** @description The issue, the earlier turns and this turn's message. */
+            prompt?: string | null;
+            repository: string;
+        };
         /** @description A claimed task. */
         ClaimedTask: {
             /** Format: int32 */
@@ -192,6 +218,15 @@ export interface components {
         /** @description A server at which an account was connected. */
         ConnectedTool: {
             server: string;
+        };
+        /** @description The unpublished change that a turn continues, as a file of an earlier turn. */
+        EarlierPatch: {
+            /** Format: uuid */
+            file_id: string;
+            /** @description The commit that it was made for. */
+            parent: string;
+            /** Format: uuid */
+            task_id: string;
         };
         /** @description The result of emitting an event. */
         EmittedEvent: {
@@ -348,6 +383,20 @@ export interface components {
             level?: components["schemas"]["LogLevel"];
             /** @description Cut at 8,192 characters. */
             message: string;
+        };
+        /** @description A change to the task's checkout. */
+        NewProposal: {
+            /** @description The text of a new pull request. It is cut at 20,000 characters. */
+            body?: string | null;
+            files: components["schemas"]["ProposedFile"][];
+            /** Format: uuid */
+            lease_token: string;
+            /** @description The commit of the checkout. */
+            parent: string;
+            /** @description The title of the commit, and of a new pull request. */
+            title?: string | null;
+            /** @description The id of the changed tree. */
+            tree: string;
         };
         /** @description A question to ask. */
         NewQuestion: {
@@ -597,6 +646,13 @@ export interface components {
             title: string;
             /** @example about:blank */
             type: string;
+        };
+        /** @description A changed path. A deletion has no mode and no blob. */
+        ProposedFile: {
+            blob?: string | null;
+            /** @example 100644 */
+            mode?: string | null;
+            path: string;
         };
         /** @description An open question. */
         Question: {

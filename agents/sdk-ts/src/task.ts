@@ -5,6 +5,7 @@ import { type GatewayOptions, gatewayOptions } from "./gateway.js";
 import { sha256 } from "./json.js";
 import type { Lease } from "./lease.js";
 import { unwatched } from "./members.js";
+import { type Checkout, type ProposalOptions, Repository } from "./proposals/repository.js";
 import type { Api } from "./schema.js";
 import { type StepOptions, Steps } from "./steps.js";
 import type { TaskLog } from "./task-log.js";
@@ -98,6 +99,7 @@ export class Task<Payload = unknown> {
   readonly log: TaskLog;
   readonly #lease: Lease;
   readonly #steps: Steps;
+  readonly #repository: Repository;
 
   constructor(lease: Lease) {
     const { task } = lease;
@@ -114,6 +116,7 @@ export class Task<Payload = unknown> {
     this.log = lease.logs.writer;
     this.#lease = lease;
     this.#steps = new Steps(lease);
+    this.#repository = new Repository(lease, this);
     leases.set(this, lease);
     unwatched.add(this);
   }
@@ -139,6 +142,25 @@ export class Task<Payload = unknown> {
    */
   workspace(options: WorkspaceOptions = {}): Promise<string> {
     return this.#lease.workspace.open(options);
+  }
+
+  /**
+   * Clones the task's repository into an empty folder, usually `task.workspace()`, and applies an earlier
+   * turn's unpublished change. Call it outside of steps and tools. Further calls in the same attempt
+   * change nothing, so it can be part of a workspace's `setup`. It needs git 2.31.
+   */
+  checkout(folder: string): Promise<Checkout> {
+    return this.#repository.checkout(folder);
+  }
+
+  /**
+   * Proposes the changes of a checkout as one commit, and throws `TaskWaits`. devart asks for approval,
+   * publishes the commit and finishes the task, without running the handler again. The call returns if
+   * nothing has changed, and in a fork or replay, which only stores `proposal.patch`. Files that a
+   * `.gitignore` names are left out.
+   */
+  propose(folder: string, options: ProposalOptions = {}): Promise<void> {
+    return this.#repository.propose(folder, options);
   }
 
   /**

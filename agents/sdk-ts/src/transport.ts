@@ -53,6 +53,11 @@ export class Transport {
     this.#fetch = (...parameters) => send(...parameters);
   }
 
+  /** Returns what another program needs to request a path. */
+  access(path: string): { url: string; headers: string[] } {
+    return { url: this.#url + path, headers: Object.entries(this.#credential).map((it) => it.join(": ")) };
+  }
+
   /** Returns the decoded response, which is undefined for status 204. A `Blob` is sent as it is. */
   request<T>(method: string, path: string, body?: object, options: RequestOptions = {}): Promise<T> {
     const read = async (it: Response) => (it.status === 204 ? undefined : await it.json()) as T;

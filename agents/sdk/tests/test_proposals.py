@@ -136,6 +136,9 @@ def test_the_next_turn_gets_an_unpublished_change(
     assert checkout.conflicts == conflicts
     assert note in checkout.prompt
     assert ("mine" in (folder / "a").read_text()) == has_change
+    if conflicts and has_change:
+        with pytest.raises(StepRefused, match="conflict markers in a"):
+            repo.client.propose(task, folder)
 
 
 @pytest.mark.parametrize(

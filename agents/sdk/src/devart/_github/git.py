@@ -10,6 +10,7 @@ from pathlib import Path
 
 from devart._core.errors import TaskFailed
 from devart._transport.proxies import is_loopback
+from devart._transport.transport import _credential
 
 _TIMEOUT_SECONDS = 1800
 _INHERITED = re.compile(r"PATH|SYSTEMROOT|GIT_SSL_\w+|SSL_CERT_\w+|\w+_PROXY", re.IGNORECASE)
@@ -55,10 +56,11 @@ class Git:
             cause = error.stderr.decode(errors="replace").strip()[-2000:]
             raise TaskFailed(f"git {arguments[0]} failed: {cause}") from None
 
-    def fetch(self, url: str, token: str, commit: str) -> None:
+    def fetch(self, url: str, key: str, commit: str) -> None:
         """Fetch a commit and its history from devart's git proxy."""
+        [(header, value)] = _credential(key).items()
         config = {
-            "http.extraHeader": f"Authorization: Bearer {token}",
+            "http.extraHeader": f"{header}: {value}",
             "http.followRedirects": "false",
         }
         if is_loopback(url):

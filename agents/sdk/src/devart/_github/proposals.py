@@ -107,7 +107,7 @@ class Proposals(Turns):
 
         Raises:
             TaskWaits: devart has the proposal. Let it propagate.
-            TaskFailed: the change is over the limits, or a tool or step is running.
+            TaskFailed: the change is over the limits or has conflict markers, or a tool runs.
         """
         root, attempt = Path(folder).resolve(), task.attempt_state
         texts = {"title": title, "body": body}
@@ -144,6 +144,8 @@ class Proposals(Turns):
                 return None
             if patch := change.patch():
                 self.write_file("proposal.patch", patch, task=task)
+                if (paths := _checkouts(task)[root].conflicts) and b"\n+<<<<<<< ours" in patch:
+                    raise _refusal(task, f"resolve the conflict markers in {', '.join(paths)}")
             if not source["can_propose"]:
                 if not patch:
                     raise TaskFailed("the patch is over the limit of 25 MiB", retryable=False)

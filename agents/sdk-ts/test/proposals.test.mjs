@@ -1,0 +1,94 @@
+// Real git, tasks, files and workspaces. The routes that need GitHub are mocks.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFile, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { test } from "node:test";
+import { TaskFailed } from "devart";
+import { admin, assertTask, register, setting } from "./support.mjs";
+
+const env = { PATH: process.env.PATH, EMAIL: "ada@example.com", GIT_AUTHOR_NAME: "Ada", GIT_COMMITTER_NAME: "Ada" };
+const sh = (cwd, script) => execFileSync("sh", ["-ec", script], { cwd, env, encoding: "utf8", stdio: "pipe" }).trim();
+
+async function repository(t) {
+  const origin = mkdtempSync(`${tmpdir()}/devart-origin-`);
+  const server = createServer(({ url }, response) => {
+    const file = `${origin}/.git/${url.split("/git/")[1].split("?")[0]}`;
+    readFile(file, (error, content) => response.writeHead(error ? 404 : 200).end(content));
+  }).listen(0, "127.0.0.1");
+  t.after(() => server.close(() => rmSync(origin, { recursive: true })));
+  await once(server, "listening");
+  const apiUrl = `http://127.0.0.1:${server.address().port}`;
+  const source = { branch: "devart/issue-1", prompt: "Fix it.", is_turn: true, can_propose: true, max_files: 9, max_bytes: 999 };
+  const push = (script) => {
+    source.commit = sh(origin, `${script}; git add -A; git commit -qm change; git update-server-info; git rev-parse HEAD`);
+  };
+  push("git init -q; echo a >a; echo b >b; echo '*.log' >.gitignore");
+  const proposals = [];
+  const agent = await register({
+    apiUrl,
+    async fetch(url, init) {
+      if (url.endsWith("/checkout")) return Response.json(source);
+      if (url.endsWith("/earlier")) return new Response(source.patch.text, { headers: { "Content-Type": "application/octet-stream" } });
+      if (!url.endsWith("/proposal")) return fetch(url.replace(apiUrl, setting("DEVART_API_URL")), init);
+      proposals.push(JSON.parse(init.body));
+      return Response.json({ state: "inspecting", error: null });
+    },
+  });
+  return { ...agent, origin, source, push, proposals };
+}
+
+test("a replayed change is proposed without the folder's git configuration", async (t) => {
+  const { create, run, push, origin, proposals } = await repository(t);
+  push("git init -q lib; git -C lib commit -q --allow-empty -m lib");
+  const id = await create();
+  let tree;
+  const handler = async (task) => {
+    const folder = await task.workspace({ setup: (it) => task.checkout(it) });
+    assert.equal((await task.checkout(folder)).prompt, "Fix it.");
+    const edit = "git rm -q b; git commit -qm own; chmod +x a; ln -s a ü; touch x.log; git add -A; git write-tree";
+    tree = await task.step("edit", () => sh(folder, edit));
+    if (task.attempt === 1) throw new TaskFailed("interrupted", { retryable: false });
+    sh(folder, `cp -r ${origin}/lib .; for it in . lib; do git -C $it config core.fsmonitor 'touch ${origin}/ran; false'; done`);
+    await task.propose(folder, { body: "Fixed." });
+    tree = "the handler went on";
+  };
+  await run(handler);
+  await assertTask(id, { last_error: "interrupted" });
+  await admin("POST", `/tasks/${id}/retry`);
+  await run(handler);
+  assert.deepEqual(proposals[0].files.map((it) => [it.path, it.mode]), [["a", "100755"], ["b", null], ["ü", "120000"]]);
+  assert.equal(proposals[0].tree, tree);
+  assert.ok(!existsSync(`${origin}/ran`));
+});
+
+test("a checkout names its conflicts, and without a change the handler goes on", async (t) => {
+  const { create, run, push, origin, source } = await repository(t);
+  source.patch = { task_id: "1", file_id: "earlier", text: `${sh(origin, "echo mine >a; git diff --full-index")}\n` };
+  push("echo theirs >a");
+  const id = await create();
+  await run(async (task) => {
+    const folder = await task.workspace();
+    const { prompt, conflicts } = await task.checkout(folder);
+    assert.match(prompt, /must resolve in: a/);
+    sh(folder, "grep mine a; echo theirs >a; rm -rf .git");
+    await task.propose(folder);
+    return conflicts;
+  });
+  await assertTask(id, { status: "DONE", result: ["a"] });
+});
+
+test("a change over the limit fails the task and keeps its patch", async (t) => {
+  const { create, run } = await repository(t);
+  const id = await create();
+  await run(async (task) => {
+    const folder = await task.workspace();
+    await task.checkout(folder);
+    sh(folder, "mkdir out; seq 999 >out/a");
+    await task.propose(folder);
+  });
+  assert.match((await assertTask(id, { status: "FAILED" })).last_error, /3888 bytes.*out \(3888\)/);
+  assert.deepEqual((await admin("GET", `/tasks/${id}/files`)).items.map((it) => it.name), ["proposal.patch"]);
+});
