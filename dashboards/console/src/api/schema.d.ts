@@ -4791,6 +4791,43 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/proposals/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a proposal */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Proposal"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/rate-limits": {
         parameters: {
             query?: never;
@@ -6932,6 +6969,47 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/checkout": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Get a task's checkout */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["CheckoutRequest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Checkout"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/children": {
         parameters: {
             query?: never;
@@ -7364,6 +7442,43 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/issue": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a task's issue */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Issue"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/logs": {
         parameters: {
             query?: never;
@@ -7652,6 +7767,47 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["Stop"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/proposal": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Propose a change */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewProposal"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["StoredProposal"];
                     };
                 };
             };
@@ -11278,6 +11434,7 @@ export interface webhooks {
                 content: {
                     "application/json": {
                         data: {
+                            is_fork: boolean;
                             message: string;
                             project: string;
                             reason: null | string;
@@ -11349,6 +11506,7 @@ export interface webhooks {
                 content: {
                     "application/json": {
                         data: {
+                            is_fork: boolean;
                             message: string;
                             project: string;
                             reason: null | string;
@@ -11420,6 +11578,7 @@ export interface webhooks {
                 content: {
                     "application/json": {
                         data: {
+                            is_fork: boolean;
                             message: string;
                             project: string;
                             reason: null | string;
@@ -11495,6 +11654,7 @@ export interface webhooks {
                             /** Format: double */
                             attempt: number;
                             error: null | string;
+                            is_fork: boolean;
                             message: string;
                             parent_task_id: null | string;
                             project: string;
@@ -11572,6 +11732,7 @@ export interface webhooks {
                             /** Format: double */
                             attempt: number;
                             error: null | string;
+                            is_fork: boolean;
                             message: string;
                             parent_task_id: null | string;
                             project: string;
@@ -11649,6 +11810,7 @@ export interface webhooks {
                             /** Format: double */
                             attempt: number;
                             error: null | string;
+                            is_fork: boolean;
                             message: string;
                             parent_task_id: null | string;
                             project: string;
@@ -11726,6 +11888,7 @@ export interface webhooks {
                             /** Format: double */
                             attempt: number;
                             error: null | string;
+                            is_fork: boolean;
                             message: string;
                             parent_task_id: null | string;
                             project: string;
@@ -12517,6 +12680,37 @@ export interface components {
          * @enum {string}
          */
         CheckConclusion: "success" | "failure" | "neutral" | "cancelled" | "timed_out" | "action_required";
+        /** @description The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`. */
+        Checkout: {
+            branch: string | null;
+            /** @description False for a review, a fork and a replay. */
+            can_propose: boolean;
+            /** @description Null until the bridge has fetched it. It is the same in every attempt. */
+            commit: string | null;
+            /** @description False for a review. */
+            is_turn: boolean;
+            /** Format: int32 */
+            issue_number: number | null;
+            /**
+             * Format: int64
+             * @description The limit on their total size.
+             */
+            max_bytes: number;
+            /**
+             * Format: int64
+             * @description The limit on a proposal's changed files.
+             */
+            max_files: number;
+            patch: components["schemas"]["EarlierPatch"] | null;
+            /** @description The issue, the earlier turns and this turn's message. */
+            prompt: string | null;
+            repository: string;
+        };
+        /** @description The attempt that needs a checkout. */
+        CheckoutRequest: {
+            /** Format: uuid */
+            lease_token: string;
+        };
         /**
          * @description The status of a check.
          * @enum {string}
@@ -12762,6 +12956,25 @@ export interface components {
              */
             user_code: string;
         };
+        /** @description The change to one file. */
+        DiffFile: {
+            /** Format: int64 */
+            additions: number;
+            /** Format: int64 */
+            deletions: number;
+            mode: string | null;
+            old_mode: string | null;
+            /** @description `binary` or `too_large`. Added text is never omitted. */
+            omitted: string | null;
+            /** @description The hunks of a unified diff. Null if they are omitted, or the content is unchanged. */
+            patch: string | null;
+            path: string;
+            previous_path: string | null;
+            /** Format: int64 */
+            size: number | null;
+            /** @description `added`, `modified`, `deleted` or `renamed`. */
+            status: string;
+        };
         /**
          * @description The side of the diff that the line numbers refer to.
          * @enum {string}
@@ -12877,6 +13090,15 @@ export interface components {
              *     offered to other agents, and to this one later.
              */
             task_status: string | null;
+        };
+        /** @description The unpublished change that a turn continues, as a file of an earlier turn. */
+        EarlierPatch: {
+            /** Format: uuid */
+            file_id: string;
+            /** @description The commit that it was made for. */
+            parent: string;
+            /** Format: uuid */
+            task_id: string;
         };
         /** @description The result of emitting an event. */
         EmittedEvent: {
@@ -13248,6 +13470,9 @@ export interface components {
         };
         /** @description A rule that turns repository events into tasks or runs. */
         GithubRule: {
+            budget_usd: components["schemas"]["Usd"] | null;
+            /** @description For `pull_request`: whether a review may fetch the repository. */
+            checkout: boolean;
             created_at: components["schemas"]["Timestamp"];
             /**
              * @description GitHub's name for the event, with an action if the rule is limited to one: `issues.opened`.
@@ -13256,6 +13481,10 @@ export interface components {
             event: string;
             /** Format: uuid */
             id: string;
+            /** @description For `work`: the label that starts it. */
+            label: string | null;
+            /** @description For `work`: whether each proposal needs approval. */
+            needs_approval: boolean;
             /** @description Priority of the task, or of the workflow's task templates that set none. */
             priority: components["schemas"]["TaskPriority"];
             /**
@@ -13440,6 +13669,25 @@ export interface components {
             is_mailed: boolean;
             role: components["schemas"]["AppRole"] | null;
         };
+        /** @description An issue with its pull request and the turns of their conversation. */
+        Issue: {
+            branch: string;
+            conversation: string;
+            /** @description The cost of all turns. */
+            cost_usd: components["schemas"]["Usd"];
+            /** Format: int32 */
+            number: number;
+            /** Format: int32 */
+            pull_number: number | null;
+            /** @description `open`, `closed` or `merged`. */
+            pull_state: string | null;
+            pull_url: string | null;
+            repository: string;
+            title: string;
+            /** @description Oldest first. */
+            turns: components["schemas"]["IssueTurn"][];
+            url: string | null;
+        };
         /** @description A key with its secret, which is shown only once. */
         IssuedGatewayKey: {
             api_key: string;
@@ -13456,6 +13704,20 @@ export interface components {
             api_key: string;
             expires_at: components["schemas"]["Timestamp"] | null;
             key_id: string;
+        };
+        /** @description A turn of an issue's conversation, with its last proposal. */
+        IssueTurn: {
+            cost_usd: components["schemas"]["Usd"];
+            created_at: components["schemas"]["Timestamp"];
+            /** @description Its cause: `label`, `comment`, `review`, `checks`, `revision` or `outdated`. */
+            kind: string;
+            /** Format: uuid */
+            proposal_id: string | null;
+            proposal_state: components["schemas"]["ProposalState"] | null;
+            sender: string | null;
+            status: components["schemas"]["TaskStatus"];
+            /** Format: uuid */
+            task_id: string;
         };
         /** @description A version of a workflow or an agent. Only its status can change. */
         Item: {
@@ -14112,17 +14374,20 @@ export interface components {
         };
         /** @description A rule. Replaces any rule for the same repositories and event. */
         NewGithubRule: {
+            budget_usd?: components["schemas"]["Usd"] | null;
+            /** @description For `pull_request`: true lets a review fetch the repository. */
+            checkout?: boolean | null;
             /**
-             * @description `pull_request`, or GitHub's name for another event that devart does not handle itself, such
-             *     as `push`. Add an action to match only that action: `issues.opened`.
+             * @description `pull_request`, `work`, or GitHub's name for an event that devart does not handle itself,
+             *     such as `push`. Add an action to match only that action: `issues.opened`.
              * @default pull_request
              */
             event?: string;
-            /**
-             * @description Priority of the task, or of the workflow's task templates that set none.
-             * @default CRITICAL
-             */
-            priority?: components["schemas"]["TaskPriority"];
+            /** @description For `work`: the label that starts it, by default `devart`. */
+            label?: string | null;
+            /** @description For `work`: false publishes proposals without approval. Policies still apply. */
+            needs_approval?: boolean | null;
+            priority?: components["schemas"]["TaskPriority"] | null;
             /**
              * @description `owner/name`, `owner/*` or `*`.
              * @example octocat/*
@@ -14272,6 +14537,20 @@ export interface components {
             /** @example support */
             name: string;
             period?: components["schemas"]["BudgetPeriod"] | null;
+        };
+        /** @description A change to the task's checkout. */
+        NewProposal: {
+            /** @description The text of a new pull request. It is cut at 20,000 characters. */
+            body?: string | null;
+            files: components["schemas"]["ProposedFile"][];
+            /** Format: uuid */
+            lease_token: string;
+            /** @description The commit of the checkout. */
+            parent: string;
+            /** @description The title of the commit, and of a new pull request. */
+            title?: string | null;
+            /** @description The id of the changed tree. */
+            tree: string;
         };
         /** @description A question to ask. */
         NewQuestion: {
@@ -15158,6 +15437,9 @@ export interface components {
         Page_GithubRule: {
             /** @description At most `limit` items; fewer if they are large. */
             items: {
+                budget_usd: components["schemas"]["Usd"] | null;
+                /** @description For `pull_request`: whether a review may fetch the repository. */
+                checkout: boolean;
                 created_at: components["schemas"]["Timestamp"];
                 /**
                  * @description GitHub's name for the event, with an action if the rule is limited to one: `issues.opened`.
@@ -15166,6 +15448,10 @@ export interface components {
                 event: string;
                 /** Format: uuid */
                 id: string;
+                /** @description For `work`: the label that starts it. */
+                label: string | null;
+                /** @description For `work`: whether each proposal needs approval. */
+                needs_approval: boolean;
                 /** @description Priority of the task, or of the workflow's task templates that set none. */
                 priority: components["schemas"]["TaskPriority"];
                 /**
@@ -16707,6 +16993,57 @@ export interface components {
         Projects: {
             items: components["schemas"]["Project"][];
         };
+        /** @description A stored change to a repository. */
+        Proposal: {
+            /** Format: int64 */
+            additions: number;
+            /** Format: uuid */
+            approval_id: string | null;
+            /** @description The agent's summary. */
+            body: string;
+            commit: string | null;
+            /** @description The cost of its turn. */
+            cost_usd: components["schemas"]["Usd"];
+            created_at: components["schemas"]["Timestamp"];
+            /** Format: int64 */
+            deletions: number;
+            /** @description The SHA-256 of the change, its title and its body. */
+            digest: string;
+            /** @description Why it was not published. */
+            error: string | null;
+            /** @description The diff against GitHub's parent. Null until the bridge has derived it. */
+            files: components["schemas"]["DiffFile"][] | null;
+            /** Format: uuid */
+            id: string;
+            issue: components["schemas"]["Issue"];
+            /** @description The message of the first turn. */
+            issue_text: string | null;
+            /** @description The message of its turn. */
+            message: string | null;
+            opens_pull_request: boolean;
+            parent: string;
+            /**
+             * Format: uuid
+             * @description The task's file with the agent's own patch.
+             */
+            patch_file_id: string | null;
+            state: components["schemas"]["ProposalState"];
+            /** Format: uuid */
+            task_id: string;
+            title: string;
+        };
+        /**
+         * @description The first three states are open. A later turn continues a returned or outdated proposal.
+         * @enum {string}
+         */
+        ProposalState: "inspecting" | "pending" | "publishing" | "published" | "returned" | "outdated" | "rejected" | "refused" | "withdrawn";
+        /** @description A changed path. A deletion has no mode and no blob. */
+        ProposedFile: {
+            blob?: string | null;
+            /** @example 100644 */
+            mode?: string | null;
+            path: string;
+        };
         /** @description The sign-in providers. */
         Providers: {
             email: boolean;
@@ -17835,6 +18172,13 @@ export interface components {
          * @enum {string}
          */
         StopScope: "all" | "agent" | "service" | "run" | "task";
+        /** @description A stored proposal. If it is refused, its task has failed with `error`. */
+        StoredProposal: {
+            error: string | null;
+            /** Format: uuid */
+            id: string;
+            state: components["schemas"]["ProposalState"];
+        };
         /** @description A server-sent event of a task's stream. */
         StreamEvent: {
             /** @description JSON text. */

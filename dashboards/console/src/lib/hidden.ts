@@ -10,14 +10,18 @@ export interface Piece {
 const invisible =
   /((?![\n\t\u200d\ufe0f])[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}]|(?<![\p{Extended_Pictographic}\p{Emoji_Modifier}\ufe0f])\u200d|(?<!\p{Extended_Pictographic})\ufe0f(?!\u20e3))\1*/gu;
 
+/** In a line of code or a path, joiners, line breaks and unusual spaces count too. */
+export const hiddenInCode =
+  /((?![\t \ufe0f])[\p{Cc}\p{Cf}\p{Cs}\p{Z}\p{DI}\u2800]|(?<!\p{Extended_Pictographic})\ufe0f)\1*/gu;
+
 /**
  * A text with what is hidden in it set apart. A mark of direction can make a command read as another one, so
  * whoever decides about it has to see the mark.
  */
-export function pieces(text: string): Piece[] {
+export function pieces(text: string, hidden = invisible): Piece[] {
   const found: Piece[] = [];
   let end = 0;
-  for (const match of text.matchAll(invisible)) {
+  for (const match of text.matchAll(hidden)) {
     if (match.index > end) found.push(visible(text.slice(end, match.index)));
     const one = match[1] ?? match[0];
     found.push({ text: match[0], code: codeOf(one), times: match[0].length / one.length });

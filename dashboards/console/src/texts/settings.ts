@@ -22,7 +22,7 @@ export const texts = {
     repositoryMissing: "Enter a repository.",
     event: "Event",
     eventHint:
-      "A GitHub event such as pull_request, push or issues.opened. The App must subscribe to it.",
+      "A GitHub event such as pull_request, push or issues.opened, or work to turn issues into pull requests. The App must subscribe to its events.",
     eventMissing: "Enter an event.",
     becomes: "Creates",
     kinds: { workflow: "A workflow run", task: "A task" },
@@ -41,6 +41,18 @@ export const texts = {
     trust: "Trust users with push access",
     trustHint:
       "Their pull requests are trusted, so agents can take external actions without approval. Pull requests from forks are never trusted.",
+    label: "Label",
+    labelHint: "A user with write access starts the work with this label, or with a /devart comment.",
+    labelMissing: "Enter a label.",
+    labelled: (label: string) => `Label: ${label}`,
+    budget: "Budget of each turn",
+    perTurn: "a turn",
+    approval: "Require approval of each proposal",
+    approvalHint: "Without approval, the agent's code runs unread in CI, with the repository's secrets. Policies still apply.",
+    noApproval: "No approval",
+    checkout: "Let the agent clone the repository",
+    checkoutHint: "The agent can read the whole repository and its history, but cannot push.",
+    hasCheckout: "Checkout",
     connect: "Connect GitHub",
     connectBody:
       "A GitHub App sends pull requests to devart and posts its reviews and check runs. To set one up, run this on the server with devart's public URL:",

@@ -79,6 +79,7 @@ export const texts = {
   connection: "Account needed",
   callLimit: "Limit on calls",
   toolCall: "Tool call",
+  proposal: "Proposal",
   callInDoubt: "May have run already",
   askedBy: (policies: readonly string[]) => `${policies.length === 1 ? "Policy" : "Policies"}: ${policies.join(", ")}`,
   repeatedCall: "Possible repeat",

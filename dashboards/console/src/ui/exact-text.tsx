@@ -1,6 +1,6 @@
 import { useMemo } from "react";
 import type { Schemas } from "@/api";
-import { pieces, spelledOut } from "@/lib/hidden";
+import { type Piece, pieces, spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { Callout } from "./callout";
 import { Copy } from "./copy";
@@ -30,26 +30,27 @@ export function ExactText({ action, pageSize }: { action: Schemas["Action"]; pag
           dir="ltr"
           className="min-h-9 py-2 pr-10 pl-3 font-mono text-xs leading-5 wrap-anywhere whitespace-pre-wrap"
         >
-          {found.length > MOST_PIECES
-            ? spelledOut(shown)
-            : found.length === 0
-              ? shown
-              : found.map((piece, at) =>
-                  piece.code === null ? (
-                    piece.text
-                  ) : (
-                    <mark key={at} className="rounded bg-person-soft px-1 text-person">
-                      {piece.code}
-                      {piece.times > 1 && ` × ${piece.times}`}
-                    </mark>
-                  ),
-                )}
+          {found.length > MOST_PIECES ? spelledOut(shown) : found.length === 0 ? shown : <Pieces found={found} />}
         </pre>
         <div className="absolute top-1 right-1 rounded bg-sunken">
           <Copy text={text} />
         </div>
       </div>
     </div>
+  );
+}
+
+/** Text whose invisible characters are replaced by their codes. */
+export function Pieces({ found }: { found: readonly Piece[] }) {
+  return found.map((piece, at) =>
+    piece.code === null ? (
+      piece.text
+    ) : (
+      <mark key={at} className="rounded bg-person-soft px-1 text-person">
+        {piece.code}
+        {piece.times > 1 && ` × ${piece.times}`}
+      </mark>
+    ),
   );
 }
 

@@ -15,18 +15,22 @@ export function useTextPages(text: string, size = PAGE_CHARACTERS) {
   const edge = (at: number) => ((text.codePointAt(at - 1) ?? 0) > 0xffff ? at - 1 : at);
   return {
     shown: text.slice(edge((page - 1) * size), edge(page * size)),
-    pager: (
-      <div className="flex flex-wrap items-center gap-2 border-b py-1 pr-10 pl-3">
-        <span role="status" className="tabular grow text-xs font-medium text-person">
-          {texts.textPage(page, count)}
-        </span>
-        <Button size="sm" onClick={() => turnTo(page - 1 || count)}>
-          {texts.previousPage}
-        </Button>
-        <Button size="sm" onClick={() => turnTo((page % count) + 1)}>
-          {texts.nextPage}
-        </Button>
-      </div>
-    ),
+    pager: <Pager page={page} count={count} turnTo={turnTo} />,
   };
+}
+
+export function Pager({ page, count, turnTo }: { page: number; count: number; turnTo: (page: number) => void }) {
+  return (
+    <div className="flex flex-wrap items-center gap-2 border-b py-1 pr-10 pl-3">
+      <span role="status" className="tabular grow text-xs font-medium text-person">
+        {texts.textPage(page, count)}
+      </span>
+      <Button size="sm" onClick={() => turnTo(page - 1 || count)}>
+        {texts.previousPage}
+      </Button>
+      <Button size="sm" onClick={() => turnTo((page % count) + 1)}>
+        {texts.nextPage}
+      </Button>
+    </div>
+  );
 }

@@ -46,6 +46,11 @@ export function toolOf({ approval }: Pick<InboxItem, "approval">): { name: strin
   return tool && tool_call_id ? { name: tool, callId: tool_call_id } : null;
 }
 
+/** The id of the proposal that an approval would publish, if any. */
+export function proposalOf({ approval }: Pick<InboxItem, "approval">): string | null {
+  return ((approval?.detail ?? {}) as { proposal_id?: string }).proposal_id ?? null;
+}
+
 /** The policies that ask in a request, as they were when it was made. Empty for any other request. */
 export function policiesOf({ approval }: Pick<InboxItem, "approval">): { name: string; reason: string }[] {
   return ((approval?.detail ?? {}) as { policies?: { name: string; reason: string }[] }).policies ?? [];
@@ -63,6 +68,7 @@ export function matterWord(item: Pick<InboxItem, "kind" | "approval" | "question
   if (item.replay_question) return item.replay_question.kind === "changed" ? texts.changedAttempt : texts.repeatedCall;
   const policies = policiesOf(item).map(({ name }) => name);
   if (policies.length > 0) return texts.askedBy(policies);
+  if (proposalOf(item)) return texts.proposal;
   if (!toolOf(item)) return texts.matters[matterOf(item)];
   return item.approval?.subject === "step" ? texts.callInDoubt : texts.toolCall;
 }
@@ -76,6 +82,7 @@ export function itemTitle(item: InboxItem): string {
   const { approval } = item;
   if (item.kind === "stop") return texts.stops[item.title?.split(" ")[0] ?? ""] ?? texts.paused;
   if (item.question) return firstLine(item.question.text) ?? matterWord(item);
+  if (proposalOf(item) && item.title) return spelledOut(item.title);
   if (item.call) return spelledOut(item.call);
   if (item.replay_question) return spelledOut([filled(item.title), item.replay_question.text].filter(Boolean).join(": "));
   const written = typeof approval?.action === "string" ? firstLine(approval.action) : null;

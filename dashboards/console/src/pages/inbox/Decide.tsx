@@ -2,9 +2,10 @@ import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState 
 import { isSameJson, type Schemas, useMe, useQuery } from "@/api";
 import { useKeys } from "@/app";
 import { texts } from "@/texts/inbox";
+import { texts as proposals } from "@/texts/proposals";
 import { Button, Combobox, JsonInput, Keys, Labelled, MoneyInput, SchemaFields, Textarea } from "@/ui";
 import { variablesOf } from "@/ui/variables";
-import type { InboxItem } from "@/ui/waiting";
+import { type InboxItem, proposalOf } from "@/ui/waiting";
 import { answerForm } from "./answer-form";
 import { refusalOf } from "./budget";
 import { type Choice, needsTask } from "./choices";
@@ -153,7 +154,8 @@ function Reason(props: DecideProps & { choice: Choice }) {
       : item.objection
         ? texts.reasonWithdraw
         : texts.reasonNo;
-  const hint = choice.wish === "back" ? texts.reasonBackHint : texts.reasonNoHint;
+  const backHint = proposalOf(item) ? proposals.reviseHint : texts.reasonBackHint;
+  const hint = choice.wish === "back" ? backHint : texts.reasonNoHint;
   return (
     <Frame
       props={props}

@@ -4,8 +4,10 @@ import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Account, useCommands, useOpen } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
+import { texts as proposals } from "@/texts/proposals";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
-import { callLimitOf, type InboxItem, itemTitle, matterMark, matterWord, policiesOf, toolOf } from "@/ui/waiting";
+import { useProposal } from "@/ui/proposal";
+import { callLimitOf, type InboxItem, itemTitle, matterMark, matterWord, policiesOf, proposalOf, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
 import { Decide } from "./Decide";
@@ -13,6 +15,7 @@ import { isAboutTask, taskIdOf } from "./matters";
 import { NoApprovers } from "./NoApprovers";
 import { endsSoon } from "./order";
 import { PoliciesAsking } from "./PoliciesAsking";
+import { ProposalAsked } from "./ProposalAsked";
 import { ReplayAsked } from "./ReplayAsked";
 import type { Answer } from "./send";
 import { useToolCall } from "./use-tool-call";
@@ -31,9 +34,13 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
   const can = useCan();
   const choices = choicesOf(item, can("supervisor"));
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
+  const proposalId = proposalOf(item);
+  const change = useProposal(proposalId);
+  const proposal = change.data?.proposal;
+  const byDiff = proposalId && !proposal?.files ? proposals.notLoaded : null;
   const tool = toolOf(item);
-  const call = useToolCall(tool?.callId);
-  const blocked = byTask ?? (tool && !call.data ? texts.argumentsNotRead : null);
+  const call = useToolCall(proposalId ? undefined : tool?.callId);
+  const blocked = byTask ?? byDiff ?? (tool && !proposalId && !call.data ? texts.argumentsNotRead : null);
   const question = item.replay_question;
   const warnings = tool && !question && item.approval ? warningsOf(item.approval) : [];
   const noApprovers = item.lacks_approvers && <NoApprovers quorum={item.approval?.quorum ?? 1} />;
@@ -63,7 +70,7 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
   return (
     <article aria-label={itemTitle(item)} className="flex min-h-0 grow flex-col">
       <div ref={scroller} className="scroll-slim min-h-0 grow overflow-y-auto">
-        <div className="flex max-w-3xl flex-col gap-6 px-4 py-5 sm:px-6">
+        <div className={cx("flex flex-col gap-6 px-4 py-5 sm:px-6", proposalId ? "max-w-5xl" : "max-w-3xl")}>
           <Head item={item} />
           {warnings.map(({ title, text }) => (
             <Callout key={title} tone="person" title={title}>
@@ -74,13 +81,13 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
           {/* In the footer, it would cover the evidence on a phone. */}
           {choices.some(({ objection }) => objection) && noApprovers}
           {item.approval && policiesOf(item).length > 0 && <PoliciesAsking approval={item.approval} />}
-          {item.approval && <Facts item={item} approval={item.approval} task={task} />}
-          {item.trust === "external" && (
+          {item.approval && <Facts item={proposal ? { ...item, cost_usd: proposal.cost_usd } : item} approval={item.approval} task={task} />}
+          {item.trust === "external" && !proposalId && (
             <Callout tone="person" title={texts.externalTitle}>
               {texts.externalBody(task?.repository)}
             </Callout>
           )}
-          <Content item={item} task={task} isLoading={isLoading} />
+          {proposalId ? <ProposalAsked query={change} /> : <Content item={item} task={task} isLoading={isLoading} />}
         </div>
       </div>
       <footer className="relative shrink-0 border-t bg-surface px-4 py-3 sm:px-6">

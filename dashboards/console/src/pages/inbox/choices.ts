@@ -1,7 +1,8 @@
 import { texts as connections } from "@/texts/connections";
 import { texts } from "@/texts/inbox";
+import { texts as proposals } from "@/texts/proposals";
 import type { InboxItem } from "@/ui/waiting";
-import { callLimitOf, matterOf, toolOf } from "@/ui/waiting";
+import { callLimitOf, matterOf, proposalOf, toolOf } from "@/ui/waiting";
 import { stopOf } from "./matters";
 
 /** The names of the answers to a question about changed or repeated work. */
@@ -93,7 +94,7 @@ function votes(item: InboxItem): Choice[] {
   const yes = isCallLimit ? texts.allowCalls : (texts.approve[matterOf(item)] ?? texts.approveOther);
   const [again, happened] = toolOf(item) ? [texts.callAgain, texts.callHappened] : [texts.beginAgain, texts.happened];
   return [
-    may("approve") && choice("yes", wasTried ? again : yes),
+    may("approve") && choice("yes", wasTried ? again : proposalOf(item) ? proposals.approve : yes),
     may("approve") && (subject === "budget" || subject === "allowance") && !isCallLimit && choice("amount", texts.changeAmount, "amount"),
     may("approve") && wasTried && choice("happened", happened, "result"),
     may("substitute") && !isCallLimit && choice("other", texts.substitute, "service"),

@@ -2,9 +2,9 @@ import { useMemo } from "react";
 import { api } from "@/api";
 import { useNames } from "@/app";
 import { texts } from "@/texts/settings";
-import { Checkbox, Combobox, Field, FormDialog, Input, Select, useForm } from "@/ui";
+import { Checkbox, Combobox, Field, FormDialog, Input, MoneyInput, Select, useForm } from "@/ui";
 import { loadWorkflows } from "@/ui/workflow-input";
-import { bodyOf, gapsOf, type Rule, valuesOf } from "./rule";
+import { bodyOf, gapsOf, isWork, type Rule, valuesOf, withEvent } from "./rule";
 
 const { rules: words } = texts;
 
@@ -35,6 +35,12 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
     () => [...capabilities].map(([value, label]) => ({ value, label })),
     [capabilities],
   );
+  const flag = (name: "isTrusted" | "needs_approval" | "checkout", label: string, hint: string) => (
+    <div className="flex flex-col gap-1">
+      <Checkbox label={label} value={form.values[name]} onChange={(value) => form.set({ [name]: value })} />
+      <p className="text-xs text-muted">{hint}</p>
+    </div>
+  );
   return (
     <FormDialog
       open
@@ -51,12 +57,29 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
       </Field>
       <Field form={form} name="event" label={words.event} hint={words.eventHint}>
         {(bind) => (
-          <Input {...bind} disabled={rule !== null} maxLength={200} className="font-mono" />
+          <Input
+            {...bind}
+            onChange={(event) => form.set(withEvent(form.values, event))}
+            disabled={rule !== null}
+            maxLength={200}
+            className="font-mono"
+          />
         )}
       </Field>
-      <Field form={form} name="becomes" label={words.becomes}>
-        {(bind) => <Select {...bind} options={kinds} />}
-      </Field>
+      {isWork(form.values) ? (
+        <>
+          <Field form={form} name="label" label={words.label} hint={words.labelHint}>
+            {(bind) => <Input {...bind} maxLength={50} />}
+          </Field>
+          <Field form={form} name="budget_usd" label={words.budget} optional>
+            {(bind) => <MoneyInput {...bind} />}
+          </Field>
+        </>
+      ) : (
+        <Field form={form} name="becomes" label={words.becomes}>
+          {(bind) => <Select {...bind} options={kinds} />}
+        </Field>
+      )}
       {form.values.becomes === "workflow" ? (
         <Field
           form={form}
@@ -79,14 +102,8 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
       >
         {(bind) => <Select {...bind} options={priorities} />}
       </Field>
-      <div className="flex flex-col gap-1">
-        <Checkbox
-          label={words.trust}
-          value={form.values.isTrusted}
-          onChange={(isTrusted) => form.set({ isTrusted })}
-        />
-        <p className="text-xs text-muted">{words.trustHint}</p>
-      </div>
+      {isWork(form.values) ? flag("needs_approval", words.approval, words.approvalHint) : flag("isTrusted", words.trust, words.trustHint)}
+      {form.values.event.trim() === "pull_request" && flag("checkout", words.checkout, words.checkoutHint)}
     </FormDialog>
   );
 }

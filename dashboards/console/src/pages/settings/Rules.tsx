@@ -14,13 +14,14 @@ import {
   ErrorState,
   IconButton,
   Menu,
+  Money,
   News,
   Skeleton,
   Table,
   useAction,
   useConfirm,
 } from "@/ui";
-import { inOrder, type Rule } from "./rule";
+import { inOrder, isWork, type Rule } from "./rule";
 import { RuleForm } from "./RuleForm";
 
 const { rules: words } = texts;
@@ -106,10 +107,18 @@ const columns: Column<Rule>[] = [
     id: "how",
     header: words.how,
     width: "",
-    cell: ({ priority, trust }) => (
-      <span className="flex gap-1">
+    cell: ({ event, priority, trust, label, budget_usd, needs_approval, checkout }) => (
+      <span className="flex flex-wrap gap-1">
         <Badge>{words.priorities[priority]}</Badge>
         {trust === "internal" && <Badge tone="amber">{words.trusted}</Badge>}
+        {isWork({ event }) && label && <Badge>{words.labelled(label)}</Badge>}
+        {budget_usd !== null && (
+          <Badge>
+            <Money usd={budget_usd} /> {words.perTurn}
+          </Badge>
+        )}
+        {isWork({ event }) && !needs_approval && <Badge tone="amber">{words.noApproval}</Badge>}
+        {checkout && <Badge>{words.hasCheckout}</Badge>}
       </span>
     ),
   },

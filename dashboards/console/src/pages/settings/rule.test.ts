@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { bodyOf, gapsOf, inOrder, type Rule, valuesOf } from "./rule";
+import { bodyOf, gapsOf, inOrder, type Rule, valuesOf, withEvent } from "./rule";
 
 const rule = (changes: Partial<Rule>): Rule => ({
   id: "1",
@@ -9,6 +9,10 @@ const rule = (changes: Partial<Rule>): Rule => ({
   required_capabilities: null,
   priority: "HIGH",
   trust: "external",
+  label: null,
+  budget_usd: null,
+  needs_approval: true,
+  checkout: false,
   created_at: "2026-01-31T12:00:00Z",
   updated_at: "2026-01-31T12:00:00Z",
   ...changes,
@@ -31,6 +35,20 @@ test("a rule that is edited is sent as it was", () => {
     priority: "HIGH",
     trust: "internal",
   });
+});
+
+test("an edit keeps the options of work and checkouts", () => {
+  const work = { event: "work", label: "agent", budget_usd: 2, needs_approval: false };
+  expect(bodyOf(valuesOf(rule({ ...work, workflow: null })))).toMatchObject(work);
+  expect(bodyOf(valuesOf(rule({ checkout: true }))).checkout).toBe(true);
+});
+
+test("a new rule for work is untrusted and needs approval", () => {
+  const values = { ...valuesOf(null), isTrusted: true, checkout: true };
+  const body = bodyOf({ ...values, ...withEvent(values, "work") });
+  expect(body).toMatchObject({ label: "devart", needs_approval: true, priority: "MEDIUM", trust: "external" });
+  expect(body).not.toHaveProperty("checkout");
+  expect(body).not.toHaveProperty("workflow");
 });
 
 test("the address of a repository is its name", () => {

@@ -12,6 +12,10 @@ export interface RuleValues {
   required_capabilities: string[];
   priority: Schemas["TaskPriority"];
   isTrusted: boolean;
+  label: string;
+  budget_usd: number | null;
+  needs_approval: boolean;
+  checkout: boolean;
 }
 
 export function valuesOf(rule: Rule | null): RuleValues {
@@ -23,7 +27,24 @@ export function valuesOf(rule: Rule | null): RuleValues {
     required_capabilities: rule?.required_capabilities ?? ["code-review"],
     priority: rule?.priority ?? "CRITICAL",
     isTrusted: rule?.trust === "internal",
+    label: rule?.label ?? "devart",
+    budget_usd: rule?.budget_usd ?? null,
+    needs_approval: rule?.needs_approval ?? true,
+    checkout: rule?.checkout ?? false,
   };
+}
+
+/** Whether the rule turns issues into pull requests. */
+export function isWork({ event }: { event: string }): boolean {
+  return event.trim() === "work";
+}
+
+/** The fields that change with the event. Work is always an untrusted task, and has its own defaults. */
+export function withEvent(values: RuleValues, event: string): Partial<RuleValues> {
+  if (isWork({ event }) === isWork(values)) return { event };
+  if (isWork({ event })) return { event, becomes: "task", required_capabilities: [], priority: "MEDIUM", isTrusted: false };
+  const { becomes, required_capabilities, priority } = valuesOf(null);
+  return { event, becomes, required_capabilities, priority };
 }
 
 /** What is missing, by field. */
@@ -34,6 +55,7 @@ export function gapsOf(values: RuleValues) {
   return {
     repository: repository.trim() === "" ? texts.rules.repositoryMissing : undefined,
     event: event.trim() === "" ? texts.rules.eventMissing : undefined,
+    label: isWork(values) && values.label.trim() === "" ? texts.rules.labelMissing : undefined,
     workflow: needsWorkflow ? texts.rules.workflowMissing : undefined,
     required_capabilities: needsCapability ? texts.rules.capabilityMissing : undefined,
   };
@@ -41,7 +63,7 @@ export function gapsOf(values: RuleValues) {
 
 /** As the API takes it: a workflow or a task, never both. */
 export function bodyOf(values: RuleValues): Schemas["NewGithubRule"] {
-  const { event, becomes, workflow, required_capabilities, priority, isTrusted } = values;
+  const { event, becomes, workflow, required_capabilities, priority, isTrusted, label, budget_usd, needs_approval, checkout } = values;
   return {
     // People paste the address that their browser shows.
     repository: values.repository.trim().replace(/^https?:\/\/[^/]+\//, "").replace(/\/$/, ""),
@@ -49,6 +71,8 @@ export function bodyOf(values: RuleValues): Schemas["NewGithubRule"] {
     ...(becomes === "workflow" ? { workflow } : { required_capabilities }),
     priority,
     trust: isTrusted ? "internal" : "external",
+    ...(isWork(values) && { label: label.trim(), budget_usd, needs_approval }),
+    ...(event.trim() === "pull_request" && checkout && { checkout }),
   };
 }
 

@@ -1,5 +1,6 @@
 import { apiQuery, useQuery } from "@/api";
 import { Details, type DetailsProps, EntityLink, EntityName, Section } from "@/app";
+import { texts as proposals } from "@/texts/proposals";
 import { texts } from "@/texts/tasks";
 import { Badge, Callout, Code, Json, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
 import { CustomerLink } from "@/ui/customer-link";
@@ -9,6 +10,7 @@ import { Data } from "./Data";
 import { Errors } from "./Errors";
 import { Files } from "./Files";
 import { History } from "./History";
+import { Issue, Proposal } from "./Issue";
 import { Logs } from "./Logs";
 import { Messages } from "./Messages";
 import { Output } from "./Output";
@@ -20,6 +22,7 @@ import { PriorityBadge, TaskMarks } from "./TaskMarks";
 import { Thread } from "./Thread";
 import { Timeline } from "./Timeline";
 import { UnrecordedTools } from "./UnrecordedTools";
+import { useIssue } from "./use-issue";
 import { WhyNotDone } from "./WhyNotDone";
 import { FileWarnings, Workspaces } from "./Workspaces";
 
@@ -58,6 +61,7 @@ export default function TaskDetails({ id }: DetailsProps) {
           {found.trust === "external" && <Callout tone="person" title={texts.marks.external} />}
           {found.conversation ? (
             <>
+              <Issue task={found} />
               <div>
                 <TaskTabs task={found} />
               </div>
@@ -91,6 +95,10 @@ function About({ task }: { task: Task }) {
 /** A turn opens with its conversation, any other task with its timeline. */
 function TaskTabs({ task }: { task: Task }) {
   const { id, conversation } = task;
+  const { proposal_id: proposalId, proposal_state: state } = useIssue(task).turn ?? {};
+  const proposal = proposalId
+    ? [{ id: "proposal", label: proposals.title, content: <Proposal key={proposalId} id={proposalId} state={state ?? undefined} /> }]
+    : [];
   const timeline = { id: "timeline", label: texts.tabs.timeline, content: <Progress key={id} task={task} /> };
   const thread = {
     id: "conversation",
@@ -101,7 +109,7 @@ function TaskTabs({ task }: { task: Task }) {
     <Tabs
       param="task"
       tabs={[
-        ...(conversation ? [thread, timeline] : [timeline, thread]),
+        ...(conversation ? [thread, ...proposal, timeline] : [timeline, thread]),
         { id: "output", label: texts.tabs.output, content: <Output key={id} task={task} /> },
         { id: "logs", label: texts.tabs.logs, content: <Logs key={id} task={task} /> },
         { id: "data", label: texts.tabs.data, content: <Data task={task} /> },
