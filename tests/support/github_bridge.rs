@@ -22,6 +22,7 @@ pub struct GithubBridge {
     child: Child,
     log: Vec<JoinHandle<String>>,
     health: Http,
+    url: String,
 }
 
 /// The App's private key.
@@ -69,8 +70,14 @@ impl GithubBridge {
             collect(child.stdout.take().context("its output")?),
             collect(child.stderr.take().context("its errors")?),
         ];
-        let health = Http::new(format!("http://{bind}"));
-        Ok(Self { child, log, health })
+        let url = format!("http://{bind}");
+        let health = Http::new(url.clone());
+        Ok(Self {
+            child,
+            log,
+            health,
+            url,
+        })
     }
 
     async fn wait_until_it_answers(&mut self) {
@@ -81,6 +88,11 @@ impl GithubBridge {
             health.get("/readyz").await.ok().map(drop)
         })
         .await;
+    }
+
+    /// The value for `API_GITHUB_BRIDGE_URL`.
+    pub fn url(&self) -> String {
+        self.url.clone()
     }
 
     /// What it says of its readiness.

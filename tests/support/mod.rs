@@ -78,6 +78,7 @@ pub mod projects;
 pub mod promql;
 pub mod pull_request;
 pub mod python;
+pub mod proposals;
 pub mod queue;
 pub mod realtime;
 pub mod sandboxes;

@@ -12,6 +12,7 @@ mod openapi;
 mod refusals;
 mod reviews;
 mod way_round;
+mod work;
 
 use std::time::Duration;
 

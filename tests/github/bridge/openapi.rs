@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 use uuid::Uuid;
 
+use super::work::Work;
 use super::{World, check};
 use crate::support::github_bridge::{GithubBridge, TOKEN};
 use crate::support::http::Http;
@@ -206,6 +207,48 @@ async fn what_the_bridge_asks_and_the_stand_in_answers_is_described() -> Result<
         .find(|it| it.what.contains("/dismissals"));
     dismissal.context("a dismissal")?.what = format!("PUT {path}/{id}/dismissals");
     for request in requests {
+        let faults = prism.faults(&request).await?;
+        assert!(
+            faults.is_empty(),
+            "{} {}: {faults:?}",
+            request.what,
+            request.body
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_requests_and_responses_of_work_on_an_issue_are_described() -> Result<()> {
+    let work = Work::create().await?;
+    let first = work.new_issue().await?;
+    work.act("push", json!({"files": {"c": "c"}}))?;
+    work.publish(&first, &work.edit(&first, &[("src/a", "0", b"")])?)
+        .await?;
+    let turn = work.second_turn().await?;
+    work.publish(&turn, &work.greeting(&turn)?).await?;
+    work.act("status", json!({"branch": turn.branch}))?;
+    work.begin("check", json!({"branch": turn.branch, "log": "{}"}))
+        .await?;
+    let mut requests = work.github.received();
+    requests.sort_by(|one, other| one.what.cmp(&other.what));
+    requests.dedup_by(|one, other| one.what == other.what && one.body == other.body);
+    let prism = Prism::before(&work.github.url()).await?;
+    for mut request in requests {
+        // Prism would follow the redirect of a log, and judge the storage's response.
+        if request.status == Some(302) {
+            continue;
+        }
+        // Prism matches no slash in a parameter.
+        if let Some((route, branch)) = request.what.split_once("/heads/") {
+            request.what = format!("{route}/heads%2F{}", branch.replace('/', "%2F"));
+        }
+        // GitHub creates no branch or pull request twice.
+        for member in ["ref", "head"] {
+            if let Some(Value::String(name)) = request.body.get_mut(member) {
+                name.push_str("-again");
+            }
+        }
         let faults = prism.faults(&request).await?;
         assert!(
             faults.is_empty(),

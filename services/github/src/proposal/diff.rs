@@ -107,7 +107,8 @@ async fn describe(
     };
     lfs::refuse_pointer(to.path, &before)?;
     let after = to.content.to_vec();
-    let compared = tokio::task::spawn_blocking(move || file.compare(&before, &after)).await;
+    let compared =
+        tokio::task::spawn_blocking(move || file.compare(&decoded(before), &decoded(after))).await;
     compared.map_err(|error| Refusal::invalid(format!("Cannot compare {:?}: {error}", to.path)))
 }
 
@@ -170,6 +171,19 @@ fn line(sign: char, content: &[u8]) -> String {
         "\n\\ No newline at end of file\n"
     };
     format!("{sign}{text}{end}")
+}
+
+/// Converts UTF-16 text, which would otherwise count as binary, to UTF-8.
+fn decoded(content: Vec<u8>) -> Vec<u8> {
+    let (units, unit): (_, fn([u8; 2]) -> u16) = match content.as_chunks::<2>() {
+        (units @ [[0xFF, 0xFE], ..], []) => (units, u16::from_le_bytes),
+        (units @ [[0xFE, 0xFF], ..], []) => (units, u16::from_be_bytes),
+        _ => return content,
+    };
+    let text: Result<String, _> = char::decode_utf16(units.iter().copied().map(unit)).collect();
+    text.ok()
+        .filter(|_| is_binary(&content))
+        .map_or(content, String::into_bytes)
 }
 
 fn text_lines(content: &[u8]) -> Vec<&[u8]> {

@@ -5,6 +5,7 @@ mod checks;
 use std::collections::HashMap;
 
 use serde::Deserialize;
+use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::serde::rfc3339;
 
@@ -83,7 +84,7 @@ impl Stage for Turn {
         remote: &Remote<'_>,
         work: &Work,
     ) -> Result<(), Refusal> {
-        let event = Event::deserialize(&work.message).map_err(invalid_message)?;
+        let mut event = Event::deserialize(&work.message).map_err(invalid_message)?;
         let login = event.login.as_deref().unwrap_or_default();
         if event.kind != "checks" && !self.is_writer(remote, login).await? {
             return Err(Refusal::invalid(format!(
@@ -91,8 +92,22 @@ impl Stage for Turn {
                 remote.repository
             )));
         }
-        if let Some(problem) = work.closed(remote, work.pull_number).await? {
+        let on_pull = work.pull_number.filter(|_| event.issue.is_none());
+        if let Some(problem) = work.closed(remote, on_pull).await? {
             return Err(Refusal::invalid(problem));
+        }
+        let mut message = work.message.clone();
+        if let (Some(number), None) = (work.pull_number, on_pull) {
+            let pull: Value = remote.get(&format!("/pulls/{number}")).await?;
+            // The webhook for its end was lost, so this turn begins a new conversation.
+            if pull["state"] == "closed" {
+                message["pull_state"] = json!(if pull["merged"] == true {
+                    "merged"
+                } else {
+                    "closed"
+                });
+                event.since = None;
+            }
         }
         let title = event
             .issue
@@ -121,7 +136,7 @@ impl Stage for Turn {
                 .map(|it| format!("Comment by {login}:\n\n{}", it.visible())),
         );
         store
-            .start_turn(&work.message, title.as_deref(), Ok(&fit(parts)))
+            .start_turn(&message, title.as_deref(), Ok(&fit(parts)))
             .await
     }
 

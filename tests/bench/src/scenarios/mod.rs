@@ -13,6 +13,7 @@ pub mod deferred;
 pub mod finished;
 pub mod fleet;
 pub mod gateway;
+pub mod issues;
 pub mod knowledge;
 pub mod lists;
 pub mod long_transaction;

@@ -1,0 +1,111 @@
+//! From an issue to a pull request, through the real bridge and real git repositories.
+
+mod crashes;
+mod permissions;
+mod proxy;
+mod refusals;
+mod replay;
+mod turns;
+
+use std::ops::Deref;
+use std::time::Duration;
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use crate::support::github_bridge::GithubBridge;
+use crate::support::outbox_rows::expire_leases;
+use crate::support::proposals::{Change, Hosted, Turn};
+use crate::support::{Agent, Database};
+
+pub struct Work {
+    bridge: Option<GithubBridge>,
+    hosted: Hosted,
+    agent: Agent,
+    db: Database,
+}
+
+impl Deref for Work {
+    type Target = Hosted;
+
+    fn deref(&self) -> &Hosted {
+        &self.hosted
+    }
+}
+
+impl Work {
+    pub async fn create() -> Result<Self> {
+        let db = Database::create().await?;
+        let agent = db.agent(&["coding"]).await?;
+        let hosted = Hosted::create(&db.url(), agent.id).await?;
+        hosted.github.limit_writes(usize::MAX, Duration::ZERO);
+        let mut work = Self {
+            bridge: None,
+            hosted,
+            agent,
+            db,
+        };
+        work.restart().await?;
+        Ok(work)
+    }
+
+    /// Kills the bridge, and starts another.
+    async fn restart(&mut self) -> Result<()> {
+        self.bridge = None;
+        expire_leases(&self.db.owner).await?;
+        let settings = [
+            ("RUST_LOG", "info"),
+            ("OUTBOX_MAX_ATTEMPTS", "8"),
+            ("OUTBOX_POLL_MS", "200"),
+        ];
+        self.bridge =
+            Some(GithubBridge::start_with(&self.db, &self.github.url(), &settings).await?);
+        Ok(())
+    }
+
+    /// A change with a text and a binary file that no other turn has.
+    pub fn greeting(&self, turn: &Turn) -> Result<Change> {
+        let text = turn.claim.task_id.to_string();
+        let binary = format!("\0\0\0\0{text}");
+        self.edit(
+            turn,
+            &[
+                ("README.md", "100644", text.as_bytes()),
+                ("logo", "100644", binary.as_bytes()),
+            ],
+        )
+    }
+
+    /// Publishes the first turn of a new issue, and begins the turn for a review of it.
+    pub async fn second_turn(&self) -> Result<Turn> {
+        let first = self.new_issue().await?;
+        let proposal = self.publish(&first, &self.greeting(&first)?).await?;
+        let comments = json!([{"path": "README.md", "line": 1, "body": "Louder<!-- x -->."}]);
+        let number = &proposal["issue"]["pull_number"];
+        self.begin(
+            "review",
+            json!({"number": number, "body": "Almost.", "comments": comments}),
+        )
+        .await
+    }
+
+    fn pulls(&self, turn: &Turn) -> Vec<Value> {
+        let seen = self.github.seen();
+        let issues = seen
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(|(_, it)| it["issue"].clone());
+        issues.filter(|it| it["branch"] == turn.branch).collect()
+    }
+
+    fn head(&self, turn: &Turn) -> Option<String> {
+        self.git(&["rev-parse", "--verify", &turn.branch]).ok()
+    }
+}
+
+#[track_caller]
+fn assert_has(text: impl ToString, part: &str) {
+    let text = text.to_string();
+    assert!(text.contains(part), "{part:?} is not in {text}");
+}

@@ -1,0 +1,69 @@
+//! An installation that has not accepted the permissions for work.
+
+use anyhow::{Context, Result};
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use super::{Work, assert_has};
+use crate::support::{program, queue};
+
+impl Work {
+    async fn devart(&self, arguments: &str) -> Result<String> {
+        let mut command = Command::new(program::path("devart")?);
+        command
+            .args(arguments.split(' '))
+            .current_dir("/")
+            .env_clear()
+            .env("DATABASE_URL", self.db.url());
+        Ok(String::from_utf8(command.output().await?.stdout)?)
+    }
+}
+
+#[tokio::test]
+async fn it_keeps_reviewing_and_learns_what_to_accept() -> Result<()> {
+    let work = Work::create().await?;
+    let old = json!({"contents": null, "actions": null, "statuses": null, "issues": "read"});
+    work.act("permissions", json!({"permissions": old}))?;
+    work.act("push", json!({"branch": "fix", "files": {"a": "a"}}))?;
+    work.deliver(work.act("open_pull", json!({"branch": "fix", "title": "Fix"}))?)
+        .await?;
+    let reviewer = work.db.agent(&["code-review"]).await?;
+    queue::claim(&work.pool, reviewer.id)
+        .await?
+        .context("no review")?;
+    work.settle().await;
+    assert_eq!(work.requests("POST /repos/acme/app/check-runs"), 1);
+    assert!(
+        work.github
+            .received()
+            .iter()
+            .all(|it| it.status < Some(300))
+    );
+    assert_has(
+        work.new_issue().await.err().context("a checkout")?,
+        "Contents: write",
+    );
+    assert_has(
+        work.devart("doctor").await?,
+        "acme lacks the permission actions: read, the permission contents: write",
+    );
+
+    let manifest = work
+        .devart("github app-manifest --work --json --url https://devart.example.org")
+        .await?;
+    let manifest: Value = serde_json::from_str(&manifest)?;
+    assert_has(&manifest["default_events"], "pull_request_review");
+    work.deliver(work.act(
+        "permissions",
+        json!({"permissions": manifest["default_permissions"]}),
+    )?)
+    .await?;
+    assert!(!work.devart("doctor").await?.contains("GitHub App"));
+    // The bridge still has a token with the old permissions.
+    let turn = work.second_turn().await?;
+
+    work.act("permissions", json!({"permissions": {"contents": "read"}}))?;
+    let id = work.propose(&turn, &work.greeting(&turn)?).await?;
+    assert_has(&work.outcome(&id).await?["error"], "Contents: write");
+    Ok(())
+}
