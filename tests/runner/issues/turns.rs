@@ -140,8 +140,29 @@ async fn a_turn_without_a_change_replies_and_opens_nothing() -> Result<()> {
     Ok(())
 }
 
+/// Issues whose changes cannot be proposed, and the causes.
+const REFUSED: [(&str, &str); 8] = [
+    ("Many", "the limit is 500. Most are in dist/ (501)"),
+    ("Token", "\"settings\" contains a token"),
+    ("Large", "Most are in data (22020096)"),
+    ("Name", "is not UTF-8"),
+    ("Branch", "on another branch"),
+    ("Library", "in the submodule \"library\""),
+    ("Nested", "submodule"),
+    ("Scratch", "cannot be proposed: error: 'scratch/'"),
+];
+
 #[tokio::test]
 async fn a_change_that_cannot_be_proposed_fails_with_the_cause_and_keeps_its_files() -> Result<()> {
+    are_refused(&REFUSED[..2]).await
+}
+
+#[tokio::test]
+async fn full_size() -> Result<()> {
+    are_refused(&REFUSED).await
+}
+
+async fn are_refused(cases: &[(&str, &str)]) -> Result<()> {
     let team = Team::start().await?;
     let script = r#"
         case $(cat) in
@@ -151,20 +172,12 @@ async fn a_change_that_cannot_be_proposed_fails_with_the_cause_and_keeps_its_fil
             *Name*) touch "$(printf 'caf\351')" ;;
             *Branch*) git switch -qc mine; echo fixed >code; git commit -qam Fix; git switch -q - ;;
             *Library*) touch library/new other ;;
+            *Scratch*) git init -q scratch ;;
             *Nested*) git clone -q . copy ;;
         esac"#;
     let _runner = team.run(&[], script)?;
     add_submodule(&team)?;
-    let cases = [
-        ("Many", "the limit is 500. Most are in dist/ (501)"),
-        ("Large", "Most are in data (22020096)"),
-        ("Token", "\"settings\" contains a token"),
-        ("Name", "is not UTF-8"),
-        ("Branch", "on another branch"),
-        ("Library", "in the submodule \"library\""),
-        ("Nested", "submodule"),
-    ];
-    for (number, (body, cause)) in (1..).zip(cases) {
+    for (number, &(body, cause)) in (1..).zip(cases) {
         team.label(body).await?;
         let task = team.reaches(team.task(number).await, "FAILED").await;
         assert_has(&task.last_error.unwrap_or_default(), &[cause]);

@@ -66,6 +66,8 @@ impl Attempt<'_> {
                 self.failed_fetch(format!("cannot fetch {name}: {cause}"))
                     .await
             }
+            // Such as a nested repository without a commit, which a retry would create again.
+            Stage::Collect if cause.contains("adding files failed") => self.refuse(&cause),
             _ => Outcome::Failed(format!("git cannot read the checkout of {name}: {cause}")),
         })
     }

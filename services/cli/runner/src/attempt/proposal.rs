@@ -1,7 +1,7 @@
 //! Proposes the change that a turn's command has left in its checkout.
 
 use anyhow::{Context, Result};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{Attempt, Outcome};
 use crate::checkout::{BLOBS_FILE, Change, PATCH_FILE, Repository};
@@ -49,7 +49,7 @@ impl Attempt<'_> {
             "parent": checkout.commit,
             "tree": change.tree,
             "files": change.files,
-            "body": summary(&result),
+            "body": result,
         })))
     }
 
@@ -58,20 +58,10 @@ impl Attempt<'_> {
         stored.with_context(|| format!("uploading {name}"))
     }
 
-    fn refuse(&self, cause: &str) -> Outcome {
+    pub(super) fn refuse(&self, cause: &str) -> Outcome {
         let id = self.lease.task_id;
         Outcome::FailedPermanently(format!(
             "the change cannot be proposed: {cause}. `devart task download {id}` gets its files"
         ))
     }
-}
-
-/// A model may end with the JSON of a reply although there is a change. Readers get its text.
-fn summary(result: &str) -> String {
-    let unwrapped = result.rmatch_indices('{').take(100).find_map(|(at, _)| {
-        let (text, json) = result.split_at(at);
-        let reply: Value = serde_json::from_str(json).ok()?;
-        Some(format!("{text}{}", reply["comment"]["body"].as_str()?))
-    });
-    unwrapped.unwrap_or_else(|| result.to_owned())
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2030,SC2031
 # The runner's git commands. $1 names a stage, and the working directory is the command's.
 #
-# $GIT_DIR is the runner's own repository, so nothing in the command's .git affects a proposal. The
+# $GIT_DIR is the runner's own repository, so the command's .git cannot hide or alter a change. The
 # stages leave their results there. They use three trees:
 #   carried  $COMMIT with the unpublished change of an earlier turn
 #   before   the tracked files as the command finds them, also with the changes of --setup
@@ -115,7 +115,11 @@ begin() {
 collect() {
     read -r carried <"$GIT_DIR/carried"
     read -r before <"$GIT_DIR/before"
-    after=$(snapshot "$before" --all)
+    snapshot "$before" --all >/dev/null
+    # An ignored file counts after `git add --force`.
+    commands_git ls-files -z --cached --ignored --exclude-standard 2>/dev/null |
+        git update-index -z --add --remove --stdin
+    after=$(git write-tree)
     tree=$(overlay "$carried" "$before" "$after")
     echo "$tree" >"$GIT_DIR/tree"
     edited_submodules | sort | comm -23 - "$GIT_DIR/submodules-before" >"$GIT_DIR/submodules"

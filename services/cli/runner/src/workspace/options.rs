@@ -13,13 +13,13 @@ pub struct Options {
     #[arg(id = "workspace", long = "workspace", conflicts_with = "resume")]
     pub is_enabled: bool,
     /// Time between saves of the workspace
-    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = interval, requires = "workspace")]
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = interval)]
     pub save_interval: Duration,
     /// In folders with this name, save only what git tracks; may be repeated
-    #[arg(long, value_name = "NAME", value_parser = folder_name, requires = "workspace")]
+    #[arg(long, value_name = "NAME", value_parser = folder_name)]
     exclude: Vec<String>,
     /// Save folders that are excluded by default; may be repeated
-    #[arg(long, value_name = "NAME", value_parser = DEFAULT_EXCLUDED, requires = "workspace")]
+    #[arg(long, value_name = "NAME", value_parser = DEFAULT_EXCLUDED)]
     include: Vec<String>,
 }
 
