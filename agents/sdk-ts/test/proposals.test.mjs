@@ -68,6 +68,8 @@ test("a checkout names its conflicts, and without a change the handler goes on",
   const { create, run, push, origin, source } = await repository(t);
   source.patch = { task_id: "1", file_id: "earlier", text: `${sh(origin, "echo mine >a; git diff --full-index")}\n` };
   push("echo theirs >a");
+  push("printf 'x\\r\\n' >x.bat; touch -t 202001010000 x.bat");
+  push("echo '*.bat text eol=crlf' >.gitattributes");
   const id = await create();
   await run(async (task) => {
     const folder = await task.workspace();

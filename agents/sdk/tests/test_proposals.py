@@ -109,7 +109,9 @@ def test_the_folders_git_configuration_is_not_used(repo: Repository, tmp_path: P
 
 
 def test_no_change_and_a_fork_propose_nothing(repo: Repository) -> None:
-    task, folder = repo.edited("touch x.log")
+    repo.push(r"printf 'x\r\n' >x.bat; touch -t 202001010000 x.bat")
+    repo.push("echo '*.bat text eol=crlf' >.gitattributes")
+    task, folder = repo.edited("mkdir __pycache__; touch x.log __pycache__/a.pyc")
     shutil.rmtree(folder / ".git")
     repo.client.propose(task, folder)
     assert not repo.files

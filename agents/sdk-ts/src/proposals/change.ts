@@ -2,7 +2,7 @@
 // `.git`, whose configuration and hooks name programs. So git runs in a new git directory here, which
 // borrows only the objects.
 import { TaskFailed } from "../errors.js";
-import { fs } from "../workspace/node.js";
+import { crypto, fs } from "../workspace/node.js";
 import type { Git } from "./git.js";
 
 const MAX_PATCH_BYTES = 25 * 2 ** 20;
@@ -40,11 +40,26 @@ export async function writeTree(git: Git, parent: string): Promise<string | unde
   }
   // `git add` would run `git status` in each submodule, with that submodule's configuration.
   await git.text("update-index", "--assume-unchanged", "--", ...submodules);
-  await git.text("add", "--all");
+  fs.writeFileSync(`${git.directory}/exclude`, "__pycache__/");
+  await git.run(["add", "--all"], { config: [["core.excludesFile", `${git.directory}/exclude`]] });
+  await keepUntouched(git, parent);
   await git.text("update-index", "--no-assume-unchanged", "--", ...submodules);
   await git.text("update-index", "--remove", "--", ...submodules);
   const tree = await git.text("write-tree");
   return tree === before ? undefined : tree.trim();
+}
+
+/** Undoes the conversion of line endings in files that still have the parent's bytes. */
+async function keepUntouched(git: Git, parent: string): Promise<void> {
+  const listed = await git.text("diff-index", "--cached", "--diff-filter=M", "-z", parent, "--");
+  let input = "";
+  for (const [, mode = "", blob = "", path = ""] of listed.matchAll(/:\d+ (\d+) (\w+) \w+ M\0([^\0]+)\0/g)) {
+    if (!mode.startsWith("100") || path.includes("\ufffd")) continue;
+    const content = await fs.promises.readFile(`${git.folder}/${path}`);
+    const digest = crypto.createHash("sha1").update(`blob ${content.length}\0`).update(content).digest("hex");
+    if (digest === blob) input += `${mode} ${blob}\t${path}\0`;
+  }
+  await git.run(["update-index", "-z", "--index-info"], { input });
 }
 
 /** Returns the patch, or undefined if it is too large to store. */

@@ -6,7 +6,9 @@ runs in a new git directory here, which borrows only the objects.
 
 from __future__ import annotations
 
+import hashlib
 import os
+import re
 from collections import Counter
 from typing import Any
 
@@ -73,10 +75,24 @@ def _write_tree(git: Git, parent: str) -> str:
             raise TaskFailed(f"a proposal cannot change the submodule {path}", retryable=False)
     # `git add` would run `git status` in each submodule, with that submodule's configuration.
     git("update-index", "--assume-unchanged", "--", *submodules)
-    git("add", "--all")
+    (git.directory / "exclude").write_text("__pycache__/")
+    git("add", "--all", config={"core.excludesFile": str(git.directory / "exclude")})
+    _keep_untouched(git, parent)
     git("update-index", "--no-assume-unchanged", "--", *submodules)
     git("update-index", "--remove", "--", *submodules)
     return git("write-tree").decode().strip()
+
+
+def _keep_untouched(git: Git, parent: str) -> None:
+    """Undo the conversion of line endings in files that still have the parent's bytes."""
+    listed, kept = git("diff-index", "--cached", "--diff-filter=M", "-z", parent, "--"), b""
+    for mode, blob, path in re.findall(rb":\d+ (\d+) (\w+) \w+ M\0([^\0]+)\0", listed):
+        if mode.startswith(b"100"):
+            content = (git.folder / os.fsdecode(path)).read_bytes()
+            digest = hashlib.sha1(b"blob %d\0%s" % (len(content), content), usedforsecurity=False)
+            if digest.hexdigest() == blob.decode():
+                kept += b"%s %s\t%s\0" % (mode, blob, path)
+    git("update-index", "-z", "--index-info", stdin=kept)
 
 
 def _check_limit(unit: str, amounts: dict[str, int], limit: int) -> None:
