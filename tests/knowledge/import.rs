@@ -177,3 +177,20 @@ async fn ignored_files_are_imported_only_on_request() -> Result<()> {
     assert_eq!(stored(&db).await?, ["wiki/a.md = A"]);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_file_that_becomes_ignored_is_named_as_still_searchable() -> Result<()> {
+    let (db, folder) = (Database::create().await?, Folder::new()?);
+    for name in ["gone", "private/key", "private", "secret"] {
+        folder.write(&format!("wiki/{name}.md"), "# A")?;
+    }
+    let import = || devart(&db.url(), &["knowledge", "import", &folder.path("wiki")]);
+    import()?.ok();
+    std::fs::remove_file(folder.path("wiki/gone.md"))?;
+    folder.write("wiki/.gitignore", "secret.md\nprivate/")?;
+    let warnings = import()?.stderr;
+    assert_eq!(warnings.matches("still searchable").count(), 2);
+    assert!(warnings.contains("private/key.md is ignored"), "{warnings}");
+    assert_eq!(stored(&db).await?.len(), 4);
+    Ok(())
+}

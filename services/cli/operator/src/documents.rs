@@ -44,6 +44,16 @@ pub struct Found {
     pub skipped: Vec<(PathBuf, &'static str)>,
 }
 
+impl Found {
+    /// Whether a path was skipped as ignored, or is in a folder that was.
+    pub fn is_ignored(&self, path: &Path) -> bool {
+        path.ancestors().any(|it| {
+            let entry = (it.to_path_buf(), IGNORED);
+            self.skipped.binary_search(&entry).is_ok()
+        })
+    }
+}
+
 /// The documents below a folder. Links to files outside it are skipped, because the folder's author
 /// may not be allowed to read those files or to show them to agents.
 pub fn find(folder: &Path, include_ignored: bool) -> Result<Found> {

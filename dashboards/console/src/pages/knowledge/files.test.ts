@@ -23,6 +23,7 @@ test("the files that Git ignores are skipped and counted", async () => {
     Object.assign(fileAt(path), { text: () => Promise.resolve(text) });
   const kept = ["[id]/b/top.md", "[id]/build/a.md", "[id]/public.txt", "top.md"];
   const ignored = ["a.txt", "[id]/a.txt", "[id]/top.md", "build/a.md", "b/node_modules/a.md"];
+  ignored.push("PAY.TXT");
   const given = [
     rules("repo/[id]/.gitignore", "!public.txt\n/top.md\n!build/"),
     rules("repo/.gitignore", "# Secrets\r\n*.txt\r\n\r\nbuild/\r\n"),

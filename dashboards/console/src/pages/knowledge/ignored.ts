@@ -2,7 +2,8 @@ import ignore from "ignore";
 
 /** Reads the `.gitignore` files of a chosen folder. Returns a test for the paths to skip. */
 export async function readIgnored(given: readonly File[]): Promise<(path: string) => boolean> {
-  const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add("node_modules/");
+  // Git ignores case on macOS and Windows.
+  const rules = ignore({ ignorecase: true, allowRelativePaths: true }).add("node_modules/");
   const files = given.filter(({ name }) => name === ".gitignore");
   // The rules of inner folders come last, and win.
   files.sort((one, other) => one.webkitRelativePath.length - other.webkitRelativePath.length);

@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use ignore::{DirEntry, WalkBuilder};
 
@@ -15,13 +16,21 @@ impl Ignored {
     /// Reads the rules for a canonical path. Outside a repository, as in an unpacked archive, the
     /// folders above it have no effect.
     pub fn below(root: &Path) -> Self {
-        let is_in_repository = root.ancestors().any(|it| it.join(".git").exists());
-        let walk = WalkBuilder::new(root)
+        let repository = root.ancestors().find(|it| it.join(".git").exists());
+        let (is_in_repository, top) = (repository.is_some(), repository.unwrap_or(root));
+        let ignores_case = git_config(top, "--bool", "core.ignoreCase");
+        let mut builder = WalkBuilder::new(root);
+        builder.current_dir(top);
+        if let Some(file) = git_config(top, "--path", "core.excludesFile") {
+            // Git also accepts a file that does not exist.
+            let _ = builder.add_ignore(top.join(file));
+        }
+        let walk = builder
             .hidden(false)
             .ignore(false)
             .require_git(is_in_repository)
             .parents(is_in_repository)
-            .git_global(is_in_repository)
+            .ignore_case_insensitive(ignores_case.as_deref() == Some("true"))
             .filter_entry(|it| it.file_name() != ".git" && it.file_name() != "node_modules")
             .build();
         Self {
@@ -37,11 +46,42 @@ impl Ignored {
     }
 }
 
+/// A setting of Git in a folder, if Git is installed and has it.
+fn git_config(folder: &Path, kind: &str, name: &str) -> Option<String> {
+    let mut git = Command::new("git");
+    git.current_dir(folder).args(["config", kind, name]);
+    let output = git.output().ok().filter(|it| it.status.success())?;
+    Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
+
 #[cfg(test)]
 mod tests {
     use anyhow::Result;
 
     use crate::documents::{IGNORED, find};
+
+    #[test]
+    fn the_settings_of_a_repository_apply() -> Result<()> {
+        let top = std::env::temp_dir().join(format!("devart-{}", devart_common::random::word(8)));
+        for folder in [".git/objects", ".git/refs", "docs"] {
+            std::fs::create_dir_all(top.join(folder))?;
+        }
+        for (name, text) in [
+            (".git/HEAD", "ref: refs/heads/main\n"),
+            (".git/config", "[core]\nignoreCase\nexcludesFile = .mine\n"),
+            (".gitignore", "*.csv\n"),
+            (".mine", "/docs/secret.md\n"),
+            ("docs/PAY.CSV", "text"),
+            ("docs/a.md", "text"),
+            ("docs/secret.md", "text"),
+        ] {
+            std::fs::write(top.join(name), text)?;
+        }
+        let found = find(&top.join("docs"), false)?;
+        std::fs::remove_dir_all(&top)?;
+        assert_eq!(found.files, [top.join("docs/a.md")]);
+        Ok(())
+    }
 
     #[test]
     fn the_rules_of_a_repository_apply_and_those_above_it_do_not() -> Result<()> {

@@ -161,6 +161,16 @@ pub async fn import(
     }
     if remove_missing {
         done.removed = db.remove_others(name, &sources).await?;
+    } else {
+        for (path, _) in db.paths(name).await? {
+            if found.is_ignored(&folder.join(&path)) {
+                devart_common::warn!(
+                    "{} is ignored, but still searchable from an earlier import. \
+                     --remove-missing deletes it.",
+                    output::one_line(&path)
+                );
+            }
+        }
     }
     Ok((done, failed))
 }
