@@ -6,6 +6,14 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('max_files', 500, 'max_bytes', 20 << 20)
 $$;
 
+create or replace function devart_private.patch_of_turn(p_task_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select f.id from devart_private.files f
+    where f.task_id = p_task_id and f.kind = 'output' and f.is_complete
+      and f.name = 'proposal.patch'
+$$;
+
 -- The only repository that a task may fetch, or null.
 create or replace function devart_private.repository_of_task(p_task devart.tasks)
 returns jsonb language sql stable
@@ -36,7 +44,7 @@ $$;
 
 -- The first turn has the issue, so it stays when a long conversation is shortened.
 create or replace function devart_private.prompt_of_turn(
-    p_task devart.tasks, p_turn devart_private.issue_turns
+    p_task devart.tasks, p_turn devart_private.issue_turns, p_has_patch boolean
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -53,21 +61,28 @@ set search_path = pg_catalog, pg_temp as $$
     select concat_ws(e'\n\n', '# ' || p_task.title,
         string_agg(format(e'## Earlier turn %s\n\n%s', s.place,
             case when s.place = 1 or s.bytes <= 120000 then s.text else '(Omitted.)' end),
-            e'\n\n' order by s.place) || e'\n\n## This turn',
+            e'\n\n' order by s.place)
+            || case when p_has_patch then ''
+                else e'\n\nThe checkout has only the changes that were published.' end
+            || e'\n\n## This turn',
         p_task.description)
     from sized s
 $$;
 
--- The proposal whose files a turn starts with: the conversation's last, if it was sent back.
-create or replace function devart_private.proposal_to_continue(p_turn devart_private.issue_turns)
+-- The turn whose patch this one starts with: the last that made a change, if that change was sent
+-- back or failed. A turn that only replied leaves it to the next one.
+create or replace function devart_private.turn_to_continue(p_turn devart_private.issue_turns)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.state in ('returned', 'outdated')
-        or p.state = 'refused' and p_turn.kind <> 'checks' then p.id end
+        or t.status = 'FAILED' and p_turn.kind <> 'checks' then t.id end
     from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
-      and u.subject is not null and (p.state <> 'withdrawn' or t.status = 'DONE')
+      and u.subject is not null and (p.state <> 'withdrawn'
+          or t.status = 'DONE'
+              and (devart_private.reply_in(t.result) is null or p_turn.kind = 'checks')
+          or t.status = 'FAILED' and devart_private.patch_of_turn(t.id) is not null)
     order by u.created_at desc limit 1
 $$;
 
@@ -105,16 +120,13 @@ begin
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
         end if;
     end if;
-    select jsonb_build_object('task_id', p.task_id, 'file_id', f.id, 'parent', p.parent)
-    into v_patch from devart_private.proposals p
-    join devart_private.files f on f.task_id = p.task_id and f.id = p.patch_file_id
-    where p.id = v_turn.continues;
+    select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id)
+    into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
+    where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || jsonb_build_object(
         'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
-        'patch', v_patch, 'prompt', concat_ws(e'\n\n',
-            devart_private.prompt_of_turn(v_task, v_turn),
-            case when v_turn.continues is not null and v_patch is null
-                then 'Your unpublished change is not available, so the checkout lacks it.' end));
+        'patch', v_patch,
+        'prompt', devart_private.prompt_of_turn(v_task, v_turn, v_patch is not null));
 end
 $$;
 
@@ -146,7 +158,7 @@ begin
     else
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
-            continues = devart_private.proposal_to_continue(v_turn)
+            continues = devart_private.turn_to_continue(v_turn)
         where u.task_id = task_id;
     end if;
 end

@@ -93,6 +93,8 @@ begin
                 'id', p_payload #> '{comment,id}', 'body', p_payload #> '{comment,body}'))
         when v_event = 'pull_request_review.submitted'
             and lower(p_payload #>> '{review,state}') in ('changes_requested', 'commented')
+            -- With a token instead of an App, devart's own reviews come from a writer.
+            and not coalesce(p_payload #>> '{review,body}', '') ^@ '<!-- devart:'
         then jsonb_build_object(
             'kind', 'review', 'id', p_payload #> '{review,id}',
             'at', p_payload #> '{review,submitted_at}', 'review', jsonb_build_object(
@@ -191,12 +193,7 @@ begin
               and (devart_private.last_proposal(u.task_id)).state is distinct from 'publishing'
         ), 'The commit whose checks failed is no longer the head.');
     elsif v_state is not null then
-        perform devart_private.cancel_turns(
-            array(select u.task_id from devart_private.open_turns(v_issue.id) u),
-            format('The pull request was %s.', v_state))
-        where v_state <> 'open';
-        update devart_private.issues i set pull_state = v_state, pull_updated_at = v_at
-        where i.id = v_issue.id;
+        perform devart_private.set_pull_state(v_issue.id, v_state, v_at);
     end if;
 end
 $$;

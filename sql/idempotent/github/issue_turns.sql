@@ -43,6 +43,20 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.cancel_unfinished(devart_private.lock_task_trees(p_task_ids), p_reason)
 $$;
 
+create or replace function devart_private.set_pull_state(
+    p_issue_id uuid, p_state text, p_at timestamptz
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.cancel_turns(
+        array(select u.task_id from devart_private.open_turns(p_issue_id) u),
+        format('The pull request was %s.', p_state))
+    where p_state <> 'open';
+    update devart_private.issues i
+    set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at)
+    where i.id = p_issue_id;
+$$;
+
 create or replace function devart_private.fail_turn(p_task_id uuid, p_error text)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -148,6 +162,11 @@ begin
         return devart_private.github_answer(
             'ignored', 'its rule was removed, or the project of its rule is archived');
     end if;
+    -- The bridge adds pull_state if devart has missed the end of the pull request.
+    perform devart_private.set_pull_state(i.id, p_event ->> 'pull_state', null)
+    from devart_private.issues i
+    where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
+      and p_event ->> 'pull_state' in ('closed', 'merged') and i.pull_state = 'open';
     v_issue := devart_private.issue_for_request(v_rule.project_id, p_event, p_title);
     if v_issue.id is null then
         return devart_private.github_answer('ignored', 'its conversation was deleted');
@@ -197,7 +216,17 @@ begin
         task_id = (v_answer ->> 'task_id')::uuid, reason = v_answer ->> 'reason', subject = null
     where d.source = 'github' and d.delivery_id = event ->> 'delivery_id' and d.status = 'ignored'
       and d.task_id is null;
+    update devart_private.webhook_deliveries d set project_id = r.project_id
+    from devart_private.rule_of_repository(event ->> 'repository', 'work') r
+    where d.source = 'github' and d.delivery_id = event ->> 'delivery_id' and d.task_id is null
+      and r.id is not null;
 end
+$$;
+
+create or replace function devart_private.reply_in(p_result jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select left(devart_private.decoded_result(p_result) #>> '{comment,body}', 60000)
 $$;
 
 -- Updates the comment on the issue. It is public, so it has no costs and no errors.
@@ -213,7 +242,12 @@ declare
         when v_state = 'pending' then 'The agent''s change is waiting for approval.'
         when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
         when v_state = 'published' then 'The agent''s change is published.'
-        when p_task.status = 'DONE' then 'The agent finished without a change.'
+        when p_task.status = 'DONE' then 'The agent finished without a change.' || case
+            when (select u.continues from devart_private.issue_turns u
+                  where u.task_id = p_task.id) is null then ''
+            when devart_private.reply_in(p_task.result) is null
+                then ' It dropped its earlier, unpublished change.'
+            else ' Comment `/devart` to continue with its earlier, unpublished change.' end
         when p_task.status = 'FAILED'
             then 'The work failed, and devart has the details. Comment `/devart` to try again.'
         when p_task.status <> 'CANCELLED' then null
@@ -233,25 +267,34 @@ end
 $$;
 
 -- Posts the comment in a turn's result, where its message was written.
-create or replace function devart_private.post_reply(p_task devart.tasks)
+create or replace function devart_private.post_reply(p_task_id uuid, p_result jsonb)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.message_about_issue('github.comment', i, jsonb_build_object(
         'pull_number',
             case when u.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
-        'kind', 'devart/reply/' || p_task.id, 'body', r.body))
+        'kind', 'devart/reply/' || p_task_id, 'body', r.body))
     from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
-        left(devart_private.decoded_result(p_task.result) #>> '{comment,body}', 60000) r (body)
-    where u.task_id = p_task.id and r.body <> ''
+        devart_private.reply_in(p_result) r (body)
+    where u.task_id = p_task_id and r.body <> ''
 $$;
 
--- A proposal lasts only while its task waits for it.
+-- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn.
 create or replace function devart_private.follow_issue_turn()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.status = old.status then
         return null;
+    elsif old.status = any (devart_private.finished_statuses()) and exists (
+        select from devart_private.issue_turns u
+        join devart_private.issue_turns l on l.issue_id = u.issue_id and l.created_at > u.created_at
+        where u.task_id = new.id and l.commit_id is not null
+          and ((devart_private.last_proposal(l.task_id)).id is not null
+              or l.task_id in (select o.task_id from devart_private.open_turns(u.issue_id) o))
+    ) then
+        perform devart_private.refuse_argument('task_id', 'A later turn has continued this one, so '
+            'it cannot be retried. Comment /devart on the issue instead.', '55000');
     elsif new.status not in ('WAITING', 'AWAITING_APPROVAL') then
         perform devart_private.close_proposal(p.id, 'withdrawn', new.last_error)
         from devart_private.last_proposal(new.id) p
@@ -262,7 +305,7 @@ begin
     where old.status in ('WAITING', 'AWAITING_APPROVAL')
       and new.status = any (devart_private.finished_statuses());
     perform devart_private.report_turn(new);
-    perform devart_private.post_reply(new) where new.status = 'DONE';
+    perform devart_private.post_reply(new.id, new.result) where new.status = 'DONE';
     return null;
 end
 $$;

@@ -87,6 +87,22 @@ begin
 end
 $$;
 
+-- The text for the whole change: that of the continued proposal, and then the agent's new text,
+-- with its reply as plain text.
+create or replace function devart_private.text_of_proposal(
+    p_turn devart_private.issue_turns, p_tree text, p_body text
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(concat_ws(e'\n\n---\n\n', nullif(p.body, ''),
+        case when p.tree is distinct from p_tree then nullif(nullif(n.text, p.body), '') end
+    ), 20000)
+    from devart_private.last_proposal(p_turn.continues) l
+    left join devart_private.proposals p on p.id = l.id,
+        coalesce(regexp_replace(p_body, '(```[a-z]*[[:space:]]*)?[{][[:space:]]*"comment".*$', '')
+            || (devart_private.final_json_object(p_body) #>> '{comment,body}'), p_body) n (text)
+$$;
+
 create or replace function devart_private.store_proposal(
     p_task_id uuid, p_lease_token uuid, p_parent text, p_tree text, p_files jsonb, p_title text,
     p_body text
@@ -125,16 +141,15 @@ begin
     p_title := coalesce(p_title, case
         when v_issue.pull_number is null then left(v_issue.title, 200)
         when v_turn.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end);
+    perform devart_private.post_reply(p_task_id, to_jsonb(p_body));
+    p_body := devart_private.text_of_proposal(v_turn, p_tree, p_body);
     insert into devart_private.proposals as p (
         task_id, agent_id, lease_digest, parent, tree, files, blobs, title, body, digest,
         opens_pull_request, patch_file_id)
     select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_parent, p_tree, p_files, v_blobs,
         p_title, p_body, encode(sha256(sha256(v_blobs) || convert_to(jsonb_build_array(
             p_parent, p_tree, p_files, p_title, p_body)::text, 'UTF8')), 'hex'),
-        v_issue.pull_number is null, (
-            select f.id from devart_private.files f
-            where f.task_id = t.id and f.kind = 'output' and f.is_complete
-              and f.name = 'proposal.patch')
+        v_issue.pull_number is null, devart_private.patch_of_turn(t.id)
     from devart.tasks t where t.id = p_task_id
     returning p.id into v_id;
     v_objection := devart_private.objection_to_files(p_files, v_upload.size);

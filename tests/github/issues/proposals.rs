@@ -254,3 +254,44 @@ async fn a_proposal_stays_in_its_project_and_is_deleted_with_its_task() -> Resul
     assert_eq!(it.read(left, task).await?, false);
     Ok(())
 }
+
+#[tokio::test]
+async fn the_next_turn_gets_the_patch_of_one_that_failed_without_a_proposal() -> Result<()> {
+    let mut it = Issues::create().await?;
+    let task = it.label(1).await?;
+    let token = it.begin(task).await?.lease_token;
+    let fail = format!(
+        "select devart.upload_file('proposal.patch', 'x', null, '{task}', '{token}'),
+             devart.report_task_failure('{task}', '{token}', 'too large', false)"
+    );
+    it.run(&fail).await?;
+    let next = it.send("issue_comment", comment(1, "/devart")).await?;
+    let claim = it.begin(next.context("no turn")?).await?;
+    assert_eq!(it.checkout(&claim).await?["patch"]["task_id"], json!(task));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_continued_change_keeps_its_text_and_a_question_about_it_is_answered() -> Result<()> {
+    let mut it = Issues::create().await?;
+    it.proposed(1, "a").await?;
+    for (id, tree, text) in [(1, "b", "I did it."), (2, "c", "I did it.\n\n---\n\nSo.")] {
+        let next = it
+            .send("issue_comment", comment(id, "/devart Why?"))
+            .await?;
+        let task = next.context("no turn")?;
+        let token = it.begin(task).await?.lease_token;
+        let (files, body) = (json!([{"path": "a"}]), json!({"comment": {"body": "So."}}));
+        let propose = format!(
+            "select devart.upload_file('proposal.blobs', '', null, '{task}', '{token}');
+             select devart_private.store_proposal_diff((devart.propose_change('{task}', '{token}',
+                 'head', repeat('{tree}', 40), '{files}', null, '{body}') ->> 'id')::uuid, '[]')"
+        );
+        it.run(&propose).await?;
+        let stored = "select body from devart_private.proposals where task_id = $1";
+        assert_eq!(it.read(stored, task).await?, text);
+        let comments = it.world.messages("comment").await?;
+        assert!(comments.iter().any(|it| it["body"] == "So."));
+    }
+    Ok(())
+}

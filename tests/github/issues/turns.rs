@@ -75,7 +75,15 @@ async fn a_message_during_a_turn_is_answered_before_an_approver_is_asked() -> Re
     .await?;
     let comments = it.world.messages("comment").await?;
     let bodies: Vec<_> = comments.iter().map(|it| &it["body"]).collect();
-    assert_eq!(bodies, ["The agent finished without a change.", "Because."]);
+    let state = "The agent finished without a change. \
+                 Comment `/devart` to continue with its earlier, unpublished change.";
+    assert_eq!(bodies, [state, "Because."]);
+
+    let third = it.send("issue_comment", comment(2, "/devart")).await?;
+    let claim = it.begin(third.context("no turn")?).await?;
+    assert_eq!(it.checkout(&claim).await?["patch"]["task_id"], json!(first));
+    let retry = format!("select devart.retry_task('{first}')");
+    assert_eq!(sqlstate(&it.run(&retry).await), "55000");
     Ok(())
 }
 
@@ -92,6 +100,9 @@ async fn a_turn_is_no_review_and_its_branch_is_never_trusted() -> Result<()> {
     review["review"] = json!({"id": 1, "state": "approved"});
     assert_eq!(it.send("pull_request_review", review.clone()).await?, None);
     review["review"]["state"] = json!("commented");
+    review["review"]["body"] = json!("<!-- devart:review:1 -->");
+    assert_eq!(it.send("pull_request_review", review.clone()).await?, None);
+    review["review"]["body"] = Value::Null;
     let turn = it
         .send("pull_request_review", review)
         .await?
