@@ -74,7 +74,7 @@ fn mails_of_supabase_say_what_devarts_own_say() -> Result<()> {
     const INVITED: &str = "{{ .SiteURL }}/login/link?token_hash={{ .TokenHash }}&type=invite";
     const ASKED: &str = "{{ .ConfirmationURL }}";
     let config = config()?;
-    for (name, template, address, link) in [
+    for (name, own, address, link) in [
         ("invite", Template::Invite, "{{ .Email }}", INVITED),
         ("confirmation", Template::SignUp, "{{ .Email }}", ASKED),
         ("recovery", Template::Recovery, "{{ .Email }}", ASKED),
@@ -86,7 +86,7 @@ fn mails_of_supabase_say_what_devarts_own_say() -> Result<()> {
         ),
     ] {
         let template = &config["auth"]["email"]["template"][name];
-        let mail = template.write(address, link);
+        let mail = own.write(address, link);
         assert_eq!(template["subject"], mail.subject);
         // Supabase has one duration for all links (otp_expiry).
         let html = mail.html.replace("within seven days", "within an hour");
