@@ -7894,6 +7894,120 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0960_maps_prices.sql', '42385eec53ef150094272672965ecf4a0f58555e7696b6880147fae2e7165fe7');
 commit;
 
+-- ---- sql/incremental/0970_issue_conversations.sql ----
+
+begin;
+-- From an issue to a pull request: conversations, their turns, and the changes that turns propose.
+
+set local role devart_owner;
+
+alter table devart.github_rules
+    add column label text,
+    add column budget_usd numeric
+        constraint github_rules_budget_usd_check check (budget_usd between 0 and 1e12),
+    add column needs_approval boolean not null default true,
+    add column checkout boolean not null default false;
+
+alter table devart.task_waits add column proposal_id uuid;
+
+-- An issue with its branch and pull request. After that pull request is closed, further work on the
+-- issue gets a new row.
+create table devart_private.issues (
+    id uuid primary key default devart.uuid_v7(),
+    project_id uuid not null,
+    -- The repository's key, as in pull_requests, and its owner/name.
+    repository text not null,
+    name text not null,
+    installation_id bigint,
+    number int not null constraint issues_number_check check (number between 1 and 1000000000),
+    title text not null,
+    url text,
+    conversation text not null,
+    branch text not null,
+    pull_number int
+        constraint issues_pull_number_check check (pull_number between 1 and 1000000000),
+    pull_url text,
+    pull_state text
+        constraint issues_pull_state_check check (pull_state in ('open', 'closed', 'merged')),
+    -- GitHub's time of the event that set pull_state.
+    pull_updated_at timestamptz,
+    constraint issues_branch_key unique (repository, branch)
+);
+create index issues_number_idx on devart_private.issues (repository, number);
+create index issues_pull_number_idx on devart_private.issues (repository, pull_number);
+
+create table devart_private.issue_turns (
+    -- Not a foreign key. forget_issue_turns deletes the rows of a task.
+    task_id uuid primary key,
+    issue_id uuid not null
+        constraint issue_turns_issue_id_fkey references devart_private.issues (id),
+    -- Orders the turns. A fork or a replay has the value of its original.
+    created_at timestamptz not null default clock_timestamp(),
+    kind text not null constraint issue_turns_kind_check
+        check (kind in ('label', 'comment', 'review', 'checks', 'revision', 'outdated')),
+    -- Identifies the event that started it. Null for a fork or a replay, which cannot propose.
+    subject text constraint issue_turns_subject_key unique,
+    sender text,
+    event_at timestamptz not null,
+    is_on_issue boolean not null,
+    -- The commit whose checks failed.
+    checked_commit text,
+    -- The bridge sets these three at the first attempt.
+    commit_id text,
+    base_ref text,
+    is_on_branch boolean,
+    -- The unpublished proposal of an earlier turn that it continues.
+    continues uuid,
+    -- The last text that it gave the issue's comment.
+    reported text
+);
+create index issue_turns_issue_idx on devart_private.issue_turns (issue_id, created_at);
+
+create table devart_private.proposals (
+    id uuid primary key default devart.uuid_v7(),
+    task_id uuid not null constraint proposals_task_id_fkey
+        references devart_private.issue_turns (task_id) on delete cascade,
+    agent_id uuid,
+    lease_digest bytea not null,
+    state text not null default 'inspecting' constraint proposals_state_check check (state in (
+        'inspecting', 'pending', 'publishing',
+        'published', 'returned', 'outdated', 'rejected', 'refused', 'withdrawn')),
+    error text,
+    -- The change, which digest covers. blobs is cleared when the proposal ends.
+    parent text not null,
+    tree text not null,
+    files jsonb not null,
+    blobs bytea,
+    title text not null,
+    body text not null,
+    digest text not null,
+    opens_pull_request boolean not null,
+    -- The task's output file with the agent's own patch.
+    patch_file_id uuid,
+    -- The diff that the bridge derived, and its summary as the arguments of publish_change.
+    diff jsonb,
+    arguments jsonb,
+    approval_id uuid,
+    call_id uuid,
+    commit_id text,
+    created_at timestamptz not null default clock_timestamp()
+);
+create index proposals_task_idx on devart_private.proposals (task_id, created_at);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0970_issue_conversations.sql', 'a0bc8108021fe308af6bc3f8e27da49bd9c16ea95ff92c45a2629daaf02a8266');
+commit;
+
+-- ---- sql/incremental/0975_github_grants.sql ----
+
+begin;
+-- The permissions and events that an installation has accepted. Null until GitHub reports them.
+alter table devart_private.github_installations
+    add column permissions jsonb,
+    add column events jsonb;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0975_github_grants.sql', '5133f77a2d13fdeb1cb8b64022964b0798105df454a62b851f499c7be5123fc7');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -8988,6 +9102,8 @@ begin;
 -- An email is written to the outbox in the transaction that causes it, and contains no secret. Its
 -- link's token is generated when the API sends it (write_letter). Until then, the pending action is
 -- stored under a placeholder hash that matches no token (docs/design/api.md).
+--
+-- The previous release's API calls post_letter and write_letter by name during a rolling upgrade.
 
 drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
 drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
@@ -8995,8 +9111,9 @@ drop function if exists devart_private.sign_in_by_link(bytea, text, text, bytea,
 drop function if exists devart_private.change_account(
     uuid, uuid, boolean, text, jsonb, text, bytea);
 drop function if exists devart_private.ask_for_email_change(uuid, text, text, bytea);
+drop function if exists devart_private.letter_of_sign_up(text, uuid);
 
--- Queues an email for the API to send. letter names a template in services/kit/src/mail/letters.
+-- Queues an email for the API to send. letter names a template in services/kit/src/mail/templates.
 -- place is the link's final redirect target, or null if email is not configured. link is the id of
 -- the pending action. The work is the same for every address: whether it has an account is checked
 -- only when the email is sent.
@@ -9090,7 +9207,7 @@ $$;
 -- Chooses the email template for a sign-up request: account_exists if the address has an account,
 -- or invite if it is invited, so that the invitation is used through its own link. Returns null (no
 -- email) if sign-up is closed, or the request is gone because another link created the account.
-create or replace function devart_private.letter_of_sign_up(p_email text, p_link uuid)
+create or replace function devart_private.sign_up_template(p_email text, p_link uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
@@ -9137,7 +9254,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_row devart_private.outbox;
-    v_letter text;
+    v_template text;
     v_email text;
     v_link uuid;
     v_user_id uuid;
@@ -9145,16 +9262,16 @@ declare
 begin
     select o.* into v_row from devart_private.outbox o
     where o.id = write_letter.outbox_id and o.topic = 'api.letter';
-    v_letter := v_row.payload ->> 'letter';
+    v_template := v_row.payload ->> 'letter';
     v_email := v_row.payload ->> 'email';
     v_link := v_row.payload ->> 'link';
-    if v_letter = 'signup' then
-        v_letter := devart_private.letter_of_sign_up(v_email, v_link);
+    if v_template = 'signup' then
+        v_template := devart_private.sign_up_template(v_email, v_link);
     end if;
     case
-    when v_letter is null then
+    when v_template is null then
         return null;
-    when v_letter = 'recovery' then
+    when v_template = 'recovery' then
         v_user_id := devart_private.user_of(v_email);
         -- Skip requests older than a day. A user who still needs the link has asked again.
         v_is_wanted := v_user_id is not null and v_row.created_at > now() - interval '1 day'
@@ -9165,15 +9282,15 @@ begin
             -- Send to the account's stored address, not to the spelling that matched it.
             select u.email into v_email from auth.users u where u.id = v_user_id;
         end if;
-    when v_letter = 'invite' then
+    when v_template = 'invite' then
         v_is_wanted := devart_private.add_invitation_link(v_email, write_letter.token_sha256);
-    when v_letter in ('account_exists', 'email_changed') then
+    when v_template in ('account_exists', 'email_changed') then
         v_is_wanted := true;
     else
         v_is_wanted := devart_private.add_link(v_link, write_letter.token_sha256);
     end case;
     return case when v_is_wanted then jsonb_build_object(
-        'letter', v_letter, 'email', v_email, 'place', v_row.payload -> 'place') end;
+        'letter', v_template, 'email', v_email, 'place', v_row.payload -> 'place') end;
 end
 $$;
 
@@ -17114,7 +17231,11 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_approval_id uuid;
 begin
-    delete from devart.task_waits w where w.task_id = p_task_id
+    delete from devart.task_waits w
+    -- The wait for a proposal continues when its task moves between those two.
+    where w.task_id = p_task_id and (w.proposal_id is null or not exists (
+        select from devart.tasks t
+        where t.id = p_task_id and t.status in ('WAITING', 'AWAITING_APPROVAL')))
     returning w.approval_id into v_approval_id;
     if not found then
         return;
@@ -18212,7 +18333,10 @@ set search_path = pg_catalog, pg_temp as $$
                 when devart_private.waits_for_itself(p_task.id)
                     then ' One of them depends on this task, so neither can continue before '
                         'then.' else '' end
-            else case when w.question_id is null then 'Sleeping until %3$s.'
+            else case when w.proposal_id is not null
+                    then 'Waiting for the GitHub bridge to check or publish its change. If this '
+                        'lasts, see `devart status` and `devart outbox list`.'
+                when w.question_id is null then 'Sleeping until %3$s.'
                 when w.connection_id is not null
                     then 'Waiting for an account at %4$s to be connected, until %3$s.'
                 else 'Waiting for the answer to its question, until %3$s.' end end,
@@ -18367,7 +18491,8 @@ begin
         return 'question';
     end if;
     return coalesce((
-        select w.kind from devart.task_waits w
+        select case when w.proposal_id is null then w.kind else 'event' end
+        from devart.task_waits w
         where w.task_id = p_task_id and w.kind <> 'approval' and w.connection_id is null
     )::text, 'people');
 end
@@ -34871,7 +34996,7 @@ begin;
 --
 -- A subject without handlers is an exact action that an agent requests (approval_action.sql).
 -- The questions of replay have the subject command, and a kind whose handlers take precedence
--- (approval_answers.sql).
+-- (approval_answers.sql). So do proposals (proposals/proposal_decisions.sql).
 --
 -- Handlers are looked up by a name built from the enum value. Only the owner can create functions
 -- in their schema, so a caller cannot substitute a function of their own.
@@ -34907,7 +35032,8 @@ declare
     v_prefix constant text := format('devart_private.approval_%s_', p_event);
 begin
     return coalesce(
-        to_regproc(v_prefix || devart_private.kind_of_question(p_approval)),
+        to_regproc(v_prefix || case when p_approval.detail ? 'proposal_id' then 'proposal'
+            else devart_private.kind_of_question(p_approval) end),
         to_regproc(v_prefix || case when devart_private.has_own_handlers(p_approval.subject)
             then p_approval.subject::text else 'action' end));
 end
@@ -37610,6 +37736,9 @@ begin
         'is_own_request', p_approval.is_own_request, 'title', v_task.title,
         'is_from_outside', devart.approval_trust(p_approval) = 'external')
         || case
+            when p_approval.detail ? 'proposal_id' then jsonb_build_object(
+                'summary', devart_private.full_summary(p_approval), 'is_whole', false,
+                'proposal_id', p_approval.detail -> 'proposal_id')
             when p_approval.action is not null then devart_private.action_in_words(p_approval)
                 || jsonb_build_object('replay_question', devart_private.replay_question(
                     p_approval, devart_private.shows_prompts(v_task.id) is true))
@@ -37654,6 +37783,12 @@ declare
 begin
     if p_approval.detail ->> 'tool_call_id' is null then
         return null;
+    elsif p_approval.detail ? 'proposal_id' then
+        return (
+            select format('%s (+%s -%s)', t.title, p.arguments -> 'added_lines',
+                p.arguments -> 'deleted_lines')
+            from devart_private.proposals p join devart.tasks t on t.id = p.task_id
+            where p.id = (p_approval.detail ->> 'proposal_id')::uuid);
     end if;
     select c.* into v_call from devart.tool_calls c
     where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
@@ -39077,7 +39212,9 @@ begin
         devart_private.not_run_in_words(p_call) || ': ' || v_reason) || '{"denied": true}';
     if (select count(*) from devart.tool_calls c
         where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.denied
-          and c.replay_of is null) < 20 then
+          and c.replay_of is null) < 20
+       -- The task of a proposal has no attempt to fail.
+       or exists (select from devart.task_waits w where w.task_id = p_call.task_id) then
         return v_decision;
     end if;
     v_error := format('Policies denied 20 tool calls in this attempt, the last of them a call of '
@@ -46524,6 +46661,22 @@ begin
 end
 $$;
 
+-- The pages of a PDF that files_of has listed. Null for other types.
+create or replace function devart_private.pages_of_file(p_task_id uuid, p_file jsonb)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if p_file ->> 'content_type' !~* '^ *application/pdf' then
+        return null;
+    end if;
+    return (
+        select devart_private.pdf_pages(string_agg(p.content, '' order by p.start))
+        from devart_private.files f join devart_private.file_parts p on p.upload_id = f.upload_id
+        where f.task_id = p_task_id and f.id = (p_file ->> 'id')::uuid);
+end
+$$;
+
 -- A turn's input files with is_shown, and how much of p_room and of the limit for media they use.
 -- An image or PDF counts as 4 KiB of text, which is about what a model is paid for an image.
 create or replace function devart_private.short_files(
@@ -46554,7 +46707,8 @@ begin
             + case when v_is_shown then v_cost else 0 end;
         media_bytes := media_bytes + case when v_is_shown and v_is_media then v_size else 0 end;
         files := files || (v_file || jsonb_build_object(
-            'is_shown', v_is_shown, 'is_media', v_is_media));
+            'is_shown', v_is_shown, 'is_media', v_is_media, 'pages',
+            case when v_is_shown then devart_private.pages_of_file(p_task.id, v_file) end));
     end loop;
 end
 $$;
@@ -46800,6 +46954,22 @@ begin
 end
 $$;
 
+-- Counts the shown images and PDF pages in a result of short_files. Short forms that 0.8.0 saved
+-- have no `pages`.
+create or replace function devart_private.count_media(
+    p_task_id uuid, p_files jsonb, out images bigint, out pages bigint
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    select count(*) - count(m.n), coalesce(sum(m.n), 0) into images, pages
+    from (
+        select coalesce((f ->> 'pages')::int, devart_private.pages_of_file(p_task_id, f))
+        from jsonb_array_elements(p_files) f
+        where f @> '{"is_shown": true, "is_media": true}' offset 0) m (n);
+end
+$$;
+
 -- Chooses the first turn of the history, and the first whose images are shown. Both stay where
 -- the previous turn had them until a limit is reached, and then move by a block.
 create or replace function devart_private.choose_window(
@@ -46819,9 +46989,12 @@ declare
         select c.history_windows -> p_options from unnest(v_earlier) c
         where c.history_windows ? p_options order by c.turn desc limit 1);
     v_media_from constant bigint := coalesce((v_previous -> 'media_from')::bigint, 0);
-    v_media_room constant bigint := greatest(0, p_max_media_bytes - (
-        select f.media_bytes from devart.tasks t, devart_private.short_files(t, 1 << 30) f
-        where t.id = p_own.task_id));
+    -- Anthropic refuses large images above 20, and over 100 pages in its smaller context windows.
+    v_scale constant numeric := greatest(1, p_max_media_bytes::numeric / (16 << 20));
+    v_max_images bigint := 20 * v_scale;
+    v_max_pages bigint := 100 * v_scale;
+    v_left record;
+    v_count record;
     v_turn devart_private.conversation_turns;
     v_task devart.tasks;
     v_form record;
@@ -46829,31 +47002,55 @@ declare
     v_turns bigint[] := '{}';
     v_sizes bigint[] := '{}';
     v_media bigint[] := '{}';
+    v_images bigint[] := '{}';
+    v_pages bigint[] := '{}';
     v_first bigint;
+    v_kept int;
 begin
     foreach v_turn in array v_earlier loop
         exit when v_turn.turn < (v_previous -> 'first')::bigint or v_total > v_room;
         select t.* into v_task from devart.tasks t where t.id = v_turn.task_id;
         continue when not found;
         perform devart_private.save_short_form(v_task, p_max_bytes);
-        select f.media_bytes, f.bytes + coalesce(octet_length(
+        select f.files, f.media_bytes, f.bytes + coalesce(octet_length(
             devart_private.note_on_children(v_task, v_at, p_max_bytes)), 0) as bytes
         into v_form from json_to_record(devart_private.short_form(v_task, p_max_bytes))
-            f (bytes bigint, media_bytes bigint);
+            f (files jsonb, bytes bigint, media_bytes bigint);
         v_total := v_total + v_form.bytes;
         v_turns := v_turns || v_turn.turn;
         v_sizes := v_sizes || v_form.bytes;
         v_media := v_media
             || case when v_turn.turn >= v_media_from then v_form.media_bytes else 0 end;
+        v_count := devart_private.count_media(
+            v_task.id, case when v_turn.turn >= v_media_from then v_form.files end);
+        v_images := v_images || v_count.images;
+        v_pages := v_pages || v_count.pages;
+        -- The model has accepted this many, so the next question about them still shows them.
+        if v_task.status = 'DONE' then
+            v_max_images := greatest(v_max_images, v_count.images);
+            v_max_pages := greatest(v_max_pages, v_count.pages);
+        end if;
     end loop;
     v_first := greatest(coalesce(v_turns[cardinality(v_turns)], p_own.turn),
         devart_private.start_of_block(p_own.turn, v_turns, v_sizes, v_room, v_room / 2),
         case when p_max_turns is null and cardinality(v_turns) > 50 then v_turns[40] end);
     v_turns := array(select t from unnest(v_turns) t where t >= v_first);
+    v_kept := cardinality(v_turns);
+    select greatest(0, p_max_media_bytes - f.media_bytes) as bytes,
+        greatest(0, v_max_images - c.images) as images, greatest(0, v_max_pages - c.pages) as pages
+    into v_left
+    from devart.tasks t, devart_private.short_files(t, 1 << 30) f,
+        devart_private.count_media(t.id, f.files) c
+    where t.id = p_own.task_id;
     return jsonb_build_object(
         'at', v_at, 'max_turns', p_max_turns, 'max_bytes', p_max_bytes, 'first', v_first,
-        'media_from', greatest(v_media_from, devart_private.start_of_block(
-            p_own.turn, v_turns, v_media[:cardinality(v_turns)], v_media_room, v_media_room / 2)));
+        'media_from', greatest(v_media_from,
+            devart_private.start_of_block(
+                p_own.turn, v_turns, v_media[:v_kept], v_left.bytes, v_left.bytes / 2),
+            devart_private.start_of_block(
+                p_own.turn, v_turns, v_images[:v_kept], v_left.images, v_left.images / 2),
+            devart_private.start_of_block(
+                p_own.turn, v_turns, v_pages[:v_kept], v_left.pages, v_left.pages)));
 end
 $$;
 
@@ -46950,7 +47147,7 @@ begin
         v_items := array_append(v_items, json_build_object(
             'task_id', v_task.id, 'message', v_form.message, 'parts', v_form.parts,
             'files', array(
-                select f - 'is_media' || case
+                select f - 'is_media' - 'pages' || case
                     when f -> 'is_media' = 'true'
                         and v_turn.turn < (v_window -> 'media_from')::bigint
                     then '{"is_shown": false}' else '{}' end::jsonb
@@ -54462,11 +54659,17 @@ create or replace function devart_private.take_github_event(
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_of_issue jsonb;
+    v_answer jsonb;
 begin
     if p_event in ('pull_request', 'issue_comment', 'check_run', 'check_suite') then
         perform devart_private.lock_check_names(devart_private.github_repository(p_payload));
     end if;
-    return case
+    if p_problem is null then
+        v_of_issue := devart_private.take_issue_event(p_delivery_id, p_event, p_payload);
+    end if;
+    v_answer := case
         when p_event = 'ping'
             then devart_private.github_answer('accepted', 'GitHub reaches devart')
         when p_event = 'merge_group' and p_problem is null
@@ -54486,6 +54689,8 @@ begin
             then devart_private.follow_repository(p_payload)
         else devart_private.follow_installation(p_event, p_payload)
     end;
+    return case when v_answer ->> 'status' in ('accepted', 'duplicate') then v_answer
+        else coalesce(v_of_issue, v_answer) end;
 exception when others then
     if devart_private.is_transient_error(sqlstate) then
         raise;
@@ -55072,6 +55277,13 @@ set search_path = pg_catalog, pg_temp as $$
     order by r.repository = '*', r.repository like '%/*', r.event = p_event limit 1
 $$;
 
+-- Whether devart publishes agents' changes on this branch or ref. No rule trusts it.
+create or replace function devart_private.is_agents_branch(p_ref text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_ref ~ '^(refs/heads/)?devart/issue-[0-9]+-[0-9a-f]{6}$', false)
+$$;
+
 -- The project that a repository's event goes to: that of the event's rule, else that of the rule
 -- for pull requests, else "default".
 create or replace function devart_private.project_of_repository(
@@ -55081,6 +55293,8 @@ returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(
         (devart_private.rule_of_repository(p_repository, p_event, p_action)).project_id,
+        case when p_event in ('issues', 'pull_request_review', 'status')
+            then (devart_private.rule_of_repository(p_repository, 'work')).project_id end,
         (devart_private.rule_of_repository(p_repository, 'pull_request')).project_id,
         devart.default_project())
 $$;
@@ -55088,21 +55302,27 @@ $$;
 -- Sets the rule for an event of one repository (owner/name), of an owner's other repositories
 -- (owner/*), or of all others (*).
 --
--- - event: pull_request, or GitHub's name of an event without built-in handling, optionally with an
---   action (issues.opened).
+-- - event: pull_request, work (issue_events.sql), or GitHub's name of an event without built-in
+--   handling, optionally with an action (issues.opened).
 -- - workflow: the workflow to start. Alternatively, required_capabilities creates a single task.
--- - priority: for that task, or for the workflow's tasks whose templates set none.
+-- - priority: for that task, or for the workflow's tasks whose templates set none. The default is
+--   CRITICAL, and MEDIUM for work.
 -- - trust: internal to trust users with push access. Events that others can cause are always
 --   external.
+-- - label, budget_usd, needs_approval, checkout: see the columns of github_rules.
 --
 -- The work is created in the current project. Only admins of the installation may call this, since
 -- a rule gives its project access to the repository.
 -- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow, 23505
 -- another project has this rule, 42501.
+drop function if exists
+    devart.set_github_rule(text, text, text, text[], devart.task_priority, devart.task_trust);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
-    required_capabilities text[] default null, priority devart.task_priority default 'CRITICAL',
-    trust devart.task_trust default 'external'
+    required_capabilities text[] default null, priority devart.task_priority default null,
+    trust devart.task_trust default 'external', label text default null,
+    budget_usd numeric default null, needs_approval boolean default true,
+    checkout boolean default false
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -55124,8 +55344,19 @@ begin
     ) then
         perform devart_private.refuse_argument(
             'event',
-            'must be pull_request or an event that has no built-in handling, such as '
+            'must be pull_request, work or an event that has no built-in handling, such as '
             'issues.opened or push');
+    elsif v_event = 'work' and v_capabilities is null then
+        perform devart_private.refuse_argument('required_capabilities',
+            'are required for the event work, which cannot start a workflow');
+    elsif v_event = 'work' and trust = 'internal' then
+        perform devart_private.refuse_argument(
+            'trust', 'must be external for the event work, because anybody can write an issue');
+    elsif v_event <> 'work' and (num_nonnulls(label, budget_usd) > 0 or not needs_approval) then
+        perform devart_private.refuse_argument(
+            'event', 'must be work for a rule with a label, a budget or no approval');
+    elsif checkout and v_event not in ('pull_request', 'work') then
+        perform devart_private.refuse_argument('checkout', 'requires the event pull_request');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
         perform devart_private.refuse_argument(
             'workflow', 'Specify exactly one of workflow and required_capabilities.');
@@ -55136,20 +55367,32 @@ begin
             format('No active workflow has the name %s.',
                    left(set_github_rule.workflow, 100)), 'P0002');
     end if;
+    perform devart_private.check_length('label', label, 50);
+    if budget_usd is not null then
+        budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
+    end if;
     v_capabilities := case when v_capabilities is not null
         then devart_private.canonical_capabilities(v_capabilities) end;
     -- Validate here, so that the error does not wait for the first pull request.
     perform devart_private.lane_of(v_capabilities, 'required_capabilities')
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
-        repository, event, workflow, required_capabilities, priority, trust)
+        repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
+        needs_approval, checkout)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
-        coalesce(set_github_rule.priority, 'CRITICAL'), coalesce(set_github_rule.trust, 'external'))
+        coalesce(set_github_rule.priority,
+            case v_event when 'work' then 'MEDIUM' else 'CRITICAL' end::devart.task_priority),
+        coalesce(set_github_rule.trust, 'external'),
+        case v_event when 'work' then coalesce(set_github_rule.label, 'devart') end,
+        set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
+        set_github_rule.checkout is true)
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
-            trust = excluded.trust, updated_at = now()
+            trust = excluded.trust, label = excluded.label, budget_usd = excluded.budget_usd,
+            needs_approval = excluded.needs_approval, checkout = excluded.checkout,
+            updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then
@@ -55211,6 +55454,7 @@ declare
     v_answer jsonb := devart_private.answer_to_replay(p_subject);
     v_about jsonb;
     v_trust devart.task_trust := case
+        when devart_private.is_agents_branch(p_payload ->> 'ref') then 'external'
         when p_event in ('push', 'release') then v_rule.trust else 'external' end;
     v_run record;
 begin
@@ -55248,14 +55492,15 @@ begin;
 -- link. A head has one review at a time. A new head, or closing the pull request, cancels it.
 
 -- Returns the trust level of a pull request's work: that of its rule for a branch of the
--- repository, and always external for a fork.
+-- repository, and always external for a fork or an agent's branch.
 create or replace function devart_private.trust_of_pull_request(
     p_rule devart.github_rules, p_about jsonb
 )
 returns devart.task_trust language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case
-        when devart_private.is_from_fork(p_about) then 'external'
+        when devart_private.is_from_fork(p_about)
+            or devart_private.is_agents_branch(p_about ->> 'head_ref') then 'external'
         else coalesce(p_rule.trust, 'external') end
 $$;
 
@@ -55466,7 +55711,7 @@ end
 $$;
 
 -- Links a replayed task or forked run (tasks/replays.sql, workflows/run_forks.sql) to the pull
--- request of its original.
+-- request or the issue of its original.
 create or replace function devart_private.link_as(p_before uuid, p_task_id uuid, p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -55474,7 +55719,12 @@ set search_path = pg_catalog, pg_temp as $$
     select l.pull_request_id, p_task_id, p_run_id, l.head_sha, l.kind
     from devart_private.github_links l
     where p_task_id is not null and l.task_id = p_before
-       or p_run_id is not null and l.run_id = p_before
+       or p_run_id is not null and l.run_id = p_before;
+    insert into devart_private.issue_turns (
+        task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues)
+    select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
+        u.continues
+    from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
 $$;
 reset role;
 commit;
@@ -56110,7 +56360,8 @@ begin
         values (v_id, devart_private.github_name(concat_ws(' ', p_topic, p_key, case
             when p_topic = 'github.comment' then p_message ->> 'kind'
             -- A COMMENT review does not supersede an earlier verdict.
-            when p_message ->> 'event' = 'COMMENT' then 'COMMENT' end)));
+            when p_message ->> 'event' = 'COMMENT' then 'COMMENT'
+            else p_message ->> 'id' end)));
     end if;
     if v_state is not null then
         update devart_private.outbox o
@@ -56938,6 +57189,18 @@ set search_path = pg_catalog, pg_temp as $$
     on conflict (id) do nothing
 $$;
 
+-- Stores the permissions and events of an installation, as GitHub describes it, for devart doctor.
+create or replace function devart_private.record_github_grants(installation jsonb)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.github_installations i
+    set permissions = installation -> 'permissions', events = installation -> 'events'
+    where i.id = devart_private.github_integer(installation -> 'id', 18)
+      and jsonb_typeof(installation -> 'permissions') = 'object'
+      and (i.permissions, i.events)
+          is distinct from (installation -> 'permissions', installation -> 'events')
+$$;
+
 -- Makes the next maintain() retry the posts that were held during a suspension or that GitHub
 -- refused. Called when the App may have gained write access. Superseded posts are not sent again
 -- (discard_superseded_posts).
@@ -57016,6 +57279,7 @@ begin
     if not found then
         return devart_private.github_answer('ignored', 'the installation has changed since');
     end if;
+    perform devart_private.record_github_grants(p_payload -> 'installation');
     if v_state = 'removed' or p_event = 'installation_repositories' then
         v_lost := array(
             select p.id from devart_private.pull_requests p
@@ -57516,6 +57780,1387 @@ begin
         v_own := devart_private.github_answer('ignored', 'the merge group has left the queue');
     end if;
     return coalesce(case when v_answer ->> 'status' = 'unread' then v_own end, v_answer);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/issue_events.sql ----
+
+begin;
+-- The webhook events of an issue's conversation. An event that may start a turn goes to the bridge,
+-- which checks its sender and gathers its text, and then calls start_issue_turn.
+
+-- Queues a message about a conversation. Returns whether a bridge will get it.
+create or replace function devart_private.message_about_issue(
+    p_topic text, p_issue devart_private.issues, p_message jsonb
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_to devart_private.pull_requests;
+begin
+    v_to.name := p_issue.name;
+    -- The App may have been installed again.
+    v_to.installation_id := coalesce((
+        select max(n.id) from devart_private.github_installations o
+        join devart_private.github_installations n on lower(n.account) = lower(o.account)
+        where o.id = p_issue.installation_id and o.state = 'removed' and n.state = 'active'
+    ), p_issue.installation_id);
+    return devart_private.message_github(
+        p_topic, p_issue.name || '#' || p_issue.number, v_to, jsonb_build_object(
+            'issue_number', p_issue.number, 'branch', p_issue.branch,
+            'pull_number', p_issue.pull_number) || p_message) is not null;
+end
+$$;
+
+create or replace function devart_private.why_github_is_unavailable()
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select 'The GitHub bridge is not enabled, or the App''s installation is not active.'
+$$;
+
+-- The conversation that a new message on the issue continues, or null.
+create or replace function devart_private.open_issue(
+    p_project_id uuid, p_repository text, p_number int
+)
+returns devart_private.issues language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select i.* from devart_private.issues i
+    where i.repository = p_repository and i.number = p_number and i.project_id = p_project_id
+      and coalesce(i.pull_state, 'open') = 'open'
+    order by i.id desc limit 1
+$$;
+
+-- The conversation whose pull request or branch an event is about, or null.
+create or replace function devart_private.issue_of_pull_event(p_payload jsonb)
+returns devart_private.issues language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_repository constant text := devart_private.github_repository(p_payload);
+    v_number constant int := devart_private.github_integer(
+        coalesce(p_payload #> '{pull_request,number}', p_payload #> '{issue,number}'));
+    v_branches constant text[] := array[
+        case when not devart_private.is_from_fork(devart_private.github_task_payload(p_payload))
+            then p_payload #>> '{pull_request,head,ref}' end,
+        p_payload #>> '{check_suite,head_branch}',
+        p_payload #>> '{check_run,check_suite,head_branch}'
+    ] || array(select jsonb_path_query(p_payload, '$.branches[*].name') #>> '{}');
+begin
+    return (
+        select i from devart_private.issues i
+        where i.repository = v_repository and (i.pull_number = v_number
+            or i.branch = any (v_branches) and (i.pull_number = v_number) is not false)
+        order by i.id desc limit 1);
+end
+$$;
+
+-- Reads the request for a turn in an event, or returns null. Its id identifies the event.
+create or replace function devart_private.turn_request(
+    p_event text, p_payload jsonb, p_label text
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+declare
+    v_event constant text := concat_ws('.', p_event, p_payload ->> 'action');
+    v_head constant text := coalesce(p_payload #>> array[p_event, 'head_sha'], p_payload ->> 'sha');
+    v_issue constant jsonb := case when p_payload #>> '{issue,pull_request}' is null then
+        jsonb_build_object(
+            'title', left(p_payload #>> '{issue,title}', 1000),
+            'body', p_payload #> '{issue,body}',
+            'url', left(p_payload #>> '{issue,html_url}', 2000)) end;
+begin
+    return case
+        when v_event = 'issues.labeled' and lower(p_payload #>> '{label,name}') = lower(p_label)
+        then jsonb_build_object(
+            'kind', 'label', 'id', p_payload #> '{issue,updated_at}', 'issue', v_issue,
+            'at', p_payload #> '{issue,updated_at}')
+        when v_event = 'issue_comment.created'
+            and p_payload #>> '{comment,body}' ~* '^\s*/devart([\s:,]|$)'
+        then jsonb_build_object(
+            'kind', 'comment', 'id', p_payload #> '{comment,id}', 'issue', v_issue,
+            'at', p_payload #> '{comment,created_at}', 'comment', jsonb_build_object(
+                'id', p_payload #> '{comment,id}', 'body', p_payload #> '{comment,body}'))
+        when v_event = 'pull_request_review.submitted'
+            and lower(p_payload #>> '{review,state}') in ('changes_requested', 'commented')
+        then jsonb_build_object(
+            'kind', 'review', 'id', p_payload #> '{review,id}',
+            'at', p_payload #> '{review,submitted_at}', 'review', jsonb_build_object(
+                'id', p_payload #> '{review,id}', 'body', p_payload #> '{review,body}',
+                'state', p_payload #> '{review,state}'))
+        when v_event in ('check_suite.completed', 'check_run.completed')
+            and p_payload #>> array[p_event, 'conclusion'] in ('failure', 'timed_out')
+            or v_event = 'status' and p_payload ->> 'state' in ('failure', 'error')
+        then jsonb_build_object('kind', 'checks', 'id', v_head, 'head_sha', v_head)
+    end;
+end
+$$;
+
+-- Passes an event that asks for a turn to the bridge. Returns its outcome, or null if it is no such
+-- event.
+create or replace function devart_private.request_turn(
+    p_delivery_id text, p_event text, p_payload jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_name constant text :=
+        devart_private.github_full_name(p_payload #>> '{repository,full_name}');
+    v_key constant text := devart_private.github_repository(p_payload);
+    v_rule constant devart.github_rules := devart_private.rule_of_repository(v_name, 'work');
+    v_request constant jsonb := devart_private.turn_request(p_event, p_payload, v_rule.label);
+    v_is_on_issue constant boolean := v_request ->> 'issue' is not null;
+    v_number constant int := devart_private.github_integer(p_payload #> '{issue,number}');
+    v_issue devart_private.issues;
+    v_subject text;
+    v_task_id uuid;
+begin
+    if v_name is null or v_rule.label is null then
+        return null;
+    elsif v_request is null then
+        return case when p_event in ('issues', 'pull_request_review', 'status') then
+            devart_private.github_answer('ignored', format(
+                'work starts with the label %s, a /devart comment, a review that does not approve '
+                'or failed checks', v_rule.label)) end;
+    elsif v_is_on_issue then
+        v_issue := devart_private.open_issue(v_rule.project_id, v_key, v_number);
+        v_issue.number := v_number;
+    else
+        v_issue := devart_private.issue_of_pull_event(p_payload);
+    end if;
+    if v_issue.number is null or v_issue.project_id <> v_rule.project_id then
+        return devart_private.github_answer(
+            'ignored', 'devart works only on issues, and on the pull requests that it opened');
+    elsif v_request ->> 'kind' <> 'checks' and (p_payload #>> '{sender,type}' = 'Bot'
+        or coalesce(p_payload #>> '{sender,login}', '') !~ '^[A-Za-z0-9_-]{1,100}$') then
+        return devart_private.github_answer('ignored', 'a bot cannot start work');
+    end if;
+    v_subject := devart_private.github_name(
+        concat_ws(' ', v_key, v_issue.number, v_request ->> 'kind', v_request ->> 'id'));
+    select u.task_id into v_task_id from devart_private.issue_turns u where u.subject = v_subject;
+    if found then
+        return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
+    end if;
+    perform devart_private.note_installation(p_payload);
+    v_issue.name := v_name;
+    v_issue.installation_id := devart_private.github_integer(p_payload #> '{installation,id}', 18);
+    return devart_private.github_answer('ignored', case when devart_private.message_about_issue(
+        'github.turn', v_issue, v_request || jsonb_build_object(
+            'id', v_subject, 'delivery_id', p_delivery_id, 'repository_key', v_key,
+            'login', left(p_payload #>> '{sender,login}', 100),
+            'at', coalesce(devart_private.github_moment(v_request -> 'at'), now()),
+            'since', (
+                select max(u.event_at) from devart_private.issue_turns u
+                where u.issue_id = v_issue.id and u.kind in ('label', 'comment')
+                  and u.is_on_issue = v_is_on_issue)))
+        then 'waiting for the bridge to check it with GitHub'
+        else devart_private.why_github_is_unavailable() end);
+end
+$$;
+
+-- Follows the pull request of a conversation.
+create or replace function devart_private.follow_own_pull_request(p_payload jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_pull_event(p_payload);
+    v_at constant timestamptz := coalesce(
+        devart_private.github_moment(p_payload #> '{pull_request,updated_at}'), now());
+    v_state constant text := case
+        when p_payload ->> 'action' = 'reopened' then 'open'
+        when p_payload ->> 'action' <> 'closed' then null
+        when p_payload #>> '{pull_request,merged}' = 'true' then 'merged' else 'closed' end;
+begin
+    if v_issue.id is null or v_issue.pull_updated_at > v_at or v_issue.pull_state = 'merged' then
+        return;
+    elsif p_payload ->> 'action' = 'synchronize' then
+        perform devart_private.cancel_turns(array(
+            select u.task_id from devart_private.open_turns(v_issue.id) u
+            where u.checked_commit = p_payload ->> 'before'
+              -- The new head may be this turn's own.
+              and (devart_private.last_proposal(u.task_id)).state is distinct from 'publishing'
+        ), 'The commit whose checks failed is no longer the head.');
+    elsif v_state is not null then
+        perform devart_private.cancel_turns(
+            array(select u.task_id from devart_private.open_turns(v_issue.id) u),
+            format('The pull request was %s.', v_state))
+        where v_state <> 'open';
+        update devart_private.issues i set pull_state = v_state, pull_updated_at = v_at
+        where i.id = v_issue.id;
+    end if;
+end
+$$;
+
+-- Applies an event to conversations. Returns its outcome, or null if it has none for them.
+create or replace function devart_private.take_issue_event(
+    p_delivery_id text, p_event text, p_payload jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := devart_private.github_repository(p_payload);
+    v_action constant text := p_payload ->> 'action';
+    v_open uuid[];
+begin
+    if p_event = 'pull_request' then
+        perform devart_private.follow_own_pull_request(p_payload);
+    elsif p_event = 'repository' and v_action = 'renamed' then
+        update devart_private.issues i set name = coalesce(
+            devart_private.github_full_name(p_payload #>> '{repository,full_name}'), i.name)
+        where i.repository = v_key;
+    elsif p_event in ('issues', 'repository') and v_action in ('closed', 'deleted', 'transferred')
+    then
+        v_open := array(
+            select u.task_id from devart_private.issues i, devart_private.open_turns(i.id) u
+            where i.repository = v_key and (p_event = 'repository'
+                or i.number = devart_private.github_integer(p_payload #> '{issue,number}'))
+              -- A late event leaves the turns that followed the issue's reopening.
+              and (v_action = 'closed' and u.is_on_issue and u.event_at
+                  > devart_private.github_moment(p_payload #> '{issue,updated_at}')) is not true);
+        if v_open <> '{}' then
+            perform devart_private.cancel_turns(
+                v_open, format('The %s was %s.', rtrim(p_event, 's'), v_action));
+            return devart_private.github_answer('ignored', 'its unfinished work was cancelled');
+        end if;
+    end if;
+    return devart_private.request_turn(p_delivery_id, p_event, p_payload);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/issue_turns.sql ----
+
+begin;
+-- The turns of an issue's conversation: starting and cancelling them, and the comment on the issue
+-- that shows their state.
+
+create or replace function devart_private.issue_of_task(p_task_id uuid)
+returns devart_private.issues language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select i.* from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    where u.task_id = p_task_id
+$$;
+
+create or replace function devart_private.open_turns(p_issue_id uuid)
+returns setof devart_private.issue_turns language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select u.* from devart_private.issue_turns u
+    where u.issue_id = p_issue_id and u.subject is not null
+      and (select t.status from devart.tasks t where t.id = u.task_id)
+          <> all (devart_private.finished_statuses())
+$$;
+
+-- The work rule that covers a conversation now, or null.
+create or replace function devart_private.rule_of_issue(p_issue devart_private.issues)
+returns devart.github_rules language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart_private.rule_of_repository(p_issue.name, 'work') r
+    where r.project_id = p_issue.project_id and r.label is not null
+      and not devart_private.is_archived(r.project_id)
+$$;
+
+-- The columns that callers need to decide, without the change itself, which can be large.
+create or replace function devart_private.last_proposal(
+    p_task_id uuid, out id uuid, out state text
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p.id, p.state from devart_private.proposals p where p.task_id = p_task_id
+    order by p.created_at desc limit 1
+$$;
+
+-- Cancels these turns and their child tasks.
+create or replace function devart_private.cancel_turns(p_task_ids uuid[], p_reason text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.cancel_unfinished(devart_private.lock_task_trees(p_task_ids), p_reason)
+$$;
+
+create or replace function devart_private.fail_turn(p_task_id uuid, p_error text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tasks t
+    set status = 'FAILED', finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = left(p_error, 10000)
+    where t.id = p_task_id and t.status <> all (devart_private.finished_statuses())
+$$;
+
+-- Creates a turn. p_turn has its message, and the columns of issue_turns that describe its event.
+create or replace function devart_private.insert_issue_turn(p_turn jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turn devart_private.issue_turns :=
+        jsonb_populate_record(null::devart_private.issue_turns, p_turn);
+    v_issue constant devart_private.issues :=
+        (select i from devart_private.issues i where i.id = v_turn.issue_id);
+    v_rule constant devart.github_rules := devart_private.rule_of_issue(v_issue);
+    v_task devart.tasks;
+begin
+    insert into devart.tasks as t (
+        title, description, priority, required_capabilities, payload, trust, repository,
+        project_id, conversation)
+    values (
+        left(format('%s#%s: %s', v_issue.name, v_issue.number, v_issue.title), 500),
+        p_turn ->> 'message', v_rule.priority, v_rule.required_capabilities,
+        jsonb_build_object(
+            'source', 'github', 'event', 'work', 'kind', v_turn.kind, 'repository', v_issue.name,
+            'issue_number', v_issue.number, 'url', v_issue.url, 'sender', v_turn.sender),
+        'external', devart_private.github_name(v_issue.name), v_issue.project_id,
+        v_issue.conversation)
+    returning t.* into v_task;
+    v_turn.task_id := v_task.id;
+    v_turn.created_at := clock_timestamp();
+    v_turn.event_at := coalesce(v_turn.event_at, now());
+    v_turn.is_on_issue := v_turn.is_on_issue is true;
+    insert into devart_private.issue_turns values (v_turn.*);
+    perform devart_private.give_task_budget(v_task.id, v_rule.budget_usd);
+    perform devart_private.report_turn(v_task);
+    return to_jsonb(v_task.id);
+end
+$$;
+
+-- devart is the creator, because an approver who requests changes must be able to approve them.
+create or replace function devart_private.add_issue_turn(p_turn jsonb)
+returns uuid language sql
+set search_path = pg_catalog, pg_temp as $$
+    select (devart_private.as_devart('select devart_private.insert_issue_turn($1)', p_turn)
+        #>> '{}')::uuid
+$$;
+
+-- Finds or begins the conversation of a message from request_turn. Null if it has ended.
+create or replace function devart_private.issue_for_request(
+    p_project_id uuid, p_event jsonb, p_title text
+)
+returns devart_private.issues language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := p_event ->> 'repository_key';
+    v_number constant int := p_event ->> 'issue_number';
+    v_issue devart_private.issues := devart_private.open_issue(p_project_id, v_key, v_number);
+begin
+    if p_event ->> 'issue' is null then
+        return (
+            select i from devart_private.issues i
+            where i.repository = v_key and i.branch = p_event ->> 'branch'
+              and i.project_id = p_project_id);
+    elsif v_issue.id is null then
+        insert into devart_private.issues as i (
+            project_id, repository, name, number, title, url, conversation, branch)
+        values (
+            p_project_id, v_key, p_event ->> 'repository', v_number,
+            coalesce(p_title, 'Untitled'), p_event #>> '{issue,url}',
+            format('github:%s#%s', left(p_event ->> 'repository', 180), v_number),
+            -- The random part keeps it apart from every branch of a user.
+            format('devart/issue-%s-%s', v_number, left(gen_random_uuid()::text, 6)))
+        returning i.* into v_issue;
+    end if;
+    return v_issue;
+end
+$$;
+
+-- Starts the turn of a message that the bridge has checked. Returns the outcome of its delivery.
+create or replace function devart_private.take_turn_request(
+    p_event jsonb, p_title text, p_message text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_rule constant devart.github_rules :=
+        devart_private.rule_of_repository(p_event ->> 'repository', 'work');
+    v_is_for_checks constant boolean := p_event ->> 'kind' = 'checks';
+    v_issue devart_private.issues;
+    v_task_id uuid;
+begin
+    perform devart_private.lock_check_names(p_event ->> 'repository_key');
+    select u.task_id into v_task_id from devart_private.issue_turns u
+    where u.subject = p_event ->> 'id';
+    if found then
+        return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
+    elsif v_rule.label is null or devart_private.is_archived(v_rule.project_id) then
+        return devart_private.github_answer(
+            'ignored', 'its rule was removed, or the project of its rule is archived');
+    end if;
+    v_issue := devart_private.issue_for_request(v_rule.project_id, p_event, p_title);
+    if v_issue.id is null then
+        return devart_private.github_answer('ignored', 'its conversation was deleted');
+    elsif v_is_for_checks and '{checks,checks,checks}' = array(
+        select u.kind from devart_private.issue_turns u
+        where u.issue_id = v_issue.id and u.subject is not null order by u.created_at desc limit 3
+    ) then
+        return devart_private.github_answer(
+            'ignored', 'checks have started three turns in a row: comment /devart to continue');
+    end if;
+    perform devart_private.lock_task_trees(
+        array(select u.task_id from devart_private.open_turns(v_issue.id) u));
+    perform devart_private.return_to_next_turn(p.id)
+    from devart_private.open_turns(v_issue.id) u, devart_private.last_proposal(u.task_id) p
+    where p.state = 'pending' and not v_is_for_checks;
+    update devart_private.issues i
+    set name = p_event ->> 'repository', title = coalesce(p_title, i.title),
+        installation_id = (p_event ->> 'installation_id')::bigint
+    where i.id = v_issue.id;
+    return devart_private.github_answer('accepted', null, devart_private.add_issue_turn(
+        jsonb_build_object(
+            'issue_id', v_issue.id, 'kind', p_event -> 'kind', 'subject', p_event -> 'id',
+            'sender', p_event -> 'login', 'event_at', p_event -> 'at', 'message', p_message,
+            'is_on_issue', p_event ->> 'issue' is not null,
+            'checked_commit', p_event -> 'head_sha')));
+end
+$$;
+
+-- For the bridge. event is the message from request_turn. problem says why no turn starts.
+create or replace function devart_private.start_issue_turn(
+    event jsonb, title text, message text, problem text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_answer jsonb;
+begin
+    perform from devart_private.webhook_deliveries d
+    where d.source = 'github' and d.delivery_id = event ->> 'delivery_id' for no key update;
+    v_answer := case when message is null or problem is not null
+        then devart_private.github_answer('ignored', left(problem, 1000))
+        else devart_private.take_turn_request(event, nullif(left(btrim(title), 300), ''), message)
+    end;
+    update devart_private.webhook_deliveries d
+    set status = case v_answer ->> 'status' when 'accepted' then 'accepted' else 'ignored' end,
+        task_id = (v_answer ->> 'task_id')::uuid, reason = v_answer ->> 'reason', subject = null
+    where d.source = 'github' and d.delivery_id = event ->> 'delivery_id' and d.status = 'ignored'
+      and d.task_id is null;
+end
+$$;
+
+-- Updates the comment on the issue. It is public, so it has no costs and no errors.
+create or replace function devart_private.report_turn(p_task devart.tasks)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
+    v_state constant text := (devart_private.last_proposal(p_task.id)).state;
+    v_text constant text := case
+        when p_task.status = 'TODO' and p_task.attempt = 0 then 'devart has queued this issue.'
+        when p_task.status = 'IN_PROGRESS' then 'An agent is working on this issue.'
+        when v_state = 'pending' then 'The agent''s change is waiting for approval.'
+        when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
+        when v_state = 'published' then 'The agent''s change is published.'
+        when p_task.status = 'DONE' then 'The agent finished without a change.'
+        when p_task.status = 'FAILED'
+            then 'The work failed, and devart has the details. Comment `/devart` to try again.'
+        when p_task.status <> 'CANCELLED' then null
+        when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
+        when v_state = 'rejected' then 'The agent''s change was not approved.'
+        else 'The work was cancelled.'
+    end || coalesce(' Pull request: #' || v_issue.pull_number, '');
+begin
+    update devart_private.issue_turns u set reported = v_text
+    where u.task_id = p_task.id and v_text <> coalesce(u.reported, '') and not exists (
+        select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
+    if found then
+        perform devart_private.message_about_issue('github.comment', v_issue, jsonb_build_object(
+            'pull_number', v_issue.number, 'kind', 'devart/work', 'body', v_text));
+    end if;
+end
+$$;
+
+-- Posts the comment in a turn's result, where its message was written.
+create or replace function devart_private.post_reply(p_task devart.tasks)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.message_about_issue('github.comment', i, jsonb_build_object(
+        'pull_number',
+            case when u.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
+        'kind', 'devart/reply/' || p_task.id, 'body', r.body))
+    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
+        left(devart_private.decoded_result(p_task.result) #>> '{comment,body}', 60000) r (body)
+    where u.task_id = p_task.id and r.body <> ''
+$$;
+
+-- A proposal lasts only while its task waits for it.
+create or replace function devart_private.follow_issue_turn()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if new.status = old.status then
+        return null;
+    elsif new.status not in ('WAITING', 'AWAITING_APPROVAL') then
+        perform devart_private.close_proposal(p.id, 'withdrawn', new.last_error)
+        from devart_private.last_proposal(new.id) p
+        where p.state in ('inspecting', 'pending', 'publishing');
+    end if;
+    perform devart_private.offer_slots(
+        devart_private.concurrency_key_id(new.project_id, new.concurrency_key))
+    where old.status in ('WAITING', 'AWAITING_APPROVAL')
+      and new.status = any (devart_private.finished_statuses());
+    perform devart_private.report_turn(new);
+    perform devart_private.post_reply(new) where new.status = 'DONE';
+    return null;
+end
+$$;
+create or replace trigger tasks_follow_issue_turn after update of status on devart.tasks
+    for each row when (new.conversation ^@ 'github:')
+    execute function devart_private.follow_issue_turn();
+
+-- A conversation is deleted with its last turn.
+create or replace function devart_private.forget_issue_turns()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
+begin
+    with deleted as (
+        delete from devart_private.issue_turns u
+        where u.task_id = any (array(select o.id from old_tasks o)) returning u.issue_id
+    )
+    select array_agg(d.issue_id) into v_ids from deleted d;
+    delete from devart_private.issues i
+    where i.id = any (v_ids)
+      and not exists (select from devart_private.issue_turns u where u.issue_id = i.id);
+    return null;
+end
+$$;
+create or replace trigger tasks_forget_issue_turns after delete on devart.tasks
+    referencing old table as old_tasks
+    for each statement execute function devart_private.forget_issue_turns();
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/issue_checkouts.sql ----
+
+begin;
+-- The checkout of a turn or a review: its commit, its prompt, and its access to the git proxy.
+
+create or replace function devart_private.proposal_limits()
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('max_files', 500, 'max_bytes', 20 << 20)
+$$;
+
+-- The only repository that a task may fetch, or null.
+create or replace function devart_private.repository_of_task(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('repository', i.name, 'installation_id', i.installation_id)
+    from devart_private.issue_of_task(p_task.id) i where i.id is not null
+    union all
+    select jsonb_build_object('repository', p.name, 'installation_id', p.installation_id)
+    from devart_private.link_of_task(p_task.id) l
+    join devart_private.pull_requests p on p.id = l.pull_request_id,
+        devart_private.rule_of_repository(p.name, 'pull_request') r
+    where r.checkout and r.project_id = p_task.project_id
+$$;
+
+-- How an earlier turn ended, for the agent.
+create or replace function devart_private.outcome_of_turn(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(e'\n\n', case
+            when p.state = 'published' then 'Your change was published as ' || p.commit_id || '.'
+            when p_task.status = 'DONE' then 'You made no change.'
+            when p.id is not null then concat('Your change was not published. ', p.error)
+            else concat('The turn did not finish. ', left(p_task.last_error, 500)) end,
+        'Your reply was: ' || left(nullif(coalesce(p.body, p_task.result #>> '{}'), ''), 4000))
+    from devart_private.last_proposal(p_task.id) l
+    left join devart_private.proposals p on p.id = l.id
+$$;
+
+-- The first turn has the issue, so it stays when a long conversation is shortened.
+create or replace function devart_private.prompt_of_turn(
+    p_task devart.tasks, p_turn devart_private.issue_turns
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with earlier as (
+        select row_number() over (order by u.created_at) as place,
+            concat_ws(e'\n\n', t.description, '### Outcome', devart_private.outcome_of_turn(t))
+                as text
+        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+        where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
+          and u.subject is not null
+    ), sized as (
+        select e.*, sum(octet_length(e.text)) over (order by e.place desc) as bytes from earlier e
+    )
+    select concat_ws(e'\n\n', '# ' || p_task.title,
+        string_agg(format(e'## Earlier turn %s\n\n%s', s.place,
+            case when s.place = 1 or s.bytes <= 120000 then s.text else '(Omitted.)' end),
+            e'\n\n' order by s.place) || e'\n\n## This turn',
+        p_task.description)
+    from sized s
+$$;
+
+-- The proposal whose files a turn starts with: the conversation's last, if it was sent back.
+create or replace function devart_private.proposal_to_continue(p_turn devart_private.issue_turns)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p.state in ('returned', 'outdated')
+        or p.state = 'refused' and p_turn.kind <> 'checks' then p.id end
+    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+        devart_private.last_proposal(u.task_id) p
+    where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
+      and u.subject is not null and (p.state <> 'withdrawn' or t.status = 'DONE')
+    order by u.created_at desc limit 1
+$$;
+
+-- Errors: those of lock_lease.
+create or replace function devart.task_checkout(task_id uuid, lease_token uuid)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_task devart.tasks;
+    v_checkout jsonb;
+    v_turn devart_private.issue_turns;
+    v_issue devart_private.issues;
+    v_patch jsonb;
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    select t.* into v_task from devart.tasks t where t.id = task_id;
+    select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
+    v_checkout := (devart_private.repository_of_task(v_task) - 'installation_id')
+        || devart_private.proposal_limits() || jsonb_build_object(
+            'is_turn', v_turn.task_id is not null, 'can_propose', v_turn.subject is not null);
+    if v_turn.task_id is null then
+        return v_checkout
+            || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
+    end if;
+    v_issue := devart_private.issue_of_task(task_id);
+    if v_turn.commit_id is null and not exists (
+        select from devart_private.outbox o
+        where o.topic = 'github.checkout' and o.key = v_issue.name || '#' || v_issue.number
+          and o.buried_at is null and o.payload ->> 'id' = task_id::text
+    ) then
+        if not devart_private.message_about_issue(
+            'github.checkout', v_issue, jsonb_build_object('id', task_id)
+        ) then
+            perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
+        end if;
+    end if;
+    select jsonb_build_object('task_id', p.task_id, 'file_id', f.id, 'parent', p.parent)
+    into v_patch from devart_private.proposals p
+    join devart_private.files f on f.task_id = p.task_id and f.id = p.patch_file_id
+    where p.id = v_turn.continues;
+    return v_checkout || jsonb_build_object(
+        'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
+        'patch', v_patch, 'prompt', concat_ws(e'\n\n',
+            devart_private.prompt_of_turn(v_task, v_turn),
+            case when v_turn.continues is not null and v_patch is null
+                then 'Your unpublished change is not available, so the checkout lacks it.' end));
+end
+$$;
+
+-- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
+-- diff that approvers see is relative to it.
+create or replace function devart_private.set_turn_commit(
+    task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
+    is_closed boolean
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_turn devart_private.issue_turns;
+begin
+    perform devart_private.lock_task_trees(array[task_id]);
+    select u.* into v_turn from devart_private.issue_turns u
+    where u.task_id = task_id and u.commit_id is null;
+    if not found then
+        return;
+    elsif is_closed then
+        perform devart_private.cancel_turns(
+            array[task_id], 'The issue or its pull request is closed.');
+    elsif commit_id is null or problem is not null then
+        perform devart_private.fail_turn(task_id, concat('The checkout failed: ', problem));
+    elsif v_turn.checked_commit <> commit_id then
+        perform devart_private.cancel_turns(
+            array[task_id], 'The commit whose checks failed is no longer the head.');
+    else
+        update devart_private.issue_turns u
+        set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
+            continues = devart_private.proposal_to_continue(v_turn)
+        where u.task_id = task_id;
+    end if;
+end
+$$;
+
+-- Lets the bridge serve a task's repository for as long as the task has this lease.
+create or replace function devart_private.ticket_of_task(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.id || '.' || encode(sha256(
+        k.secret || sha256('git'::bytea || k.secret || uuid_send(p_task.lease_token))), 'hex')
+    from devart_private.lease_key k where p_task.status = 'IN_PROGRESS'
+$$;
+
+-- Errors: 42501.
+create or replace function devart.git_ticket(task_id uuid)
+returns text language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task constant devart.tasks := (select t from devart.tasks t where t.id = git_ticket.task_id);
+begin
+    if not devart.is_my_task_in_progress(task_id) then
+        raise exception 'Only the agent that runs a task may fetch its repository.'
+            using errcode = '42501';
+    elsif devart_private.repository_of_task(v_task) is null then
+        raise exception 'This task has no checkout. That needs a work rule, or a rule for pull '
+            'requests with checkout.' using errcode = '42501';
+    end if;
+    return devart_private.ticket_of_task(v_task);
+end
+$$;
+
+-- For the bridge: the repository of a valid ticket, or null.
+create or replace function devart_private.git_source(ticket text)
+returns jsonb language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.repository_of_task(t) from devart.tasks t
+    where t.id = substring(ticket from '^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}')::uuid
+      and sha256(convert_to(devart_private.ticket_of_task(t), 'UTF8'))
+          = sha256(convert_to(ticket, 'UTF8'))
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/proposal_ends.sql ----
+
+begin;
+-- Ends proposals (../proposals). The caller has locked the proposal's task.
+
+-- Gives a proposal and its call of publish_change their final states. p_is_pushed says whether the
+-- branch has its commit. That is unknown while the bridge may be moving the ref.
+create or replace function devart_private.close_proposal(
+    p_id uuid, p_state text, p_error text, p_is_pushed boolean default null
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call_id uuid;
+begin
+    update devart_private.proposals p
+    set state = p_state, error = left(p_error, 10000), blobs = null,
+        commit_id = case when p_is_pushed is not false then p.commit_id end
+    where p.id = p_id
+    returning p.call_id, case when p.commit_id is null then false else p_is_pushed end
+    into v_call_id, p_is_pushed;
+    update devart.tool_calls c
+    set outcome = case when p_state = 'published' then 'succeeded'
+            when p_is_pushed is null then 'unknown' else 'failed' end,
+        error = left(p_error, 10000), had_no_effect = nullif(not p_is_pushed, false),
+        finished_at = clock_timestamp()
+    where c.id = v_call_id;
+    perform devart_private.release_counts(v_call_id) where not p_is_pushed;
+end
+$$;
+
+-- Ends an unpublished proposal and its task, which fails if the proposal is refused.
+create or replace function devart_private.end_proposal(
+    p_id uuid, p_state text, p_reason text, p_is_pushed boolean default false
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = p_id);
+begin
+    perform devart_private.close_proposal(p_id, p_state, p_reason, p_is_pushed);
+    if p_state = 'refused' then
+        perform devart_private.fail_turn(v_task_id, p_reason);
+    else
+        perform devart_private.cancel_unfinished(array[v_task_id], left(p_reason, 10000));
+    end if;
+end
+$$;
+
+create or replace function devart_private.return_to_next_turn(p_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.end_proposal(
+        p_id, 'returned', 'There is a newer message, whose turn continues with this change.')
+$$;
+
+-- Ends a proposal, and starts a turn of the kind revision or outdated that continues it.
+create or replace function devart_private.return_to_new_turn(
+    p_id uuid, p_kind text, p_reason text, p_message text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_task(
+        (select p.task_id from devart_private.proposals p where p.id = p_id));
+begin
+    if (devart_private.rule_of_issue(v_issue)).id is null then
+        perform devart_private.end_proposal(p_id, 'refused',
+            p_reason || ' No turn follows, because the repository no longer has a work rule.');
+        return;
+    end if;
+    perform devart_private.end_proposal(
+        p_id, case p_kind when 'outdated' then 'outdated' else 'returned' end,
+        p_reason || ' A new turn continues with this change.');
+    perform devart_private.add_issue_turn(jsonb_build_object(
+        'issue_id', v_issue.id, 'kind', p_kind, 'subject', p_id, 'message', p_message));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/proposals/proposal_intake.sql ----
+
+begin;
+-- Validates and stores an agent's change. From then on, its task waits without an agent.
+
+-- Hands a proposal to the bridge, or refuses it if there is none.
+create or replace function devart_private.send_proposal(p_topic text, p_id uuid, p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.message_about_issue(
+        p_topic, devart_private.issue_of_task(p_task_id), jsonb_build_object('id', p_id)
+    ) then
+        perform devart_private.end_proposal(
+            p_id, 'refused', devart_private.why_github_is_unavailable());
+    end if;
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_proposed_files(p_files jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_schema constant jsonb := '{"type": "array", "minItems": 1, "items": {
+        "type": "object", "required": ["path"], "additionalProperties": false, "properties": {
+            "path": {"type": "string", "minLength": 1, "maxLength": 4096},
+            "mode": {"enum": ["100644", "100755", "120000", "160000", null]},
+            "blob": {"type": ["string", "null"], "pattern": "^[0-9a-f]{40}$"}}}}';
+    v_misfit jsonb;
+begin
+    perform devart_private.check_json(p_files, 'files', 1 << 20);
+    v_misfit := devart_private.misfit(v_schema, coalesce(p_files, '[]'));
+    if v_misfit is not null then
+        perform devart_private.refuse_argument(
+            'files' || (v_misfit ->> 'path'), v_misfit ->> 'problem');
+    end if;
+    perform devart_private.refuse_argument(
+        'files', 'must list each path once, with both a mode and a blob or with neither')
+    from jsonb_array_elements(p_files) f
+    having count(*) > count(distinct f ->> 'path')
+        or bool_or(num_nulls(f ->> 'mode', f ->> 'blob') = 1);
+end
+$$;
+
+-- Why a change cannot be published, or null. The bridge checks what depends on the parent's files.
+create or replace function devart_private.objection_to_files(p_files jsonb, p_bytes bigint)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format('It has %s files and %s, and the limits are %s files and %s.',
+        n, pg_size_pretty(p_bytes), l -> 'max_files', pg_size_pretty((l -> 'max_bytes')::bigint))
+    from devart_private.proposal_limits() l, jsonb_array_length(p_files) n
+    -- git writes a short header before each blob.
+    where n > (l -> 'max_files')::int or p_bytes - 60 * n > (l -> 'max_bytes')::int
+    union all
+    select format('%s %s.', f -> 'path', o.objection)
+    from jsonb_array_elements(p_files) f, coalesce(case
+        when f ->> 'path' ~* '(^|/)([.]{0,2}|[.]git)(/|$)' then 'is not a valid path'
+        when f ->> 'path' ~* '^[.]github(/workflows(/|$)|$)'
+            then 'affects GitHub''s workflows, which an agent may not change'
+        when f ->> 'mode' = '160000' or lower(f ->> 'path') = '.gitmodules'
+            then 'changes a submodule or is a nested repository, which devart cannot publish'
+    end) o (objection)
+    where o.objection is not null
+    limit 1
+$$;
+
+-- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue.
+create or replace function devart.propose_change(
+    task_id uuid, lease_token uuid, parent text, tree text, files jsonb, title text default null,
+    body text default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_id uuid := (
+        select p.id from devart_private.proposals p
+        where p.task_id = task_id and p.lease_digest = sha256(uuid_send(lease_token))
+          and (p.agent_id = devart.my_agent_id() or not devart_private.is_api_caller()));
+begin
+    if v_id is null then
+        perform devart_private.lock_lease(task_id, lease_token);
+        v_id := devart_private.store_proposal(
+            task_id, lease_token, parent, tree, files, title, left(coalesce(body, ''), 20000));
+    end if;
+    return (
+        select jsonb_build_object('id', p.id, 'state', p.state, 'error', p.error)
+        from devart_private.proposals p where p.id = v_id);
+end
+$$;
+
+create or replace function devart_private.store_proposal(
+    p_task_id uuid, p_lease_token uuid, p_parent text, p_tree text, p_files jsonb, p_title text,
+    p_body text
+)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task_id);
+    v_turn constant devart_private.issue_turns :=
+        (select u from devart_private.issue_turns u where u.task_id = p_task_id);
+    v_upload devart_private.files;
+    v_blobs bytea;
+    v_id uuid;
+    v_objection text;
+begin
+    select f.* into v_upload from devart_private.files f
+    where f.task_id = p_task_id and f.kind = 'output' and f.is_complete
+      and f.name = 'proposal.blobs';
+    if v_turn.subject is null then
+        perform devart_private.refuse_argument('task_id',
+            'Only a turn that a work rule started can propose a change.', '55000');
+    elsif (p_parent = v_turn.commit_id) is not true then
+        perform devart_private.refuse_argument('parent', 'must be the commit of the checkout');
+    elsif coalesce(p_tree, '') !~ '^[0-9a-f]{40}$' then
+        perform devart_private.refuse_argument('tree', 'must be the id of a git tree');
+    elsif p_title ~ '[[:cntrl:]]|^ *$' or char_length(p_title) > 200 then
+        perform devart_private.refuse_argument('title', 'must be one line of 1 to 200 characters');
+    elsif v_upload.upload_id is null then
+        perform devart_private.refuse_argument(
+            'files', 'Upload the output file proposal.blobs first.');
+    end if;
+    perform devart_private.check_proposed_files(p_files);
+    select coalesce(string_agg(p.content, '' order by p.start), '') into v_blobs
+    from devart_private.file_parts p where p.upload_id = v_upload.upload_id;
+    delete from devart_private.files f where f.upload_id = v_upload.upload_id;
+    p_title := coalesce(p_title, case
+        when v_issue.pull_number is null then left(v_issue.title, 200)
+        when v_turn.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end);
+    insert into devart_private.proposals as p (
+        task_id, agent_id, lease_digest, parent, tree, files, blobs, title, body, digest,
+        opens_pull_request, patch_file_id)
+    select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_parent, p_tree, p_files, v_blobs,
+        p_title, p_body, encode(sha256(sha256(v_blobs) || convert_to(jsonb_build_array(
+            p_parent, p_tree, p_files, p_title, p_body)::text, 'UTF8')), 'hex'),
+        v_issue.pull_number is null, (
+            select f.id from devart_private.files f
+            where f.task_id = t.id and f.kind = 'output' and f.is_complete
+              and f.name = 'proposal.patch')
+    from devart.tasks t where t.id = p_task_id
+    returning p.id into v_id;
+    v_objection := devart_private.objection_to_files(p_files, v_upload.size);
+    if v_objection is not null then
+        perform devart_private.end_proposal(
+            v_id, 'refused', 'The change was refused. ' || v_objection);
+        return v_id;
+    end if;
+    perform devart_private.withdraw_tool_request(p_task_id, null);
+    -- The wait outlasts the retries of the bridge's messages.
+    perform devart_private.begin_wait(
+        p_task_id, p_lease_token, 'time', null, now() + interval '31 days');
+    update devart.task_waits w set proposal_id = v_id where w.task_id = p_task_id;
+    perform devart_private.send_proposal('github.inspect', v_id, p_task_id);
+    return v_id;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/proposals/proposal_decisions.sql ----
+
+begin;
+-- Decides whether a proposal is published. That is a call of the tool publish_change, which devart
+-- makes in the task's place. Only the proposal's own approval counts for it, and no grant.
+
+-- Makes the proposal's task wait for this approval, or for the bridge if it is null.
+create or replace function devart_private.move_proposal_wait(
+    p_task_id uuid, p_approval devart.approvals
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.task_waits w
+    set kind = case when p_approval.id is null then 'time' else 'approval' end::devart.wait_kind,
+        approval_id = p_approval.id, waiting_since = now(),
+        expires_at = coalesce(p_approval.expires_at, now()) + interval '31 days'
+    where w.task_id = p_task_id;
+    update devart.tasks t
+    set status = case when p_approval.id is null then 'WAITING' else 'AWAITING_APPROVAL' end
+        ::devart.task_status
+    where t.id = p_task_id;
+end
+$$;
+
+create or replace function devart_private.call_of_proposal(p_id uuid)
+returns devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+begin
+    select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id, p.arguments::text
+    into v_call.task_id, v_call.agent_id, v_call.attempt, v_call.retry_count, v_call.project_id,
+        v_call.arguments
+    from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = p_id;
+    v_call.tool := 'publish_change';
+    v_call.effect := 'once';
+    v_call.occurrence := 1;
+    v_call.had_untrusted_input := true;
+    v_call.digest := devart_private.tool_digest(v_call);
+    return v_call;
+end
+$$;
+
+-- p_kind is approval or policies, as for tool_approval_request.
+create or replace function devart_private.ask_about_proposal(
+    p_id uuid, p_call devart.tool_calls, p_kind text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+begin
+    p_call.id := devart.uuid_v7();
+    v_request := devart_private.tool_approval_request(p_call, p_kind);
+    insert into devart.approvals as a (
+        subject, subject_id, digest, action, key, summary, quorum, requested_by, detail, expires_at,
+        trust)
+    values (
+        v_request.subject, p_call.task_id, v_request.digest, v_request.action, v_request.key,
+        concat('Publish a change to ', p_call.arguments::jsonb ->> 'repository',
+            '. The push runs its code in CI, with the repository''s secrets.',
+            case when devart_private.ends_in_doubt(p_call.task_id)
+                then ' The agent did not make a tool call that it had asked about.' end),
+        v_request.quorum, p_call.agent_id,
+        v_request.detail || jsonb_build_object('proposal_id', p_id),
+        now() + make_interval(secs => greatest(
+            devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8),
+        'external')
+    returning a.* into v_request;
+    p_call.approval_id := v_request.id;
+    perform devart_private.record_tool_call(p_call, 'waiting', 'waiting');
+    update devart_private.proposals p set state = 'pending', approval_id = v_request.id
+    where p.id = p_id;
+    perform devart_private.move_proposal_wait(p_call.task_id, v_request);
+end
+$$;
+
+-- Runs when the diff is known, and again with its approval, since policies and their counts may
+-- have changed. The caller has locked the task.
+create or replace function devart_private.decide_proposal(p_id uuid, p_approval devart.approvals)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls := devart_private.call_of_proposal(p_id);
+    v_issue constant devart_private.issues := devart_private.issue_of_task(v_call.task_id);
+    v_verdicts constant jsonb := devart_private.lock_counts(
+        v_call.project_id, devart_private.policy_verdicts(
+            v_call, devart_private.policies_for(v_call), clock_timestamp()));
+    v_answer constant jsonb := jsonb_build_object(
+        'id', p_approval.id, 'is_approved', p_approval.status = 'APPROVED',
+        'objections', p_approval.detail -> 'policies');
+    v_decision constant jsonb := jsonb_strip_nulls(devart_private.judge_tool_call(
+        jsonb_strip_nulls('{"task": {}, "grant": {}}' || jsonb_build_object(
+            'call', jsonb_build_object(
+                'has_task', true, 'is_once', true, 'is_under_policy', true, 'needs_approval',
+                (devart_private.rule_of_issue(v_issue)).needs_approval is not false
+                    or devart_private.restored_at(v_call.task_id) is not null
+                    or devart_private.ends_in_doubt(v_call.task_id)),
+            'approval', v_answer, 'policies', jsonb_build_object('answer', v_answer),
+            'objections', devart_private.objections_among(v_verdicts)))));
+begin
+    v_call.policies := v_decision -> 'objections';
+    update devart.approvals a set consumed_at = clock_timestamp(), consumed_by = 'devart'
+    where a.id = p_approval.id;
+    if v_decision ->> 'verdict' = 'run' then
+        v_call.approval_id := p_approval.id;
+        v_call.id := devart_private.record_tool_call(v_call, 'run', 'running') ->> 'call_id';
+        perform devart_private.count_tool_call(v_call.id, null, v_verdicts);
+        update devart_private.proposals p set state = 'publishing', call_id = v_call.id
+        where p.id = p_id;
+        perform devart_private.move_proposal_wait(v_call.task_id, null);
+        perform devart_private.send_proposal('github.publish', p_id, v_call.task_id);
+    elsif v_decision ->> 'verdict' = 'deny' then
+        perform devart_private.end_proposal(
+            p_id, 'refused', devart_private.deny_tool_call(v_call) ->> 'error');
+    elsif exists (
+        select from devart_private.open_turns(v_issue.id) u, devart_private.issue_turns own
+        where own.task_id = v_call.task_id and u.created_at > own.created_at
+          and u.kind <> 'checks' and u.commit_id is null
+    ) then
+        perform devart_private.return_to_next_turn(p_id);
+    else
+        perform devart_private.ask_about_proposal(p_id, v_call, v_decision ->> 'kind');
+    end if;
+end
+$$;
+
+-- The handlers of a proposal's approval (approvals/approvals.sql).
+
+create or replace function devart_private.approval_is_current_proposal(p_approval devart.approvals)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.proposals p
+        where p.task_id = p_approval.subject_id and p.approval_id = p_approval.id
+          and p.state = 'pending')
+$$;
+
+create or replace function devart_private.approval_granted_proposal(
+    p_approval devart.approvals, p_substitute uuid
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.decide_proposal((p_approval.detail ->> 'proposal_id')::uuid, p_approval)
+    where devart_private.approval_is_current_proposal(p_approval)
+$$;
+
+create or replace function devart_private.approval_rejected_proposal(
+    p_approval devart.approvals, p_why text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id constant uuid := p_approval.detail ->> 'proposal_id';
+begin
+    if not devart_private.approval_is_current_proposal(p_approval) then
+        return;
+    elsif p_approval.decision = 'revise' then
+        perform devart_private.return_to_new_turn(
+            v_id, 'revision', 'The approver requested changes.',
+            concat(e'The approver requested changes:\n\n', p_approval.note));
+    elsif p_approval.decision = 'expire' then
+        perform devart_private.end_proposal(
+            v_id, 'refused', 'The approval request expired. Retry the task to ask again.');
+    else
+        perform devart_private.end_proposal(
+            v_id, 'rejected', concat('The approver rejected the change: ', p_approval.note));
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/proposals/proposal_publishing.sql ----
+
+begin;
+-- The bridge's calls while it inspects and publishes a proposal. Each can be repeated.
+
+-- Locks the proposal's task, and returns the proposal's state.
+create or replace function devart_private.lock_proposal(p_id uuid)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_task_trees(
+        array(select p.task_id from devart_private.proposals p where p.id = p_id));
+    return (select p.state from devart_private.proposals p where p.id = p_id);
+end
+$$;
+
+-- Returns no row if there is nothing to do. A withdrawn proposal with a commit may be on GitHub.
+-- Errors: 55000 the work is stopped.
+create or replace function devart_private.proposal_for_bridge(id uuid)
+returns table (proposal jsonb, blobs bytea) language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.begin_action(p.agent_id, p.task_id) from devart_private.proposals p
+    where p.id = id and p.state = 'publishing';
+    return query
+    select jsonb_build_object(
+            'state', p.state, 'parent', p.parent, 'tree', p.tree, 'files', p.files,
+            'title', p.title, 'body', p.body, 'branch', i.branch, 'base_ref', u.base_ref,
+            'is_on_branch', u.is_on_branch, 'pull_number', i.pull_number,
+            'issue_number', i.number, 'commit', p.commit_id),
+        coalesce(p.blobs, '')
+    from devart_private.proposals p
+    join devart_private.issue_turns u on u.task_id = p.task_id
+    join devart_private.issues i on i.id = u.issue_id
+    where p.id = id and (p.state in ('inspecting', 'publishing')
+        or p.state = 'withdrawn' and p.commit_id is not null);
+end
+$$;
+
+-- files is the diff against GitHub's parent, as devart.proposal returns it.
+create or replace function devart_private.store_proposal_diff(id uuid, files jsonb)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    if devart_private.lock_proposal(id) is distinct from 'inspecting' then
+        return;
+    end if;
+    update devart_private.proposals p set diff = files, arguments = (
+        select jsonb_build_object(
+            'repository', i.name, 'branch', i.branch,
+            'paths', jsonb_path_query_array(p.files, '$[*].path'),
+            'added_lines', l.added, 'deleted_lines', l.deleted,
+            'opens_pull_request', p.opens_pull_request, 'digest', p.digest)
+        from devart_private.issue_of_task(p.task_id) i, (
+            select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
+            from jsonb_array_elements(files) f) l)
+    where p.id = id;
+    perform devart_private.decide_proposal(id, null);
+end
+$$;
+
+-- Called right before the ref is moved. Returns the first commit that was made for the proposal, or
+-- null if the ref must not be moved. Errors: 55000 the work is stopped.
+create or replace function devart_private.keep_proposal_commit(id uuid, commit_id text)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_kept record;
+begin
+    if devart_private.lock_proposal(id) is distinct from 'publishing' then
+        return null;
+    end if;
+    update devart_private.proposals p set commit_id = coalesce(p.commit_id, commit_id)
+    where p.id = id returning p.agent_id, p.task_id, p.commit_id into v_kept;
+    perform devart_private.begin_action(v_kept.agent_id, v_kept.task_id);
+    return v_kept.commit_id;
+end
+$$;
+
+-- GitHub has the commit. A task that was cancelled meanwhile stays cancelled.
+create or replace function devart_private.finish_proposal(
+    id uuid, commit_id text, pull_number int, pull_url text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_state constant text := devart_private.lock_proposal(id);
+    v_proposal record;
+    v_result jsonb;
+begin
+    update devart_private.proposals p set commit_id = commit_id
+    where p.id = id and v_state in ('publishing', 'withdrawn') and p.call_id is not null
+    returning p.task_id, p.call_id, p.body into v_proposal;
+    if not found then
+        return;
+    end if;
+    update devart_private.issues i
+    set pull_number = coalesce(pull_number, i.pull_number),
+        pull_url = coalesce(pull_url, i.pull_url),
+        pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
+    where i.id = (devart_private.issue_of_task(v_proposal.task_id)).id
+    returning jsonb_build_object('commit', commit_id, 'branch', i.branch,
+        'pull_number', i.pull_number, 'pull_url', i.pull_url) into v_result;
+    perform devart_private.close_proposal(id, 'published', null, true);
+    update devart.tool_calls c set result = v_result::text where c.id = v_proposal.call_id;
+    update devart.tasks t
+    set status = 'DONE', finished_at = now(),
+        result = v_result || jsonb_build_object('summary', v_proposal.body)
+    where t.id = v_proposal.task_id and v_state = 'publishing';
+    perform devart_private.report_turn(t) from devart.tasks t where t.id = v_proposal.task_id;
+end
+$$;
+
+-- outcome is refused, outdated (the branch is no longer at the parent) or closed.
+create or replace function devart_private.abandon_proposal(
+    id uuid, outcome text, problem text, is_pushed boolean
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_state constant text := devart_private.lock_proposal(id);
+begin
+    if v_state = 'withdrawn' then
+        perform devart_private.close_proposal(id, v_state, p.error, is_pushed)
+        from devart_private.proposals p where p.id = id;
+    elsif coalesce(v_state, '') not in ('inspecting', 'publishing') then
+        return;
+    elsif outcome = 'closed' then
+        perform devart_private.end_proposal(
+            id, 'withdrawn', 'The issue or its pull request is closed.', is_pushed);
+    elsif outcome is distinct from 'outdated' then
+        perform devart_private.end_proposal(id, 'refused', concat(case when is_pushed
+            then 'The commit was pushed, but it has no pull request. Retry the task to open one: '
+            else 'The change was refused: ' end, problem), is_pushed);
+    elsif exists (
+        select from devart_private.proposals p
+        join devart_private.issue_turns u on u.task_id = p.task_id
+        where p.id = id and u.kind = 'checks'
+    ) then
+        perform devart_private.end_proposal(
+            id, 'withdrawn', 'The commit whose checks failed is no longer the head.');
+    else
+        perform devart_private.return_to_new_turn(id, 'outdated', 'The branch has changed.',
+            'The branch changed before your change was published. Adapt your change to its new '
+            'head, and keep the work of others.');
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/proposals/proposal_reads.sql ----
+
+begin;
+-- Conversations and proposals as users see them.
+
+create or replace function devart_private.issue_json(p_issue devart_private.issues)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'repository', p_issue.name, 'number', p_issue.number, 'title', p_issue.title,
+        'url', p_issue.url, 'conversation', p_issue.conversation, 'branch', p_issue.branch,
+        'pull_number', p_issue.pull_number, 'pull_url', p_issue.pull_url,
+        'pull_state', p_issue.pull_state, 'cost_usd', coalesce(sum(c.total_usd), 0),
+        'turns', coalesce(jsonb_agg(jsonb_build_object(
+            'task_id', t.id, 'kind', u.kind, 'sender', u.sender, 'status', t.status,
+            'created_at', t.created_at, 'cost_usd', coalesce(c.total_usd, 0),
+            'proposal_id', p.id, 'proposal_state', p.state) order by u.created_at), '[]'))
+    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    cross join devart_private.last_proposal(t.id) p
+    left join devart.task_costs(t.id) c on true
+    where u.issue_id = p_issue.id and u.subject is not null
+$$;
+
+-- Errors: those of visible_task.
+create or replace function devart.task_issue(task_id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues :=
+        devart_private.issue_of_task((devart_private.visible_task(task_id)).id);
+begin
+    return case when v_issue.id is not null then devart_private.issue_json(v_issue) end;
+end
+$$;
+
+-- A change is as private as a task's files, except that those who can approve it can read it.
+-- Errors: P0002, 42501.
+create or replace function devart.proposal(id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = id);
+    v_issue constant devart_private.issues := devart_private.issue_of_task(v_task_id);
+begin
+    if v_task_id is null or not devart_private.may_see_task(v_task_id) then
+        perform devart_private.refuse_argument(
+            'id', format('No proposal has the id %s.', id), 'P0002');
+    elsif devart_private.is_api_caller() and not devart.may_write('people') then
+        perform devart.check_content_access(v_task_id);
+    end if;
+    return (
+        select jsonb_build_object(
+            'id', p.id, 'task_id', t.id, 'state', p.state, 'error', p.error, 'title', p.title,
+            'body', p.body, 'message', t.description, 'issue_text', (
+                select f.description
+                from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
+                where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
+            'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,
+            'approval_id', p.approval_id, 'opens_pull_request', p.opens_pull_request,
+            'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
+            'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
+            'cost_usd', coalesce((select c.total_usd from devart.task_costs(t.id) c), 0),
+            'patch_file_id', p.patch_file_id, 'created_at', p.created_at,
+            'issue', devart_private.issue_json(v_issue), 'files', p.diff)
+        from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = id);
 end
 $$;
 reset role;
@@ -60396,6 +62041,27 @@ set search_path = pg_catalog, pg_temp as $$
         else 'was ' || lower(p_status) end
 $$;
 
+-- Whether a task or one of its ancestors is a fork, or belongs to a forked run.
+create or replace function devart_private.is_part_of_fork(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off
+set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return exists (
+        with recursive line (id, parent_id, run_id) as (
+            select t.id, t.parent_task_id, t.workflow_run_id
+            from devart.tasks t where t.id = p_task_id
+            union
+            select t.id, t.parent_task_id, t.workflow_run_id
+            from line l join devart.tasks t on t.id = l.parent_id
+        )
+        select from line l
+        where devart_private.root_of_forks(l.id) <> l.id
+           or (select r.forked_from is not null from devart.workflow_runs r where r.id = l.run_id));
+end
+$$;
+
 create or replace function devart_private.emit_task_events(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -60408,7 +62074,9 @@ begin
         'task_id', t.id, 'title', t.title, 'status', t.status, 'attempt', t.attempt,
         'agent', (select a.name from devart.agents a where a.id = t.agent_id),
         'error', case when t.status <> 'DONE' then left(t.last_error, 1000) end,
-        'run_id', t.workflow_run_id, 'parent_task_id', t.parent_task_id, 'trust', t.trust)
+        'run_id', t.workflow_run_id, 'parent_task_id', t.parent_task_id, 'trust', t.trust,
+        'is_fork', coalesce(t.replay_of, t.parent_task_id, t.workflow_run_id) is not null
+            and devart_private.is_part_of_fork(t.id))
     from devart.tasks t
     cross join lateral (select 'task.' || lower(t.status::text)) k (type)
     cross join lateral devart_private.webhook_subscribers(t.project_id, k.type) s
@@ -60430,7 +62098,7 @@ begin
             'message', format('A run of the workflow "%s" %s.',
                 w.name, devart_private.outcome_in_words(new.status::text)),
             'run_id', new.id, 'workflow', w.name, 'status', new.status,
-            'reason', left(new.reason, 1000)))
+            'reason', left(new.reason, 1000), 'is_fork', new.forked_from is not null))
     from devart.workflows w
     where w.id = new.workflow_id
       and exists (select from devart_private.webhook_subscribers(new.project_id, v_type));
@@ -61002,7 +62670,11 @@ begin
     end if;
     v_shared := jsonb_build_object(
         'devart.project', (select p.name from devart.projects p where p.id = v_project_id),
-        'devart.task.id', v_task_id, 'session.id', v_task.workflow_run_id);
+        'devart.task.id', v_task_id,
+        'session.id', coalesce(v_task.workflow_run_id::text, v_task.conversation, (
+            select t.conversation from devart.tasks t
+            where v_task.parent_task_id is not null
+              and t.id = (select (devart_private.turn_of_task(v_task.parent_task_id)).task_id))));
     return query
     select coalesce(substr(v_task.traceparent, 4, 32)::uuid, v_task_id, p_id),
         devart_private.span_id(s.key),
@@ -66676,6 +68348,17 @@ comment on function devart.github_feedback is
     'their current task. With approved, the exact text must have been approved.';
 comment on function devart.task_pull_request is
     'Returns the pull request of a task or its run, with the changed files once they are fetched.';
+comment on function devart.task_checkout is
+    'Returns the repository, commit and prompt of a task, or null if it has no checkout. The '
+    'commit is null until the bridge has fetched it.';
+comment on function devart.git_ticket is
+    'Returns the proof that the git proxy needs to serve a running task its repository.';
+comment on function devart.propose_change is
+    'Stores a turn''s change and ends the attempt. Upload its blobs first as the output file '
+    'proposal.blobs, in the format of git cat-file --batch, and its patch as proposal.patch.';
+comment on function devart.task_issue is
+    'Returns the issue of a task with its pull request, turns and cost, or null.';
+comment on function devart.proposal is 'Returns a proposal with its diff.';
 comment on function devart.webhook_deliveries is
     'Lists GitHub webhook deliveries, newest first, with the reason for any that started no work.';
 comment on function devart.redeliver_github is
@@ -67215,7 +68898,13 @@ comment on column devart.events.task_id is
 comment on column devart.events.is_waking is
     'Whether the scheduler still has waiting tasks to wake.';
 comment on column devart.github_rules.event is
-    'pull_request, or another GitHub event with an optional action: issues.opened, push.';
+    'pull_request, work, or another GitHub event with an optional action: issues.opened, push.';
+comment on column devart.github_rules.label is 'For work, the label that starts it.';
+comment on column devart.github_rules.budget_usd is 'For work, the budget of each turn.';
+comment on column devart.github_rules.needs_approval is
+    'For work, whether each proposal needs approval. Policies apply regardless.';
+comment on column devart.github_rules.checkout is
+    'For pull requests, whether a review may fetch the repository.';
 comment on column devart.github_rules.priority is
     'The priority of the task, or of workflow tasks whose template sets none.';
 comment on column devart.github_rules.repository is
@@ -67679,8 +69368,7 @@ grant execute on function
     devart.set_user_suspended(uuid, boolean), devart.suspended_users(),
     devart.user_projects(), devart.admins_to_ask(),
     devart.set_group_role(text, text, devart.app_role), devart.group_roles(),
-    devart.set_github_rule(
-        text, text, text, text[], devart.task_priority, devart.task_trust),
+    devart.set_github_rule,
     devart.delete_github_rule(uuid), devart.redeliver_github(text)
     to authenticated;
 
@@ -67842,6 +69530,7 @@ grant execute on function
 -- The GitHub bridge reports changed files, repository permissions and missed deliveries
 grant execute on function
     devart_private.store_github_files(text, int, text, jsonb, boolean, text),
+    devart_private.record_github_grants(jsonb),
     devart_private.answer_for_asker(text, text, text, text),
     devart_private.github_missed(jsonb), devart_private.begin_redelivery(text)
     to devart_bridge_github;
@@ -67878,6 +69567,16 @@ grant select on devart.task_logs to authenticated, devart_agent;
 grant execute on function devart.append_task_logs to devart_agent;
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
+
+-- Issues and proposals
+grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket
+    to devart_agent;
+grant execute on function devart.task_issue, devart.proposal to authenticated;
+grant execute on function
+    devart_private.start_issue_turn, devart_private.set_turn_commit, devart_private.git_source,
+    devart_private.proposal_for_bridge, devart_private.store_proposal_diff,
+    devart_private.keep_proposal_commit, devart_private.finish_proposal,
+    devart_private.abandon_proposal to devart_bridge_github;
 
 -- Workspaces
 grant execute on function

@@ -63,23 +63,23 @@ mod tests {
     #[test]
     fn the_settings_of_a_repository_apply() -> Result<()> {
         let top = std::env::temp_dir().join(format!("devart-{}", devart_common::random::word(8)));
-        for folder in [".git/objects", ".git/refs", "docs"] {
+        for folder in [".git/objects", ".git/refs", "wiki"] {
             std::fs::create_dir_all(top.join(folder))?;
         }
         for (name, text) in [
             (".git/HEAD", "ref: refs/heads/main\n"),
             (".git/config", "[core]\nignoreCase\nexcludesFile = .mine\n"),
             (".gitignore", "*.csv\n"),
-            (".mine", "/docs/secret.md\n"),
-            ("docs/PAY.CSV", "text"),
-            ("docs/a.md", "text"),
-            ("docs/secret.md", "text"),
+            (".mine", "/wiki/secret.md\n"),
+            ("wiki/PAY.CSV", "text"),
+            ("wiki/a.md", "text"),
+            ("wiki/secret.md", "text"),
         ] {
             std::fs::write(top.join(name), text)?;
         }
-        let found = find(&top.join("docs"), false)?;
+        let found = find(&top.join("wiki"), false)?;
         std::fs::remove_dir_all(&top)?;
-        assert_eq!(found.files, [top.join("docs/a.md")]);
+        assert_eq!(found.files, [top.join("wiki/a.md")]);
         Ok(())
     }
 
