@@ -57883,6 +57883,8 @@ begin
                 'id', p_payload #> '{comment,id}', 'body', p_payload #> '{comment,body}'))
         when v_event = 'pull_request_review.submitted'
             and lower(p_payload #>> '{review,state}') in ('changes_requested', 'commented')
+            -- With a token instead of an App, devart's own reviews come from a writer.
+            and not coalesce(p_payload #>> '{review,body}', '') ^@ '<!-- devart:'
         then jsonb_build_object(
             'kind', 'review', 'id', p_payload #> '{review,id}',
             'at', p_payload #> '{review,submitted_at}', 'review', jsonb_build_object(
@@ -57981,12 +57983,7 @@ begin
               and (devart_private.last_proposal(u.task_id)).state is distinct from 'publishing'
         ), 'The commit whose checks failed is no longer the head.');
     elsif v_state is not null then
-        perform devart_private.cancel_turns(
-            array(select u.task_id from devart_private.open_turns(v_issue.id) u),
-            format('The pull request was %s.', v_state))
-        where v_state <> 'open';
-        update devart_private.issues i set pull_state = v_state, pull_updated_at = v_at
-        where i.id = v_issue.id;
+        perform devart_private.set_pull_state(v_issue.id, v_state, v_at);
     end if;
 end
 $$;
@@ -58075,6 +58072,20 @@ create or replace function devart_private.cancel_turns(p_task_ids uuid[], p_reas
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.cancel_unfinished(devart_private.lock_task_trees(p_task_ids), p_reason)
+$$;
+
+create or replace function devart_private.set_pull_state(
+    p_issue_id uuid, p_state text, p_at timestamptz
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.cancel_turns(
+        array(select u.task_id from devart_private.open_turns(p_issue_id) u),
+        format('The pull request was %s.', p_state))
+    where p_state <> 'open';
+    update devart_private.issues i
+    set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at)
+    where i.id = p_issue_id;
 $$;
 
 create or replace function devart_private.fail_turn(p_task_id uuid, p_error text)
@@ -58182,6 +58193,11 @@ begin
         return devart_private.github_answer(
             'ignored', 'its rule was removed, or the project of its rule is archived');
     end if;
+    -- The bridge adds pull_state if devart has missed the end of the pull request.
+    perform devart_private.set_pull_state(i.id, p_event ->> 'pull_state', null)
+    from devart_private.issues i
+    where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
+      and p_event ->> 'pull_state' in ('closed', 'merged') and i.pull_state = 'open';
     v_issue := devart_private.issue_for_request(v_rule.project_id, p_event, p_title);
     if v_issue.id is null then
         return devart_private.github_answer('ignored', 'its conversation was deleted');
@@ -58231,7 +58247,17 @@ begin
         task_id = (v_answer ->> 'task_id')::uuid, reason = v_answer ->> 'reason', subject = null
     where d.source = 'github' and d.delivery_id = event ->> 'delivery_id' and d.status = 'ignored'
       and d.task_id is null;
+    update devart_private.webhook_deliveries d set project_id = r.project_id
+    from devart_private.rule_of_repository(event ->> 'repository', 'work') r
+    where d.source = 'github' and d.delivery_id = event ->> 'delivery_id' and d.task_id is null
+      and r.id is not null;
 end
+$$;
+
+create or replace function devart_private.reply_in(p_result jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select left(devart_private.decoded_result(p_result) #>> '{comment,body}', 60000)
 $$;
 
 -- Updates the comment on the issue. It is public, so it has no costs and no errors.
@@ -58247,7 +58273,12 @@ declare
         when v_state = 'pending' then 'The agent''s change is waiting for approval.'
         when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
         when v_state = 'published' then 'The agent''s change is published.'
-        when p_task.status = 'DONE' then 'The agent finished without a change.'
+        when p_task.status = 'DONE' then 'The agent finished without a change.' || case
+            when (select u.continues from devart_private.issue_turns u
+                  where u.task_id = p_task.id) is null then ''
+            when devart_private.reply_in(p_task.result) is null
+                then ' It dropped its earlier, unpublished change.'
+            else ' Comment `/devart` to continue with its earlier, unpublished change.' end
         when p_task.status = 'FAILED'
             then 'The work failed, and devart has the details. Comment `/devart` to try again.'
         when p_task.status <> 'CANCELLED' then null
@@ -58267,25 +58298,34 @@ end
 $$;
 
 -- Posts the comment in a turn's result, where its message was written.
-create or replace function devart_private.post_reply(p_task devart.tasks)
+create or replace function devart_private.post_reply(p_task_id uuid, p_result jsonb)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.message_about_issue('github.comment', i, jsonb_build_object(
         'pull_number',
             case when u.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
-        'kind', 'devart/reply/' || p_task.id, 'body', r.body))
+        'kind', 'devart/reply/' || p_task_id, 'body', r.body))
     from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
-        left(devart_private.decoded_result(p_task.result) #>> '{comment,body}', 60000) r (body)
-    where u.task_id = p_task.id and r.body <> ''
+        devart_private.reply_in(p_result) r (body)
+    where u.task_id = p_task_id and r.body <> ''
 $$;
 
--- A proposal lasts only while its task waits for it.
+-- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn.
 create or replace function devart_private.follow_issue_turn()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.status = old.status then
         return null;
+    elsif old.status = any (devart_private.finished_statuses()) and exists (
+        select from devart_private.issue_turns u
+        join devart_private.issue_turns l on l.issue_id = u.issue_id and l.created_at > u.created_at
+        where u.task_id = new.id and l.commit_id is not null
+          and ((devart_private.last_proposal(l.task_id)).id is not null
+              or l.task_id in (select o.task_id from devart_private.open_turns(u.issue_id) o))
+    ) then
+        perform devart_private.refuse_argument('task_id', 'A later turn has continued this one, so '
+            'it cannot be retried. Comment /devart on the issue instead.', '55000');
     elsif new.status not in ('WAITING', 'AWAITING_APPROVAL') then
         perform devart_private.close_proposal(p.id, 'withdrawn', new.last_error)
         from devart_private.last_proposal(new.id) p
@@ -58296,7 +58336,7 @@ begin
     where old.status in ('WAITING', 'AWAITING_APPROVAL')
       and new.status = any (devart_private.finished_statuses());
     perform devart_private.report_turn(new);
-    perform devart_private.post_reply(new) where new.status = 'DONE';
+    perform devart_private.post_reply(new.id, new.result) where new.status = 'DONE';
     return null;
 end
 $$;
@@ -58339,6 +58379,14 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('max_files', 500, 'max_bytes', 20 << 20)
 $$;
 
+create or replace function devart_private.patch_of_turn(p_task_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select f.id from devart_private.files f
+    where f.task_id = p_task_id and f.kind = 'output' and f.is_complete
+      and f.name = 'proposal.patch'
+$$;
+
 -- The only repository that a task may fetch, or null.
 create or replace function devart_private.repository_of_task(p_task devart.tasks)
 returns jsonb language sql stable
@@ -58369,7 +58417,7 @@ $$;
 
 -- The first turn has the issue, so it stays when a long conversation is shortened.
 create or replace function devart_private.prompt_of_turn(
-    p_task devart.tasks, p_turn devart_private.issue_turns
+    p_task devart.tasks, p_turn devart_private.issue_turns, p_has_patch boolean
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -58386,21 +58434,28 @@ set search_path = pg_catalog, pg_temp as $$
     select concat_ws(e'\n\n', '# ' || p_task.title,
         string_agg(format(e'## Earlier turn %s\n\n%s', s.place,
             case when s.place = 1 or s.bytes <= 120000 then s.text else '(Omitted.)' end),
-            e'\n\n' order by s.place) || e'\n\n## This turn',
+            e'\n\n' order by s.place)
+            || case when p_has_patch then ''
+                else e'\n\nThe checkout has only the changes that were published.' end
+            || e'\n\n## This turn',
         p_task.description)
     from sized s
 $$;
 
--- The proposal whose files a turn starts with: the conversation's last, if it was sent back.
-create or replace function devart_private.proposal_to_continue(p_turn devart_private.issue_turns)
+-- The turn whose patch this one starts with: the last that made a change, if that change was sent
+-- back or failed. A turn that only replied leaves it to the next one.
+create or replace function devart_private.turn_to_continue(p_turn devart_private.issue_turns)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.state in ('returned', 'outdated')
-        or p.state = 'refused' and p_turn.kind <> 'checks' then p.id end
+        or t.status = 'FAILED' and p_turn.kind <> 'checks' then t.id end
     from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
-      and u.subject is not null and (p.state <> 'withdrawn' or t.status = 'DONE')
+      and u.subject is not null and (p.state <> 'withdrawn'
+          or t.status = 'DONE'
+              and (devart_private.reply_in(t.result) is null or p_turn.kind = 'checks')
+          or t.status = 'FAILED' and devart_private.patch_of_turn(t.id) is not null)
     order by u.created_at desc limit 1
 $$;
 
@@ -58438,16 +58493,13 @@ begin
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
         end if;
     end if;
-    select jsonb_build_object('task_id', p.task_id, 'file_id', f.id, 'parent', p.parent)
-    into v_patch from devart_private.proposals p
-    join devart_private.files f on f.task_id = p.task_id and f.id = p.patch_file_id
-    where p.id = v_turn.continues;
+    select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id)
+    into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
+    where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || jsonb_build_object(
         'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
-        'patch', v_patch, 'prompt', concat_ws(e'\n\n',
-            devart_private.prompt_of_turn(v_task, v_turn),
-            case when v_turn.continues is not null and v_patch is null
-                then 'Your unpublished change is not available, so the checkout lacks it.' end));
+        'patch', v_patch,
+        'prompt', devart_private.prompt_of_turn(v_task, v_turn, v_patch is not null));
 end
 $$;
 
@@ -58479,7 +58531,7 @@ begin
     else
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
-            continues = devart_private.proposal_to_continue(v_turn)
+            continues = devart_private.turn_to_continue(v_turn)
         where u.task_id = task_id;
     end if;
 end
@@ -58697,6 +58749,22 @@ begin
 end
 $$;
 
+-- The text for the whole change: that of the continued proposal, and then the agent's new text,
+-- with its reply as plain text.
+create or replace function devart_private.text_of_proposal(
+    p_turn devart_private.issue_turns, p_tree text, p_body text
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(concat_ws(e'\n\n---\n\n', nullif(p.body, ''),
+        case when p.tree is distinct from p_tree then nullif(nullif(n.text, p.body), '') end
+    ), 20000)
+    from devart_private.last_proposal(p_turn.continues) l
+    left join devart_private.proposals p on p.id = l.id,
+        coalesce(regexp_replace(p_body, '(```[a-z]*[[:space:]]*)?[{][[:space:]]*"comment".*$', '')
+            || (devart_private.final_json_object(p_body) #>> '{comment,body}'), p_body) n (text)
+$$;
+
 create or replace function devart_private.store_proposal(
     p_task_id uuid, p_lease_token uuid, p_parent text, p_tree text, p_files jsonb, p_title text,
     p_body text
@@ -58735,16 +58803,15 @@ begin
     p_title := coalesce(p_title, case
         when v_issue.pull_number is null then left(v_issue.title, 200)
         when v_turn.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end);
+    perform devart_private.post_reply(p_task_id, to_jsonb(p_body));
+    p_body := devart_private.text_of_proposal(v_turn, p_tree, p_body);
     insert into devart_private.proposals as p (
         task_id, agent_id, lease_digest, parent, tree, files, blobs, title, body, digest,
         opens_pull_request, patch_file_id)
     select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_parent, p_tree, p_files, v_blobs,
         p_title, p_body, encode(sha256(sha256(v_blobs) || convert_to(jsonb_build_array(
             p_parent, p_tree, p_files, p_title, p_body)::text, 'UTF8')), 'hex'),
-        v_issue.pull_number is null, (
-            select f.id from devart_private.files f
-            where f.task_id = t.id and f.kind = 'output' and f.is_complete
-              and f.name = 'proposal.patch')
+        v_issue.pull_number is null, devart_private.patch_of_turn(t.id)
     from devart.tasks t where t.id = p_task_id
     returning p.id into v_id;
     v_objection := devart_private.objection_to_files(p_files, v_upload.size);

@@ -79,7 +79,7 @@ pub async fn run(layout: &Layout) -> Result<()> {
     say!("");
     knowledge::ask(&admin).await?;
     say!("");
-    issue::run(layout, &admin).await?;
+    issue::run(layout, &admin, &supervisor).await?;
     say!("");
     present::run(layout, &admin, &supervisor).await
 }

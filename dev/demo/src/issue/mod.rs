@@ -37,7 +37,7 @@ struct Turn {
 }
 
 /// Leaves one proposal in the inbox. It continues an earlier run's issue if that is unfinished.
-pub async fn run(layout: &Layout, admin: &Api) -> Result<()> {
+pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     let installation = Installation::open(layout)?;
     let Some(github) = MockGithub::find(layout, &installation)? else {
         say!("Coding agents: skipped, because GitHub is configured. See docs/guides/issues.md.");
@@ -63,7 +63,8 @@ pub async fn run(layout: &Layout, admin: &Api) -> Result<()> {
     steps.say(&format!(
         "{REPOSITORY}#{number} has the label devart: {TITLE}"
     ));
-    let mut runner = start_runner(layout, admin, steps).await?;
+    // The admin signs in, and could not approve the change of an agent of their own.
+    let mut runner = start_runner(layout, supervisor, steps).await?;
     let proposed = await_proposal(database, number, &mut runner).await;
     runner.stop().await;
     let id = proposed?;
@@ -115,8 +116,8 @@ async fn label(github: &MockGithub, number: i32) -> Result<Delivery> {
 }
 
 /// The script ignores its prompt, so it needs no sandbox, and works without user namespaces.
-async fn start_runner(layout: &Layout, admin: &Api, steps: &Steps) -> Result<ExampleAgent> {
-    let agent = registered::register(admin, "demo-coder", CAPABILITY, steps).await?;
+async fn start_runner(layout: &Layout, api: &Api, steps: &Steps) -> Result<ExampleAgent> {
+    let agent = registered::register(api, "demo-coder", CAPABILITY, steps).await?;
     let mut command = Command::new(std::env::current_exe()?.with_file_name("devart"));
     command
         .args([
@@ -127,7 +128,7 @@ async fn start_runner(layout: &Layout, admin: &Api, steps: &Steps) -> Result<Exa
             "--allow-untrusted",
         ])
         .args(["--", "sh", "-ec", include_str!("agent.sh")]);
-    ExampleAgent::spawn(layout, admin, &agent, command, &[]).context("starting the runner")
+    ExampleAgent::spawn(layout, api, &agent, command, &[]).context("starting the runner")
 }
 
 async fn await_proposal(
