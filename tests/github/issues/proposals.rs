@@ -261,8 +261,8 @@ async fn the_next_turn_gets_the_patch_of_one_that_failed_without_a_proposal() ->
     let task = it.label(1).await?;
     let token = it.begin(task).await?.lease_token;
     let fail = format!(
-        "select devart.upload_file('proposal.patch', 'x', null, '{task}', '{token}'),
-             devart.report_task_failure('{task}', '{token}', 'too large', false)"
+        "select devart.upload_file('proposal.patch', 'x', null, '{task}', '{token}');
+         select devart.report_task_failure('{task}', '{token}', 'too large', false)"
     );
     it.run(&fail).await?;
     let next = it.send("issue_comment", comment(1, "/devart")).await?;
