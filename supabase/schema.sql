@@ -7904,7 +7904,7 @@ set local role devart_owner;
 alter table devart.github_rules
     add column label text,
     add column budget_usd numeric
-        constraint github_rules_budget_usd_check check (budget_usd between 0 and 1e12),
+        constraint github_rules_budget_usd_check check (budget_usd >= 0 and budget_usd < 1e13),
     add column needs_approval boolean not null default true,
     add column checkout boolean not null default false;
 
@@ -7994,7 +7994,7 @@ create table devart_private.proposals (
 );
 create index proposals_task_idx on devart_private.proposals (task_id, created_at);
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0970_issue_conversations.sql', 'a0bc8108021fe308af6bc3f8e27da49bd9c16ea95ff92c45a2629daaf02a8266');
+insert into devart_private.migrations (name, sha256) values ('0970_issue_conversations.sql', 'aa2d9ca228c0b93234f96e23f821e65f76a516f828ec4a2d218a9c77d7400fa3');
 commit;
 
 -- ---- sql/incremental/0975_github_grants.sql ----

@@ -5,7 +5,7 @@ set local role devart_owner;
 alter table devart.github_rules
     add column label text,
     add column budget_usd numeric
-        constraint github_rules_budget_usd_check check (budget_usd between 0 and 1e12),
+        constraint github_rules_budget_usd_check check (budget_usd >= 0 and budget_usd < 1e13),
     add column needs_approval boolean not null default true,
     add column checkout boolean not null default false;
 

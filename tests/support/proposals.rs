@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::github::topics;
 use super::queue::{self, Claim};
-use super::wait::eventually;
+use super::wait::within;
 
 pub const APP: &str = "acme/app";
 /// The agent's own objects, which reach [`APP`] only through the bridge.
@@ -98,7 +98,9 @@ impl Hosted {
     /// Waits until the bridge has handled every message.
     pub async fn settle(&self) {
         let waiting = "select count(*) from devart_private.outbox where buried_at is null";
-        eventually("the outbox is empty", async || {
+        // The mock runs git for each of up to 500 files.
+        let timeout = std::time::Duration::from_secs(600);
+        within(timeout, "the outbox is empty", async || {
             (self.read(waiting).await.ok()? == 0).then_some(())
         })
         .await;

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::world::{EMAIL, NEXT_PASSWORD, World};
 use crate::support::api::WEBHOOK_SECRET;
-use crate::support::github::{PAYLOAD, deliver, sign};
+use crate::support::github::{ISSUE_TURNS, PAYLOAD, deliver, sign};
 use crate::support::http::Http;
 use crate::support::secrets::Answers;
 
@@ -17,6 +17,9 @@ async fn paths(world: &World) -> Result<Vec<String>> {
     let document = world.api.anonymous.get("/api/openapi.json").await?;
     let document = document.expect(200);
     let agent = world.agent.id.to_string();
+    sqlx::query(ISSUE_TURNS).execute(&world.db.owner).await?;
+    let proposal = sqlx::query_scalar("select 'proposals/' || id from devart_private.proposals");
+    let proposal: String = proposal.fetch_one(&world.db.owner).await?;
     let mut paths = Vec::new();
     for (path, methods) in document["paths"].as_object().context("paths")? {
         if methods["get"].is_null() {
@@ -28,6 +31,7 @@ async fn paths(world: &World) -> Result<Vec<String>> {
             .replace("projects/{name}", "projects/default")
             .replace("tool-callbacks/{name}", "tool-callbacks/s?state=a")
             .replace("policy-facts", "policy-facts?tool=*")
+            .replace("proposals/{id}", &proposal)
             .replace("{version}", "1.0.0")
             .replace("{short_id}", &agent[agent.len() - 8..]);
         let Some((list, rest)) = path.split_once("/{") else {

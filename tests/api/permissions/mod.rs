@@ -203,7 +203,7 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
 }
 
 /// What the API serves and its document does not tell, with who may call it.
-const UNDOCUMENTED: [(&str, &str); 12] = [
+const UNDOCUMENTED: [(&str, &str); 15] = [
     ("/api/docs", "everybody: the document, for people"),
     (
         "/mcp",
@@ -222,6 +222,9 @@ const UNDOCUMENTED: [(&str, &str); 12] = [
         "/realtime/v1/websocket",
         "whoever devart-realtime lets in, which decides on each row; tests/realtime/door.rs",
     ),
+    ("/api/tasks/{id}/git/git-receive-pack", GIT),
+    ("/api/tasks/{id}/git/git-upload-pack", GIT),
+    ("/api/tasks/{id}/git/info/refs", GIT),
     ("/rest/v1/", POSTGREST),
     ("/rest/v1/{*path}", POSTGREST),
     ("/rabbitmq/{secret}/resource", BROKER),
@@ -229,6 +232,8 @@ const UNDOCUMENTED: [(&str, &str); 12] = [
     ("/rabbitmq/{secret}/user", BROKER),
     ("/rabbitmq/{secret}/vhost", BROKER),
 ];
+
+const GIT: &str = "the agent that runs the task, by git's protocol; tests/github/bridge/work";
 
 const POSTGREST: &str = "callers whose token PostgREST accepts; tests/supabase/rest.rs";
 
