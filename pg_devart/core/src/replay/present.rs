@@ -18,9 +18,10 @@ const ZONES: i64 = 105;
 const DATE_FORMATS: usize = 15;
 pub(super) const CLOCK: usize = DATE_FORMATS;
 pub(super) const UNIX_TIME: usize = DATE_FORMATS + 1;
-/// The formats that are only a day or a year.
-pub(super) const NUMBERS: Range<usize> = 7..11;
-pub(super) const MONTH_NAMES: Range<usize> = 13..15;
+const DAYS: Range<usize> = 7..10;
+const YEAR: Range<usize> = 10..11;
+const WEEKDAY_NAMES: Range<usize> = 11..13;
+const MONTH_NAMES: Range<usize> = 13..15;
 
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
 const MONTHS: &str =
@@ -46,32 +47,37 @@ pub(super) struct Times {
 }
 
 /// The times of a recorded request and of a new one.
-pub struct Present {
+pub struct Present<'a> {
+    removed: Vec<&'a str>,
     old: Times,
     new: Readings,
 }
 
-impl Present {
-    /// `added` are the words that only the new request has.
-    pub fn new<'a>(old: Period, new: Period, added: impl Iterator<Item = &'a str>) -> Self {
+impl<'a> Present<'a> {
+    /// `removed` and `added` are the words of the lines that only one of the requests has.
+    pub fn new(old: Period, new: Period, removed: Vec<&'a str>, added: &[&str]) -> Self {
         let times = Times::of(new);
         let mut new = Readings::default();
-        for word in added {
-            for (all, zones) in new.iter_mut().zip(times.readings(word)) {
+        for at in 0..added.len() {
+            for (all, zones) in new.iter_mut().zip(times.readings_at(added, at)) {
                 *all |= zones;
             }
         }
         let old = Times::of(old);
-        Self { old, new }
+        Self { removed, old, new }
     }
 
-    /// Whether a word of the recorded request denotes its time, and the new request has its own.
+    /// Whether a removed word denotes the recorded request's time wherever it occurs, and the new
+    /// request has its own time.
     pub fn has(&self, word: &str) -> bool {
-        let readings = self.old.readings(word);
-        readings
-            .iter()
-            .zip(self.new)
-            .any(|(old, new)| old & new != 0)
+        let mut places = (0..self.removed.len()).filter(|at| self.removed[*at] == word);
+        places.all(|at| {
+            let readings = self.old.readings_at(&self.removed, at);
+            readings
+                .iter()
+                .zip(self.new)
+                .any(|(old, new)| old & new != 0)
+        })
     }
 }
 
@@ -91,7 +97,45 @@ impl Times {
         Self { from, to, dates }
     }
 
-    pub(super) fn readings(&self, word: &str) -> Readings {
+    /// Reads one of these lowercase words. A bare number is a day or a year only within a date:
+    /// "invoice 5" is not a date on the fifth.
+    pub(super) fn readings_at(&self, words: &[&str], at: usize) -> Readings {
+        let word = |by: isize| {
+            *at.checked_add_signed(by)
+                .and_then(|it| words.get(it))
+                .unwrap_or(&"")
+        };
+        let has = |readings: &Readings, formats: Range<usize>| {
+            readings[formats].iter().any(|it| *it != 0)
+        };
+        let is = |by: isize, formats: Range<usize>| has(&self.readings(word(by)), formats);
+        // The year that follows a day with the month's name in any language.
+        let year_after = |day: isize| match word(day + 1) {
+            "de" => Some(day + 4),
+            "and" | "for" | "from" | "in" | "of" => None,
+            _ => Some(day + 2),
+        };
+        let is_day = || {
+            is(-1, MONTH_NAMES)
+                || is(1, MONTH_NAMES)
+                || word(1) == "of" && is(2, MONTH_NAMES)
+                || word(-1) == "the" && (is(-2, MONTH_NAMES) || is(-2, WEEKDAY_NAMES))
+                || year_after(0).is_some_and(|it| is(it, YEAR))
+                || matches!(word(1), "日" | "일")
+        };
+        let is_year = || {
+            // `date` prints the day, the time and the zone between the month and the year.
+            (-4..0).any(|it| is(it, MONTH_NAMES) || is(it, DAYS) && year_after(it) == Some(0))
+                || matches!(word(1), "年" | "년")
+        };
+        let readings = self.readings(word(0));
+        match has(&readings, DAYS) && !is_day() || has(&readings, YEAR) && !is_year() {
+            true => Readings::default(),
+            false => readings,
+        }
+    }
+
+    fn readings(&self, word: &str) -> Readings {
         let mut readings = Readings::default();
         for (_, texts, zones) in &self.dates {
             for (reading, _) in readings.iter_mut().zip(texts).filter(|it| it.1 == word) {

@@ -4,11 +4,8 @@ use serde_json::Value;
 
 use super::lenient;
 use super::misses::NOT_IDENTIFYING;
-use super::present::{CLOCK, MONTH_NAMES, NUMBERS, Times, UNIX_TIME};
+use super::present::{CLOCK, Times, UNIX_TIME};
 use super::requests::Periods;
-
-/// A bare number is part of a date only within so many pieces of the month's name.
-const NEAR: usize = 6;
 
 /// Compares two requests as JSON text.
 pub fn differs_only_in_time(recorded: &str, request: &str, periods: Periods) -> bool {
@@ -42,20 +39,29 @@ fn is_same(old: &Value, new: &Value, times: &[Times; 2]) -> bool {
 /// Whether each changed word denotes the time of its request, in the same format and zone.
 fn is_redated(old: &str, new: &str, times: &[Times; 2]) -> bool {
     let texts = [pieces(old), pieces(new)];
-    let word = |side: usize, at: usize| texts[side][at].to_lowercase();
+    let is_word = |piece: &str| piece.starts_with(char::is_alphanumeric);
+    let pairs = || texts[0].iter().zip(&texts[1]);
+    if texts[0].len() != texts[1].len()
+        || pairs().any(|(old, new)| old != new && !(is_word(old) && is_word(new)))
+    {
+        return false;
+    }
+    let pairs = || pairs().filter(|it| is_word(it.0));
+    let lowercase = Vec::from_iter(pairs().map(|it| [it.0.to_lowercase(), it.1.to_lowercase()]));
+    let words = [0, 1].map(|side| Vec::from_iter(lowercase.iter().map(|it| it[side].as_str())));
     let formats = |at: usize| {
-        let [old, new] = [0, 1].map(|side| times[side].readings(&word(side, at)));
+        let [old, new] = [0, 1].map(|side| times[side].readings_at(&words[side], at));
         (0..=UNIX_TIME).filter(move |it| old[*it] & new[*it] != 0)
     };
-    let length = texts[0].len();
-    let near = |at: usize| (at.saturating_sub(NEAR)..length.min(at + NEAR + 1)).flat_map(formats);
-    let is_time = |at: usize| {
-        if (0..2).all(|side| matches!(word(side, at).as_str(), "am" | "pm")) {
-            return near(at).any(|it| it == CLOCK);
-        }
-        formats(at).any(|it| !NUMBERS.contains(&it) || near(at).any(|it| MONTH_NAMES.contains(&it)))
+    let is_time = |at: usize| match words.iter().all(|it| matches!(it[at], "am" | "pm")) {
+        true => (at.saturating_sub(1)..=at + 1)
+            .flat_map(formats)
+            .any(|it| it == CLOCK),
+        false => formats(at).next().is_some(),
     };
-    length == texts[1].len() && (0..length).all(|at| texts[0][at] == texts[1][at] || is_time(at))
+    pairs()
+        .enumerate()
+        .all(|(at, (old, new))| old == new || is_time(at))
 }
 
 /// Splits a text into words and single other characters. A date or time is one word.
@@ -105,6 +111,8 @@ mod tests {
             ("Zürich, 10:30 AM", "Zürich, 3:10 PM", true),
             ("now=1798709400", "now=1798812600", true),
             ("Pay invoice 31", "Pay invoice 1", false),
+            ("Dec 31 invoice 31", "Jan 1 invoice 1", false),
+            ("Dec 31 09:30:00 UTC 2026", "Jan 1 14:10:00 UTC 2027", true),
             ("Sales of 2026", "Sales of 2027", false),
             ("Due 2026-12-20", "Due 2026-12-21", false),
             ("Meet at 09:30", "Meet at 15:10", false),

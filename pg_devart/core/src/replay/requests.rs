@@ -52,7 +52,8 @@ pub fn compare(record: Record<'_>, request: &str, periods: Periods) -> Differenc
     let added_set = LazyCell::new(|| added_words.split_whitespace().collect::<HashSet<_>>());
     let present = LazyCell::new(|| {
         let added = added_words.split_whitespace().take(MOST_ADDED_WORDS);
-        Present::new(periods.old, periods.new, added)
+        let removed = removed_words.split_whitespace().collect();
+        Present::new(periods.old, periods.new, removed, &Vec::from_iter(added))
     });
     let is_time = |words: &str| {
         let all = words.split_whitespace();

@@ -48,6 +48,29 @@ fn the_current_time_is_recognized_as_the_shared_vectors_say() {
 }
 
 #[test]
+fn a_number_is_the_current_day_only_within_a_date() {
+    for (text, is_date) in [
+        ("March #", true),
+        ("0# Mar", true),
+        ("the #th of March", true),
+        ("March the #th", true),
+        ("#. März 2026", true),
+        ("# de marzo de 2026", true),
+        ("2026年3月#日", true),
+        ("#", false),
+        ("Pay INV-#", false),
+        ("Pay the #th invoice", false),
+        ("Pay invoice # for March", false),
+        ("Pay invoice # of 2026", false),
+        ("It is March #. Pay INV-#", false),
+    ] {
+        let [before, after] = ["5", "7"].map(|day| text.replace('#', day));
+        let found = difference(&before, &after, &json!({"it": before}).to_string());
+        assert_eq!(found.values.is_empty(), is_date, "{text}: {found:?}");
+    }
+}
+
+#[test]
 fn a_value_is_lost_if_only_the_recorded_request_has_it() {
     for (before, after, value, is_lost) in [
         ("Pay INV-1.", "Pay INV-10.", r#""INV-1""#, true),
