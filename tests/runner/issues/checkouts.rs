@@ -19,11 +19,14 @@ async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
     });
     team.push("main", files).await?;
     add_submodule(&team)?;
-    let setup = "echo 2 >lock; mkdir 'my [env]'; touch 'my [env]/a' .env";
+    let setup = "echo 2 >lock; mkdir 'my [env]'; touch 'my [env]/a' .env
+        mkdir -p venv/lib tools/cache conda/conda-meta
+        touch venv/pyvenv.cfg tools/cache/CACHEDIR.TAG conda/conda-meta/history";
     let script = r#"
         test -z "$(grep -rl "$DEVART_TASK_TOKEN" .git)"
         mkdir -p __pycache__ .aider.tags.cache.v4 inputs .devart-task/outputs
         touch __pycache__/a .aider.tags.cache.v4/a 'my [env]/b' new.log .devart-task/outputs/report
+        touch venv/lib/new tools/cache/new conda/new
         touch wanted.log; git add -f wanted.log
         git switch -qc mine; echo 2 >tracked.log; git commit -qam Mine
         git update-index --assume-unchanged code; echo fixed >code
@@ -34,7 +37,8 @@ async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
     team.label("It crashes.").await?;
     let id = team.task(1).await;
     team.publish(id).await?;
-    let changed = "code\ninputs/new\nnode_modules/new\nrun.bat\ntracked.log\nwanted.log";
+    let changed =
+        "code\ninputs/new\nmy [env]/b\nnode_modules/new\nrun.bat\ntracked.log\nwanted.log";
     assert_eq!(team.git("diff --name-only main BRANCH")?, changed);
     assert_eq!(team.git("show BRANCH:code BRANCH:run.bat")?, "fixed\na\nb");
     let files = team.as_user(&format!("task files {id}")).await?;

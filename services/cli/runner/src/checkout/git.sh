@@ -94,11 +94,21 @@ hide_configuration() {
     xargs -0 rm -rf -- <"$GIT_DIR/hidden"
 }
 
-# Follows --setup, whose new files and folders are ignored from now on.
-begin() {
-    git ls-files -z --others --exclude-standard --directory --no-empty-directory >"$GIT_DIR/raw"
-    tr '\n\0' '?\n' <"$GIT_DIR/raw" | sed 's/[[*\\ ]/\\&/g; s|^|/|' |
+# Ignores the untracked files that match the pathspecs. The sed command $1 edits each pattern.
+ignore_untracked() {
+    edit=$1
+    shift
+    git ls-files -z --others --exclude-standard -- "$@" >"$GIT_DIR/raw"
+    tr '\n\0' '?\n' <"$GIT_DIR/raw" | sed -e 's/[[*\\ ]/\\&/g; s|^|/|' -e "$edit" |
         tee -a "$GIT_DIR/info/exclude" >>.git/info/exclude
+}
+
+# Follows --setup, whose new files are ignored from now on. The command may add source files to its
+# folders, so only environments and caches are ignored as a whole.
+begin() {
+    ignore_untracked 's|[^/]*$||' '*/pyvenv.cfg' '*/CACHEDIR.TAG' '*.egg-info/PKG-INFO'
+    ignore_untracked 's|conda-meta/history$||' '*/conda-meta/history'
+    ignore_untracked ''
     before=$(snapshot "$COMMIT" --update)
     if [ -e "$GIT_DIR/carried" ]; then
         read -r carried <"$GIT_DIR/carried"
