@@ -157,7 +157,7 @@ export class Task<Payload = unknown> {
    * Proposes the changes of a checkout as one commit, and throws `TaskWaits`. devart asks for approval,
    * publishes the commit and finishes the task, without running the handler again. The call returns if
    * nothing has changed, and in a fork or replay, which only stores `proposal.patch`. Files that a
-   * `.gitignore` names are left out.
+   * `.gitignore` names need `git add --force`.
    */
   propose(folder: string, options: ProposalOptions = {}): Promise<void> {
     return this.#repository.propose(folder, options);

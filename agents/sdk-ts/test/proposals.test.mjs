@@ -64,6 +64,25 @@ test("a replayed change is proposed without the folder's git configuration", asy
   assert.ok(!existsSync(`${origin}/ran`));
 });
 
+test("forced files are proposed, from an earlier turn and from an earlier attempt", async (t) => {
+  const { create, run, origin, source, proposals } = await repository(t);
+  const text = `${sh(origin, "echo 1 >earlier.log; git add -f earlier.log; git diff --cached --full-index")}\n`;
+  source.patch = { task_id: "1", file_id: "earlier", text };
+  const id = await create();
+  const handler = async (task) => {
+    const folder = await task.workspace({ setup: (it) => task.checkout(it) });
+    await task.step("edit", () => sh(folder, "touch gone.log other.log wanted.log"));
+    await task.step("add", () => sh(folder, "git add -f gone.log wanted.log"));
+    await task.step("remove", () => sh(folder, "rm gone.log"));
+    if (task.attempt === 1) throw new TaskFailed("interrupted", { retryable: false });
+    await task.propose(folder);
+  };
+  await run(handler);
+  await admin("POST", `/tasks/${id}/retry`);
+  await run(handler);
+  assert.deepEqual(proposals[0].files.map((it) => it.path), ["earlier.log", "wanted.log"]);
+});
+
 test("a checkout names its conflicts, and without a change the handler goes on", async (t) => {
   const { create, run, push, origin, source } = await repository(t);
   source.patch = { task_id: "1", file_id: "earlier", text: `${sh(origin, "echo mine >a; git diff --full-index")}\n` };

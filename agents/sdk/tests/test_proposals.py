@@ -108,6 +108,14 @@ def test_the_folders_git_configuration_is_not_used(repo: Repository, tmp_path: P
     assert not (tmp_path / "ran").exists()
 
 
+def test_a_forced_file_is_proposed_in_this_turn_and_the_next(repo: Repository) -> None:
+    script = """mkdir __pycache__; touch __pycache__/a gone.log other.log wanted.log
+        git add -A; git add -f gone.log wanted.log; rm gone.log; echo later >wanted.log"""
+    for it in (script, "true"):
+        assert list(repo.proposed(*repo.edited(it))) == ["wanted.log"]
+        assert b"later" in repo.files["proposal.blobs"]
+
+
 def test_no_change_and_a_fork_propose_nothing(repo: Repository) -> None:
     repo.push(r"printf 'x\r\n' >x.bat; touch -t 202001010000 x.bat")
     repo.push("echo '*.bat text eol=crlf' >.gitattributes")

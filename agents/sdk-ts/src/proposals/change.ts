@@ -1,6 +1,6 @@
 // Reads the difference between a working tree and its commit. A model's tools can write the folder's
 // `.git`, whose configuration and hooks name programs. So git runs in a new git directory here, which
-// borrows only the objects.
+// borrows only the objects and the index.
 import { TaskFailed } from "../errors.js";
 import { crypto, fs } from "../workspace/node.js";
 import type { Git } from "./git.js";
@@ -26,10 +26,23 @@ async function borrowObjects(git: Git, commit: string): Promise<boolean> {
   return git.text("cat-file", "-e", commit).then(() => true, () => false);
 }
 
+/** Returns the ignored files that the index has, as after `git add --force`. */
+export function forcedPaths(git: Git): Promise<Uint8Array> {
+  return git.run(["ls-files", "--cached", "--ignored", "--exclude-standard", "-z"]);
+}
+
+/** Copies these files to the index, even if they are ignored. */
+export async function stage(git: Git, paths: Uint8Array): Promise<void> {
+  await git.run(["update-index", "--add", "--remove", "-z", "--stdin"], { input: paths });
+}
+
 /** Returns the id of the working tree without ignored files, or undefined if it is the parent's. */
 export async function writeTree(git: Git, parent: string): Promise<string | undefined> {
   await git.text("init", "--quiet", "--template=");
   if (!(await borrowObjects(git, parent))) await git.fetch(parent);
+  const index = `${git.folder}/.git/index`;
+  if (fs.existsSync(index) && fs.statSync(index).isFile()) await fs.promises.copyFile(index, `${git.directory}/index`);
+  const forced = await forcedPaths(git);
   await git.text("read-tree", parent);
   const before = await git.text("write-tree");
   const entries = await git.list("ls-files", "--stage", "-z");
@@ -42,6 +55,7 @@ export async function writeTree(git: Git, parent: string): Promise<string | unde
   await git.text("update-index", "--assume-unchanged", "--", ...submodules);
   fs.writeFileSync(`${git.directory}/exclude`, "__pycache__/");
   await git.run(["add", "--all"], { config: [["core.excludesFile", `${git.directory}/exclude`]] });
+  await stage(git, forced);
   await keepUntouched(git, parent);
   await git.text("update-index", "--no-assume-unchanged", "--", ...submodules);
   await git.text("update-index", "--remove", "--", ...submodules);

@@ -6,7 +6,7 @@ import { childProcess, process } from "../workspace/node.js";
 const TIMEOUT_MS = 1_800_000;
 
 interface RunOptions {
-  input?: string;
+  input?: string | Uint8Array;
   /** Names and values, which stay out of files and the process list. */
   config?: string[][];
 }

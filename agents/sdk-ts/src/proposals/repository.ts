@@ -4,7 +4,7 @@ import type { Lease } from "../lease.js";
 import { sleep } from "../runtime.js";
 import type { Api } from "../schema.js";
 import { fs, loadNode, os } from "../workspace/node.js";
-import { changedFiles, readBlobs, readPatch, writeTree } from "./change.js";
+import { changedFiles, forcedPaths, readBlobs, readPatch, stage, writeTree } from "./change.js";
 import { Git } from "./git.js";
 
 /** The result of `task.checkout`, which is the same in every attempt. */
@@ -58,7 +58,9 @@ export class Repository {
       const content = await this.lease.api.download(path, { timeoutSeconds: 600 });
       fs.writeFileSync(`${root}/${EARLIER_PATCH}`, new Uint8Array(content));
       const [state, conflicts] = await applyEarlier(git);
+      const forced = await forcedPaths(git);
       await git.text("reset", "--quiet");
+      await stage(git, forced);
       result.prompt += `\n\nYour unpublished change from an earlier turn (${EARLIER_PATCH}) ${state}.`;
       result.conflicts = conflicts;
     }

@@ -1,7 +1,7 @@
 """Reading the difference between a working tree and its commit.
 
 A model's tools can write the folder's `.git`, whose configuration and hooks name programs. So git
-runs in a new git directory here, which borrows only the objects.
+runs in a new git directory here, which borrows only the objects and the index.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 import os
 import re
+import shutil
 from collections import Counter
 from typing import Any
 
@@ -26,6 +27,16 @@ def borrow_objects(git: Git, commit: str) -> bool:
         return False
     (git.directory / "objects/info/alternates").write_bytes(os.fsencode(objects))
     return b" commit " in git("cat-file", "--batch-check", stdin=commit.encode())
+
+
+def forced_paths(git: Git) -> bytes:
+    """Return the ignored files that the index has, as after `git add --force`."""
+    return git("ls-files", "--cached", "--ignored", "--exclude-standard", "-z")
+
+
+def stage(git: Git, paths: bytes) -> None:
+    """Copy these files to the index, even if they are ignored."""
+    git("update-index", "--add", "--remove", "-z", "--stdin", stdin=paths)
 
 
 class Change:
@@ -67,6 +78,9 @@ class Change:
 
 
 def _write_tree(git: Git, parent: str) -> str:
+    if (index := git.folder / ".git/index").is_file():
+        shutil.copyfile(index, git.directory / "index")
+    forced = forced_paths(git)
     git("read-tree", parent)
     entries = os.fsdecode(git("ls-files", "--stage", "-z")).split("\0")
     submodules = [it.split("\t", 1)[1] for it in entries if it.startswith(_SUBMODULE)]
@@ -77,6 +91,7 @@ def _write_tree(git: Git, parent: str) -> str:
     git("update-index", "--assume-unchanged", "--", *submodules)
     (git.directory / "exclude").write_text("__pycache__/")
     git("add", "--all", config={"core.excludesFile": str(git.directory / "exclude")})
+    stage(git, forced)
     _keep_untouched(git, parent)
     git("update-index", "--no-assume-unchanged", "--", *submodules)
     git("update-index", "--remove", "--", *submodules)

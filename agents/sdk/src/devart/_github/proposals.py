@@ -13,7 +13,7 @@ from devart._core import arguments
 from devart._core.errors import LeaseLost, StepRefused, TaskFailed, TaskStopped
 from devart._core.logs import get_logger
 from devart._core.models import Task
-from devart._github.change import Change, borrow_objects
+from devart._github.change import Change, borrow_objects, forced_paths, stage
 from devart._github.git import Git
 from devart._steps.durable import _between_steps, _leave
 from devart._transport.transport import Transport
@@ -97,7 +97,7 @@ class Proposals(Turns):
 
         devart asks for approval, publishes the commit and finishes the task, without running the
         handler again. The call returns if nothing has changed, and in a fork or replay, which only
-        stores `proposal.patch`. Files that a `.gitignore` names are left out.
+        stores `proposal.patch`. Files that a `.gitignore` names need `git add --force`.
 
         Args:
             task: a turn of an issue.
@@ -191,7 +191,9 @@ def _apply(git: Git, patch: bytes) -> tuple[str, tuple[str, ...]]:
             counts = _names(git("apply", "--numstat", "-z", _EARLIER_PATCH))
             paths = [it.split("\t", 2)[2] for it in counts]
             state = f"no longer applies, so you must make it again in: {', '.join(paths)}"
+    forced = forced_paths(git)
     git("reset", "--quiet")
+    stage(git, forced)
     return f"Your unpublished change from an earlier turn ({_EARLIER_PATCH}) {state}.", tuple(paths)
 
 
