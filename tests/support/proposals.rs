@@ -263,6 +263,8 @@ impl Hosted {
     }
 
     pub fn writes(&self) -> usize {
-        self.requests("POST /repos") + self.requests("PATCH /repos")
+        self.requests("POST /repos")
+            + self.requests("PATCH /repos")
+            + self.requests("POST /graphql")
     }
 }

@@ -24,6 +24,7 @@ mod markdown;
 mod proposal;
 mod pull;
 mod recent_ids;
+mod refs;
 mod refusal;
 mod remote;
 mod repository;

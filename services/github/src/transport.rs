@@ -14,6 +14,8 @@ use tower::{BoxError, service_fn};
 /// GitHub redirects requests for a renamed repository.
 const MOST_REDIRECTS: u32 = 3;
 
+pub const GRAPHQL: &str = "/graphql";
+
 struct Transport {
     api: HttpClient,
     /// Has no trailing slash.
@@ -44,6 +46,10 @@ impl Transport {
     async fn send(&self, request: Request<OctoBody>) -> Result<Response<Full<Bytes>>, BoxError> {
         let (mut head, body) = request.into_parts();
         let body = body.collect().await?.to_bytes().to_vec();
+        // GitHub Enterprise Server has it at /api/graphql.
+        if head.uri == GRAPHQL && self.base.ends_with("/api/v3") {
+            head.uri = Uri::from_static("/../graphql");
+        }
         let mut redirects_left = MOST_REDIRECTS;
         loop {
             let request = Request::from_parts(head.clone(), body.clone());

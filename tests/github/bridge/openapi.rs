@@ -231,6 +231,8 @@ async fn the_requests_and_responses_of_work_on_an_issue_are_described() -> Resul
     work.begin("check", json!({"branch": turn.branch, "log": "{}"}))
         .await?;
     let mut requests = work.github.received();
+    // The description covers only the REST API.
+    requests.retain(|it| it.what != "POST /graphql?");
     requests.sort_by(|one, other| one.what.cmp(&other.what));
     requests.dedup_by(|one, other| one.what == other.what && one.body == other.body);
     let prism = Prism::before(&work.github.url()).await?;

@@ -34,9 +34,6 @@ pub fn respond(bare: &Bare, path: &[&str], asked: &Asked) -> Reply {
         ("POST", ["git", "trees"]) => create_tree(bare, &asked.body),
         ("POST", ["git", "commits"]) => create_commit(bare, asked),
         ("POST", ["git", "refs"]) => create_ref(bare, asked),
-        ("PATCH", ["git", "refs", "heads", branch @ ..]) => {
-            move_ref(bare, &branch.join("/"), asked)
-        }
         _ => return Reply::refusal(404, "Not Found"),
     };
     match (asked.method.as_str(), outcome) {
@@ -164,16 +161,5 @@ fn create_ref(bare: &Bare, asked: &Asked) -> Result<Value> {
         .context("Reference name is invalid")?;
     ensure!(bare.head(branch).is_none(), "Reference already exists");
     bare.git(&["update-ref", &name, object(&asked.text("sha"))?, NO_OBJECT])?;
-    reference(bare, branch)
-}
-
-fn move_ref(bare: &Bare, branch: &str, asked: &Asked) -> Result<Value> {
-    let (old, new) = (
-        bare.head(branch).context("Reference does not exist")?,
-        asked.text("sha"),
-    );
-    let is_allowed = asked.body["force"] == true || bare.is_ancestor(&old, &new);
-    ensure!(is_allowed, "Update is not a fast forward");
-    bare.git(&["update-ref", &format!("refs/heads/{branch}"), object(&new)?])?;
     reference(bare, branch)
 }

@@ -53,7 +53,8 @@ impl Hosted {
             .name
             .bytes()
             .fold(0_u32, |id, it| id.wrapping_mul(31) ^ u32::from(it));
-        let known = json!({"id": id, "owner": {"login": self.name.split('/').next()}});
+        let owner = json!({"login": self.name.split('/').next()});
+        let known = json!({"id": id, "node_id": format!("R_{id}"), "owner": owner});
         answer("repository", &self.name, known)
     }
 

@@ -9,6 +9,7 @@ mod answers;
 mod bare;
 mod git_data;
 mod grants;
+mod graphql;
 mod hosted;
 mod lines;
 mod pull;
@@ -64,6 +65,8 @@ pub enum Trouble {
     Answer { status: u16, message: String },
     /// The repository has another name: this path is to be asked instead.
     Moved { to: String },
+    /// A user runs git with these arguments in each hosted repository just before the request.
+    AfterGit(Vec<String>),
     /// A proper answer, late.
     Slow(Duration),
     /// The connection is closed, and nothing done.
@@ -307,6 +310,12 @@ impl Book {
         }
         let authorization = text(&head.headers, AUTHORIZATION.as_str());
         let trouble = self.trouble(&format!("{} {}", asked.method, asked.path));
+        if let Some(Trouble::AfterGit(arguments)) = &trouble {
+            let arguments = Vec::from_iter(arguments.iter().map(String::as_str));
+            for hosted in lock(&self.world).hosted.values() {
+                hosted.bare.git(&arguments).map_err(io::Error::other)?;
+            }
+        }
         let reply = match &trouble {
             Some(trouble) if !trouble.is_done() => None,
             _ => Some(self.do_it(&asked, &authorization)),
@@ -363,7 +372,10 @@ impl Book {
 impl Trouble {
     /// Whether the request is carried out.
     fn is_done(&self) -> bool {
-        matches!(self, Self::Slow(_) | Self::HungUp | Self::Unanswered)
+        matches!(
+            self,
+            Self::AfterGit(_) | Self::Slow(_) | Self::HungUp | Self::Unanswered
+        )
     }
 
     async fn answer(self, reply: Option<Reply>) -> Answer {
@@ -390,6 +402,7 @@ impl Trouble {
             }
             (Self::Answer { status, message }, _) => Reply::refusal(status, &message),
             (Self::Moved { to }, _) => Reply::refusal(307, "Moved").with("location", to),
+            (Self::AfterGit(_), Some(reply)) => reply,
             (Self::Slow(time), Some(reply)) => {
                 tokio::time::sleep(time).await;
                 reply

@@ -124,6 +124,7 @@ impl World {
         let parts: Vec<&str> = asked.path.trim_matches('/').split('/').collect();
         match (asked.method.as_str(), &parts[..]) {
             ("POST", ["app", "installations", _, "access_tokens"]) => self.token(asked),
+            ("POST", ["graphql"] | ["api", "graphql"]) => self.answer_graphql(asked),
             ("GET", ["app"]) => {
                 let known = json!({"id": APP, "slug": SLUG, "name": SLUG});
                 Reply::new(200, answer("app", "", known))

@@ -3,13 +3,13 @@
 //! Each attempt first reads what earlier ones have done. The commit's id is stored before the branch
 //! moves, because a second commit would get another id.
 
-use hyper::Method;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::work::{Stage, Work};
 use crate::markdown::{self, LONGEST};
 use crate::proposal::{Branch, Proposal, upload};
+use crate::refs;
 use crate::refusal::Refusal;
 use crate::remote::{Object, Remote};
 use crate::repository::encoded;
@@ -142,39 +142,35 @@ impl Publish {
         let Some(commit) = store.keep_commit(work.id(), &commit).await? else {
             return Ok(None);
         };
-        // GitHub accepts any fast-forward, even one that undoes a user's rewind. So the last checks
-        // come after all waiting.
+        let repository_id = remote.text("", "/node_id").await?;
+        // The last checks come after all waiting.
         let _writing = remote.access.lock_writes().await;
         if work.closed(remote, proposal.pull_number).await?.is_some() {
             return Ok(None);
         }
-        let name = format!("refs/heads/{}", proposal.branch);
-        let (method, path, body) = match proposal.locate(remote, Some(&commit)).await? {
-            Branch::Missing => (
-                Method::POST,
-                "/git/refs".to_owned(),
-                json!({"ref": name, "sha": commit}),
-            ),
-            Branch::AtParent => (
-                Method::PATCH,
-                format!("/git/{name}"),
-                json!({"sha": commit, "force": false}),
-            ),
+        let exists = match proposal.locate(remote, Some(&commit)).await? {
+            Branch::Missing => false,
+            Branch::AtParent => true,
             Branch::Pushed(_) | Branch::Outdated(_) => return Ok(None),
         };
         if !store.may_push(work.id(), &commit).await? {
             return Ok(None);
         }
-        let outcome = remote
-            .access
-            .send(method, &remote.path(&path), Some(&body))
-            .await;
+        let (branch, parent) = (&proposal.branch, &proposal.parent);
+        let outcome = match exists {
+            true => refs::advance(remote, &repository_id, branch, parent, &commit).await,
+            false => refs::create(remote, branch, &commit).await,
+        };
         self.is_pushed = match &outcome {
-            Ok(_) => Some(true),
+            Ok(()) => Some(true),
             Err(refusal) => refusal.is_permanent().then_some(false),
         };
+        // GitHub documents no error for a branch that has moved.
+        if exists && outcome.is_err() && remote.head(branch).await?.as_ref() != Some(parent) {
+            return Ok(None);
+        }
         outcome
-            .map(|_| Some(commit))
+            .map(|()| Some(commit))
             .map_err(|it| it.needs("Contents", "write"))
     }
 }

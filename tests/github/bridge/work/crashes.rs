@@ -7,12 +7,14 @@ use devart_mocks::github::Trouble;
 use serde_json::json;
 
 use super::{Work, assert_has};
+use crate::support::github_bridge::GithubBridge;
+use crate::support::outbox_rows::expire_leases;
 use crate::support::proposals::{Change, Turn};
 use crate::support::wait::eventually;
 
 const COMMIT: &str = "POST /repos/acme/app/git/commits";
 const CREATE_REF: &str = "POST /repos/acme/app/git/refs";
-const MOVE_REF: &str = "PATCH /repos/acme/app/git/refs";
+const MOVE_REF: &str = "POST /graphql";
 const OPEN_PULL: &str = "POST /repos/acme/app/pulls";
 const STAGES: [&str; 7] = [
     "GET /repos/acme/app/git/trees",
@@ -110,6 +112,34 @@ async fn a_user_acts_after_the_approval_and_nothing_is_published() -> Result<()>
         assert_eq!(work.head(&turn), head, "{action}");
     }
     assert_eq!(work.requests(MOVE_REF), 0);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_rewind_at_the_moment_of_publishing_is_not_undone() -> Result<()> {
+    let work = Work::create().await?;
+    let turn = work.second_turn().await?;
+    let rewind = ["branch", "--force", &turn.branch, "main"].map(str::to_owned);
+    work.github
+        .plan(MOVE_REF, [Trouble::AfterGit(rewind.into())]);
+    let id = work.propose(&turn, &work.greeting(&turn)?).await?;
+    assert_eq!(work.outcome(&id).await?["state"], "outdated");
+    assert_eq!(work.head(&turn), Some(work.git(&["rev-parse", "main"])?));
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_enterprise_server_must_confirm_that_the_branch_has_moved() -> Result<()> {
+    let mut work = Work::create().await?;
+    let turn = work.second_turn().await?;
+    work.bridge = None;
+    expire_leases(&work.db.owner).await?;
+    let _bridge = GithubBridge::start(&work.db, &format!("{}/api/v3", work.github.url())).await?;
+    let (status, message) = (200, "Maintenance".to_owned());
+    work.github
+        .plan("graphql", [Trouble::Answer { status, message }]);
+    work.publish(&turn, &work.greeting(&turn)?).await?;
+    assert_eq!(work.requests("POST /api/graphql"), 2);
     Ok(())
 }
 

@@ -1,0 +1,48 @@
+//! The mutation `updateRefs` of GitHub's GraphQL API, for one branch.
+
+use anyhow::{Context, Result, ensure};
+use serde_json::{Value, json};
+
+use super::bare::Bare;
+use super::world::{Asked, Reply, World};
+
+impl World {
+    pub fn answer_graphql(&mut self, asked: &Asked) -> Reply {
+        if !asked.text("query").contains("updateRefs(input: $input)") {
+            return failure(None, "The mock supports only updateRefs.");
+        }
+        let input = &asked.body["variables"]["input"];
+        let mut all = self.hosted.values();
+        let Some(hosted) = all.find(|it| it.json()["node_id"] == input["repositoryId"]) else {
+            return failure(Some("NOT_FOUND"), "Could not resolve to a node.");
+        };
+        if !self
+            .grants
+            .allows(&asked.token, &hosted.name, "contents", true)
+        {
+            return failure(Some("FORBIDDEN"), "Resource not accessible by integration");
+        }
+        let respond = || match update_ref(&hosted.bare, &input["refUpdates"][0]) {
+            Ok(()) => Reply::new(
+                200,
+                json!({"data": {"updateRefs": {"clientMutationId": null}}}),
+            ),
+            Err(_) => failure(None, "Something went wrong while executing your query."),
+        };
+        self.grants.throttle().unwrap_or_else(respond)
+    }
+}
+
+fn update_ref(bare: &Bare, update: &Value) -> Result<()> {
+    let text = |name: &str| update[name].as_str().context("a field is missing");
+    let (name, after) = (text("name")?, text("afterOid")?);
+    ensure!(name.starts_with("refs/heads/"));
+    ensure!(update["force"] == true || bare.is_ancestor(name, after));
+    bare.git(&["update-ref", name, after, text("beforeOid").unwrap_or(name)])?;
+    Ok(())
+}
+
+fn failure(kind: Option<&str>, message: &str) -> Reply {
+    let errors = json!([{"type": kind, "message": message}]);
+    Reply::new(200, json!({"data": {"updateRefs": null}, "errors": errors}))
+}

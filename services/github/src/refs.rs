@@ -1,0 +1,61 @@
+//! Creates and moves a branch. The caller holds the lock on writes.
+
+use hyper::{Method, StatusCode};
+use serde_json::{Value, json};
+
+use crate::refusal::{Kind, Refusal};
+use crate::remote::Remote;
+use crate::transport::GRAPHQL;
+
+const UPDATE_REFS: &str =
+    "mutation ($input: UpdateRefsInput!) { updateRefs(input: $input) { clientMutationId } }";
+
+/// Fails if the branch exists.
+pub async fn create(remote: &Remote<'_>, branch: &str, commit: &str) -> Result<(), Refusal> {
+    let body = json!({"ref": format!("refs/heads/{branch}"), "sha": commit});
+    let path = remote.path("/git/refs");
+    remote
+        .access
+        .send(Method::POST, &path, Some(&body))
+        .await
+        .map(drop)
+}
+
+/// Fails unless the branch is at `from`. The REST API would accept any fast-forward, even one that
+/// undoes a user's rewind.
+pub async fn advance(
+    remote: &Remote<'_>,
+    repository_id: &str,
+    branch: &str,
+    from: &str,
+    to: &str,
+) -> Result<(), Refusal> {
+    let update = json!({"name": format!("refs/heads/{branch}"), "beforeOid": from, "afterOid": to});
+    let input = json!({"repositoryId": repository_id, "refUpdates": [update]});
+    let body = json!({"query": UPDATE_REFS, "variables": {"input": input}});
+    let response = remote
+        .access
+        .send(Method::POST, GRAPHQL, Some(&body))
+        .await?;
+    outcome(&response.json()?).map_err(|it| it.of(&format!("moving the branch {branch}")))
+}
+
+/// GraphQL reports its errors with the status 200.
+fn outcome(response: &Value) -> Result<(), Refusal> {
+    let error = &response["errors"][0];
+    if error.is_null() && response["data"]["updateRefs"].is_object() {
+        return Ok(());
+    }
+    let kind = match error["type"].as_str() {
+        Some("FORBIDDEN" | "INSUFFICIENT_SCOPES") => Kind::Permanent(StatusCode::FORBIDDEN),
+        Some("NOT_FOUND") => Kind::Permanent(StatusCode::NOT_FOUND),
+        Some("UNPROCESSABLE") => Kind::Permanent(StatusCode::UNPROCESSABLE_ENTITY),
+        Some("RATE_LIMIT" | "RATE_LIMITED") => Kind::Limited(None),
+        _ => Kind::Failed,
+    };
+    let message = error["message"]
+        .as_str()
+        .unwrap_or("the response has no result");
+    let words = format!("GitHub: {message}");
+    Err(Refusal { words, kind })
+}
