@@ -7956,7 +7956,7 @@ create table devart_private.issue_turns (
     commit_id text,
     base_ref text,
     is_on_branch boolean,
-    -- The unpublished proposal of an earlier turn that it continues.
+    -- The task of the earlier turn whose unpublished change it continues.
     continues uuid,
     -- The last text that it gave the issue's comment.
     reported text
@@ -7994,7 +7994,7 @@ create table devart_private.proposals (
 );
 create index proposals_task_idx on devart_private.proposals (task_id, created_at);
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0970_issue_conversations.sql', 'aa2d9ca228c0b93234f96e23f821e65f76a516f828ec4a2d218a9c77d7400fa3');
+insert into devart_private.migrations (name, sha256) values ('0970_issue_conversations.sql', 'a46296431a26978e01981f91181e37b73d707c2c8414fdab9be41094043aed5b');
 commit;
 
 -- ---- sql/incremental/0975_github_grants.sql ----

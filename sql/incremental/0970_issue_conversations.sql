@@ -57,7 +57,7 @@ create table devart_private.issue_turns (
     commit_id text,
     base_ref text,
     is_on_branch boolean,
-    -- The unpublished proposal of an earlier turn that it continues.
+    -- The task of the earlier turn whose unpublished change it continues.
     continues uuid,
     -- The last text that it gave the issue's comment.
     reported text
