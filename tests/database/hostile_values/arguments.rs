@@ -49,6 +49,11 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("update_webhook_endpoint.url", "'http://hook.invalid'"),
     ("update_webhook_endpoint.events", "'{task.done}'"),
     // proposals
+    (
+        "propose_change.task_id",
+        // No task can wait while a step runs.
+        "(select <own.id> from devart.complete_step(<own.id>, <own.lease_token>, 'saved'))",
+    ),
     ("propose_change.parent", "'parent'"),
     ("propose_change.tree", "repeat('a', 40)"),
     ("propose_change.files", r#"'[{"path": "a"}]'"#),

@@ -411,9 +411,13 @@ async fn whatever_anybody_gives_a_normal_task_still_goes_all_of_its_way() -> Res
     let watch = Watch::begin(&world.db).await?;
     let columns = world.columns().await?;
     let (world, columns) = (&world, &columns);
-    let attacks = everybody(world).await?.into_iter().enumerate();
-    let attacks = attacks.map(|(number, who)| async move {
-        let mut session = session(world, who).await?;
+    // Building the statements blocks this thread, and a login in progress could time out.
+    let mut sessions = Vec::new();
+    for who in everybody(world).await? {
+        sessions.push((who, session(world, who).await?));
+    }
+    let attacks = sessions.into_iter().enumerate();
+    let attacks = attacks.map(|(number, (who, mut session))| async move {
         let turn = number + (seed % 15) as usize;
         let functions = world.functions(who, turn).await?;
         ensure!(functions.len() > 25, "the functions of schema devart");
