@@ -84,8 +84,9 @@ fn batch(contender: &Contender, clients: u32, seconds: u32) -> Result<f64> {
     Ok(100.0 * rate(contender, contender.batch, clients, length)?)
 }
 
+/// A time limit would include connecting, which can use all of it.
 fn create(contender: &Contender, clients: u32, seconds: u32) -> Result<f64> {
-    let length = Length::Seconds(seconds.div_ceil(10));
+    let length = Length::Transactions(960 * seconds / clients);
     rate(contender, contender.create, clients, length)
 }
 
