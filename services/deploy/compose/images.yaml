@@ -26,8 +26,8 @@ services:
     pull_policy: never
 
   services-prebuilt: &prebuilt
-    image: ${DEVART_REGISTRY:-}/services:${DEVART_VERSION:-0.9.0}
+    image: ${DEVART_REGISTRY:-}/services:${DEVART_VERSION:-0.10.0}
   postgres-prebuilt:
-    image: ${DEVART_REGISTRY:-}/postgres:${DEVART_VERSION:-0.9.0}-pg${PG_MAJOR:-17}
+    image: ${DEVART_REGISTRY:-}/postgres:${DEVART_VERSION:-0.10.0}-pg${PG_MAJOR:-17}
   init-prebuilt: *prebuilt
   packages-prebuilt: *prebuilt

@@ -1,0 +1,1 @@
+-- What 0.10.0 declares differently from 0.9.0; tests/upgrade/mod.rs compares with a fresh 0.10.0.
