@@ -32,6 +32,9 @@ const PLACEHOLDERS: [&str; 8] = [
     "OPENAI_BASE_URL",
 ];
 
+/// Further placeholders, for the model's limits in tokens. An unknown limit is 0.
+const LIMITS: [&str; 2] = ["DEVART_MODEL_OUTPUT", "DEVART_MODEL_WINDOW"];
+
 /// The URLs of tool servers, by name.
 pub type Servers = BTreeMap<String, String>;
 
@@ -60,6 +63,9 @@ pub struct InSandbox {
     pub arguments: Vec<String>,
     /// Programs that must be on `PATH`.
     pub needs: Vec<String>,
+    /// For a runner without `--sandbox`: the arguments with which the program tests, without a
+    /// model call, that its own sandbox can start.
+    pub check: Vec<String>,
 }
 
 /// Repeated for each server of `--tools`, with `${TOOL_SERVER}` and `${TOOL_URL}`.
@@ -150,8 +156,9 @@ impl Preset {
             .map(|(name, url)| for_server(entry, name, url))
             .collect();
         let text = text.replace("${TOOL_ENTRIES}", &entries);
-        PLACEHOLDERS.iter().fold(text, |text, name| {
-            let value = variables.get(*name).map_or("", String::as_str);
+        PLACEHOLDERS.iter().chain(&LIMITS).fold(text, |text, name| {
+            let unset = if LIMITS.contains(name) { "0" } else { "" };
+            let value = variables.get(*name).map_or(unset, String::as_str);
             text.replace(&format!("${{{name}}}"), value)
         })
     }
