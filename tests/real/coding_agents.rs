@@ -18,6 +18,7 @@ use crate::support::gateway::add_model;
 use crate::support::queue;
 use crate::support::wait::eventually;
 
+pub const CLAUDE: &str = "@anthropic-ai/claude-code@2.1.358";
 pub const CODEX: &str = "@openai/codex@0.177.3";
 pub const GEMINI: &str = "@google/gemini-cli@0.72.0";
 pub const OPENCODE: &str = "opencode-ai@1.19.5";

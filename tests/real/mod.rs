@@ -1,6 +1,7 @@
 //! Third-party programs with large downloads. Only `make test-real` runs these.
 
 mod aider;
+mod chromium;
 mod coding_agents;
 mod deploy;
 mod deployment;
@@ -12,5 +13,6 @@ mod mcp;
 mod nextjs;
 mod phoenix;
 mod rabbitmq;
+mod repositories;
 mod reviews;
 mod sandboxed_agents;

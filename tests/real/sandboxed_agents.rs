@@ -1,4 +1,4 @@
-//! Codex and opencode in the runner's sandbox, with a workspace that moves to another runner.
+//! Coding agents in the runner's sandbox, with a workspace that moves to another runner.
 
 use std::fs;
 use std::process::Stdio;
@@ -11,7 +11,7 @@ use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
 use uuid::Uuid;
 
-use super::coding_agents::{CODEX, OPENCODE, install};
+use super::coding_agents::{CLAUDE, CODEX, GEMINI, OPENCODE, install};
 use crate::runner::{World, terminate};
 use crate::sandboxes::local::egress::address;
 use crate::sandboxes::local::processes::processes;
@@ -82,6 +82,8 @@ impl Trial {
                 "exec_command",
                 json!({"cmd": script, "yield_time_ms": 30_000}),
             ),
+            "claude" => ("Bash", json!({"command": script})),
+            "gemini" => ("run_shell_command", json!({"command": script})),
             _ => ("bash", json!({"command": script, "description": "Work"})),
         };
         format!("call {tool} {arguments}\n")
@@ -157,8 +159,10 @@ impl Trial {
     }
 }
 
-/// A `PATH` with both programs, and with the ripgrep that Codex ships.
+/// A `PATH` with the programs, and with the ripgrep that Codex ships.
 async fn path() -> Result<String> {
+    let claude = install("claude", CLAUDE).await?;
+    let gemini = install("gemini", GEMINI).await?;
     let codex = install("codex", CODEX).await?;
     let opencode = install("opencode", OPENCODE).await?;
     let mut find = Command::new("find");
@@ -169,7 +173,9 @@ async fn path() -> Result<String> {
         std::env::var("PATH")?,
     );
     Ok(format!(
-        "{}:{}:{ripgrep}{own}",
+        "{}:{}:{}:{}:{ripgrep}{own}",
+        claude.display(),
+        gemini.display(),
         codex.display(),
         opencode.display()
     ))
@@ -268,5 +274,34 @@ async fn a_cancel_ends_opencodes_shell_command_without_a_sandbox() -> Result<()>
     cancel.execute(&trial.world.db.owner).await?;
     trial.world.prints(&format!("task {id}: ended")).await;
     assert_eq!(processes(&mark), 0);
+    Ok(())
+}
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn every_shell_in_the_sandbox_has_the_variables_the_proxy_and_a_home() -> Result<()> {
+    for preset in ["claude", "codex", "gemini", "opencode"] {
+        let trial = Trial::start(preset).await?;
+        let _runner = trial.sandboxed("first")?;
+        let call = trial.call(&format!(
+            "git clone -q http://{}/.git repo && git -C repo tag mark && cp repo/code ~/code \
+             && command -v claude >/dev/null && echo $(cat ~/code)-on-$RUNNER",
+            trial.origin
+        ));
+        let result = trial.result(trial.create(&[call]).await?).await?;
+        assert!(result.contains("bug-on-first"), "{preset}: {result}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn claude_code_and_gemini_cli_run_no_code_without_a_sandbox() -> Result<()> {
+    for (preset, refusal) in [("claude", "requires approval"), ("gemini", "not found")] {
+        let trial = Trial::start(preset).await?;
+        let _runner = trial.runner(&[])?.spawn()?;
+        let call = trial.call("python3 -m unittest");
+        let result = trial.result(trial.create(&[call]).await?).await?;
+        assert!(result.contains(refusal), "{preset}: {result}");
+    }
     Ok(())
 }

@@ -30,7 +30,7 @@ const ISOLATION: &str = if cfg!(no_namespaces) {
 pub struct Team {
     bridge: Option<GithubBridge>,
     bind: String,
-    github: StandIn,
+    pub github: StandIn,
     pub world: World,
 }
 
@@ -74,7 +74,9 @@ impl Team {
 
     /// Acts on GitHub, delivers the webhook twice, and returns its payload.
     pub async fn act(&self, mut action: Value) -> Result<Value> {
-        action["repository"] = json!(REPOSITORY);
+        if action["repository"].is_null() {
+            action["repository"] = json!(REPOSITORY);
+        }
         let mut webhook = self.github.act(action)?;
         let (id, body) = (Uuid::new_v4().to_string(), webhook["payload"].to_string());
         let event = webhook["event"].as_str().context("an event")?;

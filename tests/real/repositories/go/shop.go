@@ -1,0 +1,7 @@
+package shop
+
+import "github.com/dustin/go-humanize"
+
+func Total(price, count int64) string {
+	return humanize.Comma(price + count)
+}

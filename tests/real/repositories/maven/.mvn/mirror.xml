@@ -1,0 +1,9 @@
+<settings>
+  <mirrors>
+    <mirror>
+      <id>mirror</id>
+      <mirrorOf>*</mirrorOf>
+      <url>${env.MIRROR}/maven</url>
+    </mirror>
+  </mirrors>
+</settings>

@@ -1,0 +1,5 @@
+class Shop {
+    static long total(long price, long count) {
+        return price + count;
+    }
+}

@@ -1,0 +1,3 @@
+setup: npm ci
+verify:
+  tests: npm test
