@@ -89,11 +89,13 @@ impl Project {
 
     /// Takes a new issue from its label to a pull request. Its task has this number.
     async fn fix(&self, team: &Team, number: i32) -> Result<()> {
-        let edit =
-            json!({"command": format!("sed -i 's/price + count/price * count/' {}", self.source)});
-        let test =
-            json!({"command": format!("{} 2>&1; echo status-$?", self.tests), "timeout": 600_000});
-        let body = format!("Please:\n\ncall Bash {edit}\ncall Bash {test}\n");
+        // One call does both, because Claude Code merges the mock's replies, which have one id.
+        let command = format!(
+            "sed -i 's/price + count/price * count/' {} && {} 2>&1; echo status-$?",
+            self.source, self.tests
+        );
+        let call = json!({"command": command, "timeout": 600_000});
+        let body = format!("Please:\n\ncall Bash {call}\n");
         let issue = json!({"action": "open_issue", "title": "Fix the total", "body": body});
         let opened = self.act(team, issue).await?;
         let label = json!({"action": "label", "number": opened["issue"]["number"]});

@@ -22,7 +22,7 @@ REGISTRIES = {
 PACKAGES = (".whl", ".tgz", ".zip", "/download", ".jar", ".pom")
 
 
-class Mirror(BaseHTTPRequestHandler):
+class _Mirror(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         name, _, rest = self.path[1:].partition("/")
         if self.client_address[0] != HOST or name not in REGISTRIES:
@@ -54,4 +54,4 @@ class Mirror(BaseHTTPRequestHandler):
         pass
 
 
-ThreadingHTTPServer((HOST, int(PORT)), Mirror).serve_forever()
+ThreadingHTTPServer((HOST, int(PORT)), _Mirror).serve_forever()
