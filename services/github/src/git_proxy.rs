@@ -65,12 +65,13 @@ async fn fetch(
     forward(github, &source, method, &headers, body)
         .await
         .map_err(|refusal| {
-            let cause = format!("Cannot fetch {}. {refusal}", source.repository);
+            let cause = format!("Cannot fetch {}. {refusal}", source.repository());
             if !refusal.is_permanent() {
                 return unavailable(&cause);
             }
-            let fix =
-                "devart needs access to this repository, with the permission \"Contents: read\".";
+            let fix = match source { GitSource::Anonymous { .. } => "Comment /devart to start a new turn.",
+ GitSource::WithToken { .. } =>
+                "devart needs access to this repository, with the permission \"Contents: read\".", };
             (StatusCode::FORBIDDEN, format!("{cause}. {fix}"))
         })
 }
@@ -82,14 +83,14 @@ async fn forward(
     headers: &HeaderMap,
     body: Bytes,
 ) -> Result<Response, Refusal> {
-    let token = github.read_token(&source.repository).await?;
     let route = match method {
         Method::POST => "git-upload-pack",
         _ => "info/refs?service=git-upload-pack",
     };
     let url = format!(
         "{}/{}.git/{route}",
-        github.downloads.git_url, source.repository
+        github.downloads.git_url,
+        source.repository()
     );
     let mut request = github.downloads.client.request(method, url).body(body);
     for name in [
@@ -103,10 +104,19 @@ async fn forward(
             request = request.header(name, value);
         }
     }
-    let request = request.basic_auth("x-access-token", Some(token.expose_secret()));
+    if let GitSource::WithToken { repository } = source {
+        let token = github.read_token(repository).await?;
+        request = request.basic_auth("x-access-token", Some(token.expose_secret()));
+    }
     let response = request.send().await.map_err(failed)?;
     if response.status() != StatusCode::OK {
-        github.forget_read_token(&source.repository);
+        match source {
+            GitSource::WithToken { repository } => github.forget_read_token(repository),
+            GitSource::Anonymous { .. } if response.status() == StatusCode::UNAUTHORIZED => {
+                return Err(Refusal::invalid("It is no longer public"));
+            }
+            GitSource::Anonymous { .. } => {}
+        }
         return Err(Refusal::of_status(response.status()));
     }
     let kind = response

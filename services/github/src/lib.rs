@@ -10,6 +10,7 @@
 //! state.
 
 mod access;
+mod base_branch;
 mod code_fence;
 pub mod config;
 mod diff;

@@ -4,7 +4,7 @@
 pub mod diff;
 mod lfs;
 mod objects;
-mod trees;
+pub mod trees;
 pub mod upload;
 
 use serde::Deserialize;
@@ -15,7 +15,7 @@ use objects::Entry;
 use trees::Trees;
 
 /// The number of concurrent reads for one proposal. GitHub allows 100 in all.
-const CONCURRENT_READS: usize = 8;
+pub const CONCURRENT_READS: usize = 8;
 
 #[derive(Deserialize)]
 pub struct Proposal {
@@ -83,7 +83,8 @@ impl Proposal {
             )));
         }
         let root = remote.commit(&self.parent).await?.tree.sha;
-        let trees = Trees::read(remote, root, &changes).await?;
+        let paths: Vec<&str> = changes.iter().map(|it| it.path).collect();
+        let trees = Trees::read(remote, root, &paths).await?;
         for change in &mut changes {
             change.old = trees.file(change.path).cloned();
             let problem = match &change.old {

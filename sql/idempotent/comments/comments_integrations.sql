@@ -28,7 +28,8 @@ comment on function devart.task_checkout is
     'Returns the repository, commit and prompt of a task, or null if it has no checkout. The '
     'commit is null until the bridge has fetched it.';
 comment on function devart.git_ticket is
-    'Returns the proof that the git proxy needs to serve a running task its repository.';
+    'Returns the proof that the git proxy needs to serve a running task its repository, or the '
+    'submodule with this index in its checkout.';
 comment on function devart.propose_change is
     'Stores a turn''s change and ends the attempt. Upload its blobs first as the output file '
     'proposal.blobs, in the format of git cat-file --batch, and its patch as proposal.patch.';

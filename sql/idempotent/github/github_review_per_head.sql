@@ -231,8 +231,9 @@ set search_path = pg_catalog, pg_temp as $$
     where p_task_id is not null and l.task_id = p_before
        or p_run_id is not null and l.run_id = p_before;
     insert into devart_private.issue_turns (
-        task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues)
+        task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues, base_ref,
+        base_commit, environment, submodules)
     select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
-        u.continues
+        u.continues, u.base_ref, u.base_commit, u.environment, u.submodules
     from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
 $$;

@@ -53,7 +53,7 @@ $$;
 --   CRITICAL, and MEDIUM for work.
 -- - trust: internal to trust users with push access. Events that others can cause are always
 --   external.
--- - label, budget_usd, needs_approval, checkout: see the columns of github_rules.
+-- - label, budget_usd, needs_approval, checkout, submodules: see the columns of github_rules.
 --
 -- The work is created in the current project. Only admins of the installation may call this, since
 -- a rule gives its project access to the repository.
@@ -61,12 +61,15 @@ $$;
 -- another project has this rule, 42501.
 drop function if exists
     devart.set_github_rule(text, text, text, text[], devart.task_priority, devart.task_trust);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default null,
     trust devart.task_trust default 'external', label text default null,
     budget_usd numeric default null, needs_approval boolean default true,
-    checkout boolean default false
+    checkout boolean default false, submodules text[] default null
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -99,6 +102,14 @@ begin
     elsif v_event <> 'work' and (num_nonnulls(label, budget_usd) > 0 or not needs_approval) then
         perform devart_private.refuse_argument(
             'event', 'must be work for a rule with a label, a budget or no approval');
+    elsif cardinality(submodules) > 0 and v_event <> 'work' then
+        perform devart_private.refuse_argument('submodules', 'require the event work');
+    elsif cardinality(submodules) > 200 or exists (
+        select from unnest(submodules) s
+        where devart_private.github_full_name(s) is null or s ~* '^[.]|[.]git$'
+    ) then
+        perform devart_private.refuse_argument(
+            'submodules', 'must be at most 200 repositories, each as owner/name without .git');
     elsif checkout and v_event not in ('pull_request', 'work') then
         perform devart_private.refuse_argument('checkout', 'requires the event pull_request');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
@@ -122,7 +133,7 @@ begin
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
         repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
-        needs_approval, checkout)
+        needs_approval, checkout, submodules)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
         coalesce(set_github_rule.priority,
@@ -130,13 +141,14 @@ begin
         coalesce(set_github_rule.trust, 'external'),
         case v_event when 'work' then coalesce(set_github_rule.label, 'devart') end,
         set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
-        set_github_rule.checkout is true)
+        set_github_rule.checkout is true,
+        array(select distinct lower(s) from unnest(set_github_rule.submodules) s order by 1))
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
             trust = excluded.trust, label = excluded.label, budget_usd = excluded.budget_usd,
             needs_approval = excluded.needs_approval, checkout = excluded.checkout,
-            updated_at = now()
+            submodules = excluded.submodules, updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then

@@ -14,7 +14,7 @@ set search_path = pg_catalog, pg_temp as $$
       and f.name = 'proposal.patch'
 $$;
 
--- The only repository that a task may fetch, or null.
+-- The repository of a task's checkout, or null.
 create or replace function devart_private.repository_of_task(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -125,16 +125,22 @@ begin
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || jsonb_build_object(
         'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
-        'patch', v_patch,
+        'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
+        'environment', v_turn.environment, 'submodules', array(
+            select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
+            from devart_private.submodules_of_turn(task_id) s order by s.number),
         'prompt', devart_private.prompt_of_turn(v_task, v_turn, v_patch is not null));
 end
 $$;
+
+drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
 
 -- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
 -- diff that approvers see is relative to it.
 create or replace function devart_private.set_turn_commit(
     task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
-    is_closed boolean
+    is_closed boolean, base_commit text default null, environment jsonb default null,
+    submodules jsonb default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -158,6 +164,7 @@ begin
     else
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
+            base_commit = base_commit, environment = environment, submodules = submodules,
             continues = devart_private.turn_to_continue(v_turn)
         where u.task_id = task_id;
     end if;
@@ -173,12 +180,15 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.lease_key k where p_task.status = 'IN_PROGRESS'
 $$;
 
--- Errors: 42501.
-create or replace function devart.git_ticket(task_id uuid)
+drop function if exists devart.git_ticket(uuid);
+
+-- The ticket of a submodule ends with its number, which git_source checks again. Errors: 42501.
+create or replace function devart.git_ticket(task_id uuid, submodule int default null)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_task constant devart.tasks := (select t from devart.tasks t where t.id = git_ticket.task_id);
+    v_problem text;
 begin
     if not devart.is_my_task_in_progress(task_id) then
         raise exception 'Only the agent that runs a task may fetch its repository.'
@@ -186,8 +196,15 @@ begin
     elsif devart_private.repository_of_task(v_task) is null then
         raise exception 'This task has no checkout. That needs a work rule, or a rule for pull '
             'requests with checkout.' using errcode = '42501';
+    elsif submodule is not null then
+        select s.problem into v_problem from devart_private.submodules_of_turn(task_id) s
+        where s.number = submodule;
+        if not found or v_problem is not null then
+            raise exception 'Submodule % cannot be fetched. %', submodule,
+                coalesce(v_problem, 'The checkout does not list it.') using errcode = '42501';
+        end if;
     end if;
-    return devart_private.ticket_of_task(v_task);
+    return devart_private.ticket_of_task(v_task) || coalesce('/' || submodule, '');
 end
 $$;
 
@@ -195,8 +212,11 @@ $$;
 create or replace function devart_private.git_source(ticket text)
 returns jsonb language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.repository_of_task(t) from devart.tasks t
+    select case when strpos(ticket, '/') = 0 then devart_private.repository_of_task(t) else (
+        select s.source from devart_private.submodules_of_turn(t.id) s
+        where s.number::text = split_part(ticket, '/', 2)) end
+    from devart.tasks t
     where t.id = substring(ticket from '^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}')::uuid
       and sha256(convert_to(devart_private.ticket_of_task(t), 'UTF8'))
-          = sha256(convert_to(ticket, 'UTF8'))
+          = sha256(convert_to(split_part(ticket, '/', 1), 'UTF8'))
 $$;

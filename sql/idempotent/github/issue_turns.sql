@@ -229,6 +229,33 @@ set search_path = pg_catalog, pg_temp as $$
     select left(devart_private.decoded_result(p_result) #>> '{comment,body}', 60000)
 $$;
 
+-- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
+-- secrets, so only fixed words and a line number are taken from it.
+create or replace function devart_private.public_cause(p_error text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        '`.github/devart.yml` is invalid at line ' || substring(
+            p_error from '^The checkout failed: [.]github/devart[.]yml, line ([0-9]{1,5}):'),
+        '`.github/devart.yml` is ' || substring(p_error from
+            '^The checkout failed: [.]github/devart[.]yml is '
+            '(larger than 64 KiB|not a regular file)'),
+        '`' || m.parts[1] || '` in `.github/devart.yml` ' || case m.parts[2]
+            when 'changed' then 'changed a tracked file' else 'failed' end,
+        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed' end)
+    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml ([a-z]+)') m (parts)
+$$;
+
+-- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
+-- it has lasted longer than the runner waits for a checkout.
+create or replace function devart_private.may_be_declined_again(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status = 'IN_PROGRESS' and p_task.claimed_at > now() - interval '30 seconds'
+        and exists (
+            select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
+$$;
+
 -- Updates the comment on the issue. It is public, so it has no costs and no errors.
 create or replace function devart_private.report_turn(p_task devart.tasks)
 returns void language plpgsql
@@ -236,7 +263,11 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
     v_state constant text := (devart_private.last_proposal(p_task.id)).state;
+    v_is_declined constant boolean :=
+        devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
     v_text constant text := case
+        when v_is_declined then format('This issue is waiting for an agent that can work on it. '
+            '`devart why %s` has the reason.', p_task.id)
         when p_task.status = 'TODO' and p_task.attempt = 0 then 'devart has queued this issue.'
         when p_task.status = 'IN_PROGRESS' then 'An agent is working on this issue.'
         when v_state = 'pending' then 'The agent''s change is waiting for approval.'
@@ -249,13 +280,16 @@ declare
                 then ' It dropped its earlier, unpublished change.'
             else ' Comment `/devart` to continue with its earlier, unpublished change.' end
         when p_task.status = 'FAILED'
-            then 'The work failed, and devart has the details. Comment `/devart` to try again.'
+            then coalesce(devart_private.public_cause(p_task.last_error), 'The work failed')
+                || ', and devart has the details. Comment `/devart` to try again.'
         when p_task.status <> 'CANCELLED' then null
         when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
         when v_state = 'rejected' then 'The agent''s change was not approved.'
         else 'The work was cancelled.'
     end || coalesce(' Pull request: #' || v_issue.pull_number, '');
 begin
+    update devart_private.issue_turns u set is_declined = v_is_declined
+    where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
     update devart_private.issue_turns u set reported = v_text
     where u.task_id = p_task.id and v_text <> coalesce(u.reported, '') and not exists (
         select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
@@ -263,6 +297,28 @@ begin
         perform devart_private.message_about_issue('github.comment', v_issue, jsonb_build_object(
             'pull_number', v_issue.number, 'kind', 'devart/work', 'body', v_text));
     end if;
+end
+$$;
+
+-- For maintenance: reports the declined turns that an agent is now working on.
+create or replace function devart_private.report_accepted_turns(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_count int := 0;
+begin
+    for v_task in
+        select t.* from devart.tasks t
+        where t.id = any (array(
+                select u.task_id from devart_private.issue_turns u where u.is_declined))
+          and t.status = 'IN_PROGRESS' and not devart_private.may_be_declined_again(t)
+        order by t.id limit p_limit for no key update skip locked
+    loop
+        perform devart_private.report_turn(v_task);
+        v_count := v_count + 1;
+    end loop;
+    return v_count;
 end
 $$;
 

@@ -244,6 +244,9 @@ set search_path = pg_catalog, pg_temp as $$
             when s.deferred_until > now() then format(
                 'Its service %s is rate-limited until %s.', s.name,
                 devart_private.minute(s.deferred_until))
+            when devart_private.is_declined(p_task) then format(
+                'Every agent that could claim it has declined it. It will be offered again at %s.',
+                devart_private.minute(p_task.run_at))
             when p_task.retry_count > 0 then format(
                 'The last attempt failed. Next retry at %s.', devart_private.minute(p_task.run_at))
             else format('Scheduled to start at %s.', devart_private.minute(p_task.run_at)) end)
@@ -395,6 +398,8 @@ begin
         v_why := v_why || jsonb_build_object(
             'why', concat_ws(' ', v_why ->> 'why', devart_private.explain_verdict(v_task.id)));
     end if;
+    v_why := v_why || jsonb_build_object(
+        'why', concat_ws(' ', v_why ->> 'why', devart_private.why_declined(v_task)));
     v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
                     else devart_private.stops_of_task(v_task) end;
     if v_stops <> '[]' then

@@ -77,6 +77,15 @@ begin
 end
 $$;
 
+-- Returns whether a task is queued because its last attempt was declined.
+create or replace function devart_private.is_declined(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status in ('TODO', 'SCHEDULED') and exists (
+        select from devart_private.declined_tasks d
+        where d.task_id = p_task.id and d.attempt = p_task.attempt)
+$$;
+
 -- Drop the old overload without for_now, which would make calls ambiguous.
 drop function if exists devart.decline_task(uuid, uuid, text);
 
@@ -108,7 +117,13 @@ begin
             decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
         return;
     end if;
-    -- The agent's error text is not stored, because it may contain untrusted input.
+    -- The reason may contain untrusted input, so it stays out of last_error, which agents read.
+    -- offer_later sets the backoff.
+    insert into devart_private.declined_tasks (task_id, agent_id, until, attempt, reason)
+    values (v_task.id, v_task.agent_id, to_timestamp(0), v_task.attempt,
+        left(substring(decline_task.error from '[^[:space:][:cntrl:]][^[:cntrl:]]*'), 500))
+    on conflict on constraint declined_tasks_pkey
+        do update set attempt = excluded.attempt, reason = excluded.reason;
     perform devart_private.offer_later(decline_task.task_id, format(
         case when decline_task.for_now then '%s cannot continue it at the moment'
             else '%s has no handler for it' end,

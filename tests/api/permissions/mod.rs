@@ -203,7 +203,7 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
 }
 
 /// What the API serves and its document does not tell, with who may call it.
-const UNDOCUMENTED: [(&str, &str); 15] = [
+const UNDOCUMENTED: [(&str, &str); 17] = [
     ("/api/docs", "everybody: the document, for people"),
     (
         "/mcp",
@@ -225,6 +225,11 @@ const UNDOCUMENTED: [(&str, &str); 15] = [
     ("/api/tasks/{id}/git/git-receive-pack", GIT),
     ("/api/tasks/{id}/git/git-upload-pack", GIT),
     ("/api/tasks/{id}/git/info/refs", GIT),
+    (
+        "/api/tasks/{id}/git/submodules/{index}/git-upload-pack",
+        GIT,
+    ),
+    ("/api/tasks/{id}/git/submodules/{index}/info/refs", GIT),
     ("/rest/v1/", POSTGREST),
     ("/rest/v1/{*path}", POSTGREST),
     ("/rabbitmq/{secret}/resource", BROKER),

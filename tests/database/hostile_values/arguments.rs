@@ -58,6 +58,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("propose_change.tree", "repeat('a', 40)"),
     ("propose_change.files", r#"'[{"path": "a"}]'"#),
     ("git_ticket.task_id", "<workspace.id>"),
+    ("git_ticket.submodule", "null"),
     ("proposal.id", "<workspace.id>"),
     // workspaces
     ("open_workspace.name", "'w'"),
@@ -174,6 +175,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("set_github_rule.repository", "'acme/app'"),
     ("set_github_rule.event", "'pull_request'"),
     ("set_github_rule.label", "null"),
+    ("set_github_rule.submodules", "null"),
     ("set_github_rule.budget_usd", "null"),
     ("set_github_rule.needs_approval", "true"),
     ("set_github_rule.workflow", "null"),

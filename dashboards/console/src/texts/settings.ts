@@ -43,6 +43,8 @@ export const texts = {
       "Their pull requests are trusted, so agents can take external actions without approval. Pull requests from forks are never trusted.",
     label: "Label",
     labelHint: "A user with write access starts the work with this label, or with a /devart comment.",
+    submodules: "Private submodules",
+    submodulesHint: "Each as owner/name. Agents can read them. Public submodules need no entry.",
     labelMissing: "Enter a label.",
     labelled: (label: string) => `Label: ${label}`,
     budget: "Budget of each turn",

@@ -106,7 +106,10 @@ impl Action<'_> {
         self.fields["number"].as_u64().unwrap_or_default()
     }
 
-    fn push(&self, hosted: &Hosted) -> Result<Webhook> {
+    /// Each of `files` is a text, null to delete it, or `{"commit": ID}` for a submodule. `tag` adds
+    /// an annotated tag, and `public` sets the repository's visibility.
+    fn push(&self, hosted: &mut Hosted) -> Result<Webhook> {
+        hosted.is_public = self.fields["public"].as_bool().unwrap_or(hosted.is_public);
         let (bare, branch) = (&hosted.bare, self.text("branch", "main"));
         let before = bare.head(branch);
         let parent = before.clone().or_else(|| bare.head("main"));
@@ -115,6 +118,10 @@ impl Action<'_> {
             .as_object()
             .context("files is missing")?
         {
+            if let Some(commit) = text["commit"].as_str() {
+                entries.push((path.as_str(), "160000", Some(commit.to_owned())));
+                continue;
+            }
             let blob = text.as_str().map(|it| bare.write_blob(it.as_bytes()));
             entries.push((path.as_str(), "100644", blob.transpose()?));
         }
@@ -126,6 +133,9 @@ impl Action<'_> {
         )?;
         let name = format!("refs/heads/{branch}");
         bare.git(&["update-ref", &name, &after])?;
+        if let Some(tag) = self.fields["tag"].as_str() {
+            bare.git(&["tag", "--message", tag, "--", tag, &after])?;
+        }
         let before = before.as_deref().unwrap_or(NO_OBJECT);
         Ok((
             "push",

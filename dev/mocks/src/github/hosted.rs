@@ -15,6 +15,8 @@ use super::world::{Asked, Reply, World, author};
 pub struct Hosted {
     pub name: String,
     pub bare: Bare,
+    /// Whether git can fetch it without a token.
+    pub is_public: bool,
     pub issues: BTreeMap<u64, Issue>,
     /// The line comments of users' reviews.
     pub line_comments: Vec<Value>,
@@ -41,6 +43,7 @@ impl Hosted {
         Ok(Self {
             name: name.to_owned(),
             bare: Bare::create()?,
+            is_public: false,
             issues: BTreeMap::new(),
             line_comments: Vec::new(),
             jobs: Vec::new(),

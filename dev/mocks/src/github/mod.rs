@@ -35,7 +35,7 @@ use hyper_util::rt::TokioIo;
 use rsa::RsaPrivateKey;
 use rsa::pkcs1::EncodeRsaPrivateKey;
 use rsa::rand_core::OsRng;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
 use self::world::{Asked, Reply, World};
@@ -171,6 +171,15 @@ impl StandIn {
     /// Acts as a user or as CI, and returns the webhook as `{event, payload}`.
     pub fn act(&self, action: Value) -> Result<Value> {
         lock(&self.book.world).act(&action)
+    }
+
+    /// Pushes files to another repository. Returns its commit as a value for the `files` of a push,
+    /// where it makes a submodule.
+    pub fn submodule(&self, repository: &str, is_public: bool, files: Value) -> Result<Value> {
+        let pushed = self.act(json!({
+            "action": "push", "repository": repository, "public": is_public, "files": files,
+        }))?;
+        Ok(json!({"commit": pushed["payload"]["after"]}))
     }
 
     /// Runs git in a hosted repository, and returns its trimmed output.

@@ -20,15 +20,15 @@ use super::world::World;
 
 pub fn serve(world: &World, head: &Parts, body: &[u8]) -> io::Result<Response> {
     let (repository, route) = head.uri.path()[1..].split_once(".git/").unwrap_or_default();
-    let Some(token) = token(&text(&head.headers, "authorization")) else {
-        let challenge = [("www-authenticate", "Basic realm=\"GitHub\"")];
-        return Ok((StatusCode::UNAUTHORIZED, challenge).into_response());
-    };
-    let hosted = world.hosted.get(repository);
-    let Some(hosted) =
-        hosted.filter(|_| world.grants.allows(&token, repository, "contents", false))
-    else {
-        return Ok((StatusCode::NOT_FOUND, "Repository not found.").into_response());
+    let token = token(&text(&head.headers, "authorization"));
+    let may_read = |token: &str| world.grants.allows(token, repository, "contents", false);
+    let hosted = match world.hosted.get(repository) {
+        Some(hosted) if hosted.is_public || token.as_deref().is_some_and(may_read) => hosted,
+        _ if token.is_none() => {
+            let challenge = [("www-authenticate", "Basic realm=\"GitHub\"")];
+            return Ok((StatusCode::UNAUTHORIZED, challenge).into_response());
+        }
+        _ => return Ok((StatusCode::NOT_FOUND, "Repository not found.").into_response()),
     };
     let protocol = text(&head.headers, "git-protocol");
     let mut git = Command::from(hosted.bare.command());

@@ -8,6 +8,7 @@ use anyhow::Result;
 use devart_common::env_file;
 use devart_common::installation::Installation;
 use devart_common::layout::{Layout, cache_dir, target_dir};
+use devart_deployment::apparmor_check;
 use devart_deployment::checks::Finding::{self, Good, Hint};
 use devart_deployment::checks::{Check, bad, report};
 use devart_deployment::github_checks;
@@ -33,6 +34,7 @@ const LITTLE_MIB: u64 = 1000;
 pub async fn run(layout: &Layout) -> Result<()> {
     let mut checks = machine(layout);
     checks.extend(servers(layout).await);
+    checks.extend(apparmor_check::run());
     report(&checks)
 }
 

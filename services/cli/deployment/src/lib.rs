@@ -7,6 +7,7 @@
 #[macro_use]
 extern crate devart_common;
 
+pub mod apparmor_check;
 pub mod bridges;
 pub mod checks;
 pub mod commands;

@@ -221,10 +221,11 @@ pub const GITHUB_RULES: List = List {
         ("BUDGET", "budget_usd"),
         ("APPROVAL", "needs_approval"),
         ("CHECKOUT", "checkout"),
+        ("SUBMODULES", "submodules"),
     ],
     sql: as_json!(
         "select id, repository, event, workflow, required_capabilities, priority, trust, label,
-                budget_usd, needs_approval, checkout
+                budget_usd, needs_approval, checkout, submodules
          from devart.github_rules where project_id = (select devart.current_project())
          order by lower(repository), event"
     ),

@@ -22,6 +22,12 @@ pub struct Entry {
     pub size: usize,
 }
 
+impl Entry {
+    pub fn is_regular_file(&self) -> bool {
+        self.mode.starts_with("100")
+    }
+}
+
 /// Parses the output of `git cat-file --batch`.
 pub fn parse_batch(mut batch: &[u8]) -> Result<Blobs<'_>, Refusal> {
     let mut blobs = Blobs::new();

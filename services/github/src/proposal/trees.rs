@@ -1,4 +1,4 @@
-//! The folders of the parent commit that a proposal changes. They are read one by one, because
+//! The folders of a commit that contain the given paths. They are read one by one, because
 //! GitHub truncates the recursive listing of a large repository.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,12 +34,8 @@ struct Listed {
 }
 
 impl Trees {
-    pub async fn read(
-        remote: &Remote<'_>,
-        root: String,
-        changes: &[Change<'_>],
-    ) -> Result<Self, Refusal> {
-        let wanted: BTreeSet<&str> = changes.iter().flat_map(|it| ancestors(it.path)).collect();
+    pub async fn read(remote: &Remote<'_>, root: String, paths: &[&str]) -> Result<Self, Refusal> {
+        let wanted: BTreeSet<&str> = paths.iter().flat_map(|it| ancestors(it)).collect();
         let mut folders = BTreeMap::new();
         let mut pending = vec![(String::new(), root.clone())];
         while !pending.is_empty() {

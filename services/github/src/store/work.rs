@@ -10,6 +10,7 @@ use sqlx::types::Json;
 use sqlx::{Postgres, Row, query};
 
 use super::Store;
+use crate::base_branch::BaseBranch;
 use crate::proposal::Proposal;
 use crate::proposal::diff::DiffFile;
 use crate::refusal::Refusal;
@@ -22,8 +23,19 @@ const LONGEST_DELAY: Duration = Duration::from_secs(10);
 type Query = sqlx::query::Query<'static, Postgres, PgArguments>;
 
 #[derive(Deserialize)]
-pub struct GitSource {
-    pub repository: Repository,
+#[serde(untagged)]
+pub enum GitSource {
+    WithToken { repository: Repository },
+    Anonymous { public_repository: Repository },
+}
+
+impl GitSource {
+    pub fn repository(&self) -> &Repository {
+        match self {
+            Self::WithToken { repository } => repository,
+            Self::Anonymous { public_repository } => public_repository,
+        }
+    }
 }
 
 impl Store {
@@ -59,19 +71,24 @@ impl Store {
         self.call(&call).await.map(drop)
     }
 
+    /// `head` is that of the conversation's branch, if it exists.
     pub async fn set_turn_commit(
         &self,
         task: &str,
-        commit: &str,
-        base: &str,
-        is_on_branch: bool,
+        head: Option<&str>,
+        base: &BaseBranch,
     ) -> Result<(), Refusal> {
+        const SQL: &str =
+            "select devart_private.set_turn_commit($1::uuid, $2, $3, $4, null, false, $5, $6, $7)";
         let call = || {
-            query("select devart_private.set_turn_commit($1::uuid, $2, $3, $4, null, false)")
+            query(SQL)
                 .bind(task)
-                .bind(commit)
-                .bind(base)
-                .bind(is_on_branch)
+                .bind(head.unwrap_or(&base.commit))
+                .bind(&base.name)
+                .bind(head.is_some())
+                .bind(&base.commit)
+                .bind(base.environment.as_ref().map(Json))
+                .bind(Json(&base.submodules))
         };
         self.call(&call).await.map(drop)
     }

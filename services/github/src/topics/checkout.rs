@@ -1,8 +1,9 @@
-//! `github.checkout`: fixes the commit from which a turn starts.
+//! `github.checkout`: fixes the commit from which a turn starts, and its environment.
 
 use serde_json::Value;
 
 use super::work::{Stage, Work};
+use crate::base_branch::BaseBranch;
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 use crate::store::Store;
@@ -31,17 +32,11 @@ impl Stage for Checkout {
             )));
         }
         let base = repository["default_branch"].as_str().unwrap_or_default();
-        if let Some(head) = work.head(remote).await? {
-            return store.set_turn_commit(work.id(), &head, base, true).await;
-        }
-        let empty = || {
-            Refusal::invalid(format!(
-                "{} has no commit on {base}. Push one first.",
-                remote.repository
-            ))
-        };
-        let head = remote.head(base).await?.ok_or_else(empty)?;
-        store.set_turn_commit(work.id(), &head, base, false).await
+        let head = work.head(remote).await?;
+        let base = BaseBranch::read(remote, base).await?;
+        store
+            .set_turn_commit(work.id(), head.as_deref(), &base)
+            .await
     }
 
     async fn report(&self, store: &Store, work: &Work, problem: &str) -> Result<(), Refusal> {

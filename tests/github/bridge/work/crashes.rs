@@ -12,12 +12,13 @@ use crate::support::outbox_rows::expire_leases;
 use crate::support::proposals::{Change, Turn};
 use crate::support::wait::eventually;
 
+const READ_TREE: &str = "GET /repos/acme/app/git/trees";
 const COMMIT: &str = "POST /repos/acme/app/git/commits";
 const CREATE_REF: &str = "POST /repos/acme/app/git/refs";
 const MOVE_REF: &str = "POST /graphql";
 const OPEN_PULL: &str = "POST /repos/acme/app/pulls";
 const STAGES: [&str; 7] = [
-    "GET /repos/acme/app/git/trees",
+    READ_TREE,
     "POST /repos/acme/app/git/blobs",
     "POST /repos/acme/app/git/trees",
     COMMIT,
@@ -78,6 +79,10 @@ async fn requests_and_responses_are_lost_at_each_stage() -> Result<()> {
     {
         work.github.plan(stage, [Trouble::Dropped, Trouble::HungUp]);
         let turn = work.turn_for(stage).await?;
+        if stage == READ_TREE {
+            // The checkout has used up the first two.
+            work.github.plan(stage, [Trouble::Dropped, Trouble::HungUp]);
+        }
         work.publish(&turn, &work.greeting(&turn)?).await?;
         assert_eq!(work.pulls(&turn).len(), 1, "{stage}");
         work.github.recover();

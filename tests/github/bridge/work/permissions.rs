@@ -8,7 +8,7 @@ use super::{Work, assert_has};
 use crate::support::{program, queue};
 
 impl Work {
-    async fn devart(&self, arguments: &str) -> Result<String> {
+    pub(super) async fn devart(&self, arguments: &str) -> Result<String> {
         let mut command = Command::new(program::path("devart")?);
         command
             .args(arguments.split(' '))

@@ -13,6 +13,7 @@ const priorities = (["CRITICAL", "HIGH", "MEDIUM", "LOW"] as const).map((value) 
   value,
   label: words.priorities[value],
 }));
+const noOptions: { value: string; label: string }[] = [];
 
 interface RuleFormProps {
   /** The one that is edited. */
@@ -73,6 +74,9 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
           </Field>
           <Field form={form} name="budget_usd" label={words.budget} optional>
             {(bind) => <MoneyInput {...bind} />}
+          </Field>
+          <Field form={form} name="submodules" label={words.submodules} hint={words.submodulesHint} optional>
+            {(bind) => <Combobox {...bind} many free options={noOptions} placeholder="" />}
           </Field>
         </>
       ) : (

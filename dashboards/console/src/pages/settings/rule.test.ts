@@ -13,6 +13,7 @@ const rule = (changes: Partial<Rule>): Rule => ({
   budget_usd: null,
   needs_approval: true,
   checkout: false,
+  submodules: [],
   created_at: "2026-01-31T12:00:00Z",
   updated_at: "2026-01-31T12:00:00Z",
   ...changes,
@@ -38,7 +39,7 @@ test("a rule that is edited is sent as it was", () => {
 });
 
 test("an edit keeps the options of work and checkouts", () => {
-  const work = { event: "work", label: "agent", budget_usd: 2, needs_approval: false };
+  const work = { event: "work", label: "agent", budget_usd: 2, needs_approval: false, submodules: ["acme/data"] };
   expect(bodyOf(valuesOf(rule({ ...work, workflow: null })))).toMatchObject(work);
   expect(bodyOf(valuesOf(rule({ checkout: true }))).checkout).toBe(true);
 });

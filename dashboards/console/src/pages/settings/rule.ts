@@ -16,6 +16,7 @@ export interface RuleValues {
   budget_usd: number | null;
   needs_approval: boolean;
   checkout: boolean;
+  submodules: string[];
 }
 
 export function valuesOf(rule: Rule | null): RuleValues {
@@ -31,6 +32,7 @@ export function valuesOf(rule: Rule | null): RuleValues {
     budget_usd: rule?.budget_usd ?? null,
     needs_approval: rule?.needs_approval ?? true,
     checkout: rule?.checkout ?? false,
+    submodules: rule?.submodules ?? [],
   };
 }
 
@@ -71,7 +73,7 @@ export function bodyOf(values: RuleValues): Schemas["NewGithubRule"] {
     ...(becomes === "workflow" ? { workflow } : { required_capabilities }),
     priority,
     trust: isTrusted ? "internal" : "external",
-    ...(isWork(values) && { label: label.trim(), budget_usd, needs_approval }),
+    ...(isWork(values) && { label: label.trim(), budget_usd, needs_approval, submodules: values.submodules }),
     ...(event.trim() === "pull_request" && checkout && { checkout }),
   };
 }

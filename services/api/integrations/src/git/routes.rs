@@ -1,6 +1,7 @@
 //! A task's read-only git remote. It speaks git's smart HTTP protocol, so OpenAPI does not list it.
 
-use axum::extract::{Request, State};
+use axum::RequestExt;
+use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::middleware::map_request;
 use axum::response::{IntoResponse, Response};
@@ -11,6 +12,7 @@ use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::http::url::Id;
 use devart_api_base::state::AppState;
 use devart_kit::auth::PresentedKey;
+use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use uuid::Uuid;
 
@@ -22,11 +24,25 @@ const READ_ONLY: (StatusCode, &str) = (
      proposal.",
 );
 
+#[derive(Deserialize)]
+struct SubmodulePath {
+    /// `None` for the task's own repository.
+    index: Option<i32>,
+}
+
 pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
         .route("/api/tasks/{id}/git/info/refs", get(list_refs))
         .route("/api/tasks/{id}/git/git-upload-pack", post(upload_pack))
         .route("/api/tasks/{id}/git/git-receive-pack", post(READ_ONLY))
+        .route(
+            "/api/tasks/{id}/git/submodules/{index}/info/refs",
+            get(list_refs),
+        )
+        .route(
+            "/api/tasks/{id}/git/submodules/{index}/git-upload-pack",
+            post(upload_pack),
+        )
         .route_layer(map_request(accept_bearer_key))
 }
 
@@ -73,10 +89,13 @@ async fn fetch(
     state: &AppState,
     mut session: Session,
     id: Uuid,
-    request: Request,
+    mut request: Request,
 ) -> ApiResult<Response> {
+    let submodule = request.extract_parts::<Path<SubmodulePath>>().await;
+    let submodule =
+        submodule.map_err(|_| ApiError::not_found("a submodule's index is a number"))?;
     let mut db = session.begin().await?;
-    let ticket = data::ticket(&mut db, id).await?;
+    let ticket = data::ticket(&mut db, id, submodule.index).await?;
     db.commit().await?;
     let permit = session.last(state).await?;
     let proxy = state.git.as_ref().ok_or_else(|| {

@@ -263,6 +263,8 @@ pub struct GithubRule {
     pub needs_approval: bool,
     /// For `pull_request`: whether a review may fetch the repository.
     pub checkout: bool,
+    /// For `work`: the private repositories that turns may fetch as submodules, as `owner/name`.
+    pub submodules: Vec<String>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
 }
@@ -300,6 +302,8 @@ pub struct NewGithubRule {
     pub needs_approval: Option<bool>,
     /// For `pull_request`: true lets a review fetch the repository.
     pub checkout: Option<bool>,
+    /// For `work`: the private repositories that turns may fetch as submodules, as `owner/name`.
+    pub submodules: Option<Vec<String>>,
 }
 
 /// Deserializes a count, treating null as 0.

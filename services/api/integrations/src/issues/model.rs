@@ -30,10 +30,44 @@ pub struct Checkout {
     /// The issue, the earlier turns and this turn's message.
     pub prompt: Option<String>,
     pub patch: Option<EarlierPatch>,
+    /// For a turn: the name of the default branch.
+    pub base_ref: Option<String>,
+    /// For a turn: the head of the default branch when `commit` was fixed.
+    pub base_commit: Option<String>,
+    pub environment: Option<RepositoryEnvironment>,
+    /// For a turn: the submodules of `base_commit`. Fetch entry N, counted from 0, from the git
+    /// remote `/api/tasks/{id}/git/submodules/N`.
+    #[serde(default)]
+    pub submodules: Vec<Submodule>,
     /// The limit on a proposal's changed files.
     pub max_files: i64,
     /// The limit on their total size.
     pub max_bytes: i64,
+}
+
+/// The scripts in `.github/devart.yml` at a turn's `base_commit`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct RepositoryEnvironment {
+    pub setup: Option<String>,
+    pub services: Option<String>,
+    /// In the order of the file.
+    pub verify: Vec<VerifyCommand>,
+}
+
+/// A named command that checks a change.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct VerifyCommand {
+    pub name: String,
+    pub command: String,
+}
+
+/// An entry of `.gitmodules`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Submodule {
+    pub path: String,
+    pub url: String,
+    /// Why it cannot be fetched, with the fix. Null if it can.
+    pub problem: Option<String>,
 }
 
 /// The unpublished change that a turn continues, as a file of an earlier turn.

@@ -50,6 +50,7 @@ pub async fn run() -> Result<()> {
             finding,
         });
     }
+    checks.extend(crate::apparmor_check::run());
     report(&checks)
 }
 
