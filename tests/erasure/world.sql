@@ -122,6 +122,13 @@ begin
 
     select id into other from devart.create_task(m, parent_task_id => task);
     perform devart.complete_task(other, probe.claim(other), j);
+    insert into devart_private.declined_tasks values (other, gen_random_uuid(), now(), 1, m);
+    insert into devart_private.issues (
+        id, project_id, repository, name, number, title, conversation, branch)
+    values (other, devart.current_project(), '1', 'acme/app', 1, m, 'c', other);
+    insert into devart_private.issue_turns (
+        task_id, issue_id, kind, event_at, is_on_issue, environment, submodules)
+    values (other, other, 'label', now(), true, j, jsonb_build_array(j));
     select id into other from devart.fork_task(task, 2);
     perform devart.report_task_failure(other, probe.claim(other), m, false);
     select id into other from devart.replay_task(other);

@@ -30,7 +30,8 @@ async fn a_declined_turn_says_once_that_it_waits_and_why_has_the_reason() -> Res
         let token = it.begin(task).await?.lease_token;
         it.world.db.maintain().await?;
         let reason = format!("no sandbox {round}");
-        let decline = format!("devart.decline_task($1, '{token}', '{reason}\noutput', true)");
+        let decline =
+            format!("select devart.decline_task($1, '{token}', '{reason}\noutput', true)");
         it.read(&decline, task).await?;
         let said = why().fetch_one(&mut user).await?;
         assert!(said.ends_with(&format!("declined it: {reason}.")), "{said}");
@@ -76,7 +77,8 @@ async fn the_comment_names_the_script_that_failed_without_its_output() -> Result
     for (number, (error, expected)) in (1..).zip(cases) {
         let task = it.label(number).await?;
         let token = it.begin(task).await?.lease_token;
-        let fail = format!("devart.report_task_failure($1, '{token}', '{error}\nSECRET', false)");
+        let fail =
+            format!("select devart.report_task_failure($1, '{token}', '{error}\nSECRET', false)");
         it.read(&fail, task).await?;
         let comments = it.comments().await?.concat();
         assert!(

@@ -64,7 +64,7 @@ impl Trees {
     }
 
     /// Computes the id of the changed tree. No file may disappear without a listed deletion.
-    pub fn id_after(&self, changes: &[Change]) -> Result<String, Refusal> {
+    pub(super) fn id_after(&self, changes: &[Change]) -> Result<String, Refusal> {
         let mut folders = self.folders.clone();
         // First remove each entry that gets a new value, so that any later collision is an error.
         let changed = changes

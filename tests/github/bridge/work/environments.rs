@@ -73,12 +73,10 @@ async fn a_turn_and_its_replay_keep_the_file_of_the_default_branch() -> Result<(
     let checkout = work.post(&api, &first.claim, "checkout").await?;
     assert_eq!(checkout["base_commit"], first.parent);
     assert_eq!(checkout["environment"], Value::Null);
-    let modules = b"[submodule \"a\"]\npath = a\nurl = ../a";
-    let files = [
-        (FILE, "100644", &b"setup: mine"[..]),
-        (".gitmodules", "100644", modules),
-    ];
-    work.publish(&first, &work.edit(&first, &files)?).await?;
+    let change = work.edit(&first, &[(FILE, "100644", b"setup: mine")])?;
+    work.publish(&first, &change).await?;
+    let files = json!({".gitmodules": "[submodule \"a\"]\npath = a\nurl = ../a"});
+    work.act("push", json!({"branch": first.branch, "files": files}))?;
 
     let text = "setup: make\nverify:\n  tests: make test\n  lint: make lint\n";
     work.act("push", json!({"files": {FILE: text}, "tag": "v1.2"}))?;
@@ -97,8 +95,11 @@ async fn a_turn_and_its_replay_keep_the_file_of_the_default_branch() -> Result<(
     );
     let original = work.post(&api, &second.claim, "checkout").await?;
     queue::complete(&work.pool, &second.claim).await?;
-    work.read(&format!("devart.replay_task('{}')", second.claim.task_id))
-        .await?;
+    work.read(&format!(
+        "select devart.replay_task('{}')",
+        second.claim.task_id
+    ))
+    .await?;
     let replay = queue::claim(&work.pool, work.agent.id)
         .await?
         .context("a replay")?;
