@@ -9,6 +9,8 @@ interface Context {
   enclosing: readonly Work[];
   /** Whether the running code is a workspace's `setup`. */
   isSetup?: true;
+  /** Functions to call when that setup has returned. */
+  afterSetup?: (() => Promise<void>)[];
 }
 
 let storage: AsyncLocalStorage<Context> | undefined;

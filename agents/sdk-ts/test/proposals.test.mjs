@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFile, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFile, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
+import { dirname } from "node:path";
 import { test } from "node:test";
 import { TaskFailed } from "devart";
 import { admin, assertTask, register, setting } from "./support.mjs";
@@ -112,4 +113,38 @@ test("a change over the limit fails the task and keeps its patch", async (t) => 
   });
   assert.match((await assertTask(id, { status: "FAILED" })).last_error, /3888 bytes.*out \(3888\)/);
   assert.deepEqual((await admin("GET", `/tasks/${id}/files`)).items.map((it) => it.name), ["proposal.patch"]);
+});
+
+/** Returns the paths that are proposed after the scripts of a setup and an agent. */
+async function proposedAfter({ create, run, proposals }, setup, agent) {
+  await create();
+  await run(async (task) => {
+    const folder = await task.workspace({ setup: (it) => task.checkout(it).then(() => sh(it, setup)) });
+    sh(folder, agent);
+    await task.propose(folder);
+  });
+  return proposals[0]?.files.map((it) => it.path);
+}
+
+for (const it of JSON.parse(readFileSync(new URL("../../../tests/runner/issues/cases.json", import.meta.url)))) {
+  test(it.name, async (t) => {
+    const repo = await repository(t);
+    sh(repo.origin, "git rm -qr .");
+    for (const [path, text] of Object.entries(it.files)) {
+      mkdirSync(dirname(`${repo.origin}/${path}`), { recursive: true });
+      writeFileSync(`${repo.origin}/${path}`, text);
+    }
+    repo.push("true");
+    assert.deepEqual(await proposedAfter(repo, it.setup, it.agent), it.proposed);
+  });
+}
+
+test("a checkout with a setup has the tags, the base branch and an unpublished change", async (t) => {
+  const repo = await repository(t);
+  Object.assign(repo.source, { base_ref: "master", base_commit: repo.source.commit });
+  repo.push("git tag -am release v1; echo later >b");
+  const text = `${sh(repo.origin, "echo mine >a; echo 1 >new; git add -A; git diff --cached --full-index")}\n`;
+  repo.source.patch = { task_id: "1", file_id: "earlier", text };
+  const agent = "git diff --quiet v1 master; git diff --quiet v1 origin/master";
+  assert.deepEqual(await proposedAfter(repo, "touch .env.local", agent), ["a", "new"]);
 });

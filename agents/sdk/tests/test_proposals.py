@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
@@ -15,6 +16,8 @@ from flaky_server import Answer
 from stand_in import Request, StandIn, json_answer, stand_in
 
 from devart import AgentSDK, StepRefused, Task, TaskFailed, TaskWaits
+
+CASES = json.loads((Path(__file__).parents[3] / "tests/runner/issues/cases.json").read_text())
 
 
 def sh(folder: Path, script: str) -> str:
@@ -50,6 +53,14 @@ class Repository(StandIn):
         sh(folder, script)
         return task, folder
 
+    def after_setup(self, setup: str, script: str) -> list[str]:
+        task, _ = self.turn()
+        folder = self.client.workspace(
+            setup=lambda it: (self.client.checkout(task, it), sh(it, setup)), task=task
+        )
+        sh(folder, script)
+        return list(self.proposed(task, folder))
+
     def proposed(self, task: Task, folder: Path) -> dict[str, str | None]:
         self.script("proposal", json_answer(id="1", state="inspecting", error=None))
         with pytest.raises(TaskWaits):
@@ -70,6 +81,8 @@ class Repository(StandIn):
             row = {"id": "patch", "task_id": "1", "kind": "output", "name": "proposal.patch"}
             row["content_type"] = "text/plain"
             return json_answer(**row, size=0, items=[{**row, "size": len(patch)}], next_cursor=None)
+        if request.action in ("open", "changes"):
+            return json_answer(path=request.body.get("path"), steps={}, room_bytes=9999)
         if request.action == "patch":
             return Answer(200, patch, {"Content-Type": "application/octet-stream"})
         return super().answer(request)
@@ -99,7 +112,7 @@ def test_the_folders_git_configuration_is_not_used(repo: Repository, tmp_path: P
     repo.push("git init -q lib; git -C lib commit -q --allow-empty -m lib")
     task, folder = repo.edited(
         f"""cp -r {repo.origin}/lib .; echo '* filter=f' >.gitattributes
-        mkdir .git/info; echo new >.git/info/exclude; touch new
+        mkdir -p .git/info; echo new >.git/info/exclude; touch new
         for it in . lib; do for key in core.fsmonitor filter.f.clean; do
             git -C $it config $key 'touch {tmp_path}/ran; false'
         done; done"""
@@ -171,3 +184,25 @@ def test_another_folder_is_refused(repo: Repository) -> None:
         repo.client.checkout(repo.turn()[0], repo.origin)
     with pytest.raises(StepRefused, match="call checkout"):
         repo.client.propose(repo.turn()[0], repo.origin)
+
+
+@pytest.mark.parametrize("case", CASES, ids=lambda it: it["name"])
+def test_a_proposal_has_the_same_files_as_the_runners(repo: Repository, case: Any) -> None:
+    sh(repo.origin, "git rm -qr .")
+    for path, text in case["files"].items():
+        (repo.origin / path).parent.mkdir(parents=True, exist_ok=True)
+        (repo.origin / path).write_text(text)
+    repo.push("true")
+    assert repo.after_setup(case["setup"], case["agent"]) == case["proposed"]
+
+
+def test_an_unpublished_change_is_not_taken_for_the_setups(repo: Repository) -> None:
+    for script in ("echo mine >a; mv b new; git add uv.lock", "true"):
+        assert repo.after_setup("touch .env.local uv.lock", script) == ["a", "b", "new", "uv.lock"]
+
+
+def test_a_checkout_has_the_tags_and_the_base_branch(repo: Repository) -> None:
+    repo.source |= {"base_ref": "master", "base_commit": repo.source["commit"]}
+    repo.push("git tag -am release v1; echo later >a")
+    _, folder = repo.edited("git diff --quiet master origin/master")
+    assert sh(folder, "git describe --abbrev=0; git diff --name-only master") == "v1\na"

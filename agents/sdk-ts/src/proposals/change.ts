@@ -3,6 +3,7 @@
 // borrows only the objects and the index.
 import { TaskFailed } from "../errors.js";
 import { crypto, fs } from "../workspace/node.js";
+import { type Baseline, environments, exclude, stagedChanges } from "./baseline.js";
 import type { Git } from "./git.js";
 
 const MAX_PATCH_BYTES = 25 * 2 ** 20;
@@ -36,13 +37,28 @@ export async function stage(git: Git, paths: Uint8Array): Promise<void> {
   await git.run(["update-index", "--add", "--remove", "-z", "--stdin"], { input: paths });
 }
 
-/** Returns the id of the working tree without ignored files, or undefined if it is the parent's. */
-export async function writeTree(git: Git, parent: string): Promise<string | undefined> {
+/** Fills a new git directory. */
+export async function prepare(git: Git, parent: string, baseline: Baseline): Promise<void> {
   await git.text("init", "--quiet", "--template=");
   if (!(await borrowObjects(git, parent))) await git.fetch(parent);
+  exclude(git.directory, baseline.ignored);
+}
+
+/** Adds the changes so far to the baseline, except in the paths of an earlier turn's change. */
+export async function noteSetup(git: Git, parent: string, baseline: Baseline, carried: Set<string>): Promise<void> {
+  await prepare(git, parent, baseline);
+  await git.text("read-tree", parent);
+  await baseline.ignoreNewFiles(git, carried);
+  await writeTree(git, parent, baseline);
+  baseline.changes = new Map([...(await stagedChanges(git, parent))].filter(([path]) => !carried.has(path)));
+}
+
+/** Returns the id of the working tree without ignored files and the baseline, or undefined if it is the parent's. */
+export async function writeTree(git: Git, parent: string, baseline: Baseline): Promise<string | undefined> {
   const index = `${git.folder}/.git/index`;
   if (fs.existsSync(index) && fs.statSync(index).isFile()) await fs.promises.copyFile(index, `${git.directory}/index`);
   const forced = await forcedPaths(git);
+  const staged = await stagedChanges(git, parent);
   await git.text("read-tree", parent);
   const before = await git.text("write-tree");
   const entries = await git.list("ls-files", "--stage", "-z");
@@ -53,12 +69,16 @@ export async function writeTree(git: Git, parent: string): Promise<string | unde
   }
   // `git add` would run `git status` in each submodule, with that submodule's configuration.
   await git.text("update-index", "--assume-unchanged", "--", ...submodules);
-  fs.writeFileSync(`${git.directory}/exclude`, "__pycache__/");
-  await git.run(["add", "--all"], { config: [["core.excludesFile", `${git.directory}/exclude`]] });
+  exclude(git.directory, `__pycache__/\n${await environments(git)}`);
+  await git.text("add", "--all");
   await stage(git, forced);
   await keepUntouched(git, parent);
   await git.text("update-index", "--no-assume-unchanged", "--", ...submodules);
   await git.text("update-index", "--remove", "--", ...submodules);
+  const undone = [...(await stagedChanges(git, parent))]
+    .filter(([path, change]) => baseline.changes.get(path) === change && !staged.has(path))
+    .map(([path, change]) => `${change.replace(/^(\d+) \d+ (\w+) .*/, "$1 $2")}\t${path}\0`);
+  await git.run(["update-index", "-z", "--index-info"], { input: undone.join("") });
   const tree = await git.text("write-tree");
   return tree === before ? undefined : tree.trim();
 }

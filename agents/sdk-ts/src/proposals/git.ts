@@ -28,11 +28,11 @@ export class Git {
     return (await this.text(...command)).split("\0").slice(0, -1);
   }
 
-  /** Fetches a commit and its history from devart's git proxy. */
-  async fetch(commit: string): Promise<void> {
+  /** Fetches commits or refs, with their history, from devart's git proxy. */
+  async fetch(...refs: string[]): Promise<void> {
     const { url, headers } = this.lease.api.access(`/api/tasks/${this.lease.task.task_id}/git`);
     const config = [...headers.map((it) => ["http.extraHeader", it]), ["http.followRedirects", "false"]];
-    await this.run(["fetch", "--quiet", "--no-tags", "--no-recurse-submodules", url, commit], { config });
+    await this.run(["fetch", "--quiet", "--no-tags", "--no-recurse-submodules", url, ...refs], { config });
   }
 
   run(command: string[], { input, config = [] }: RunOptions = {}): Promise<Uint8Array> {

@@ -1,10 +1,12 @@
 // Checks out a task's repository, and proposes a change to it.
+import { currentContext } from "../context.js";
 import { StepRefused, TaskFailed, TaskStopped } from "../errors.js";
 import type { Lease } from "../lease.js";
 import { sleep } from "../runtime.js";
 import type { Api } from "../schema.js";
 import { fs, loadNode, os } from "../workspace/node.js";
-import { changedFiles, forcedPaths, readBlobs, readPatch, stage, writeTree } from "./change.js";
+import { Baseline, stagedChanges } from "./baseline.js";
+import { changedFiles, forcedPaths, noteSetup, prepare, readBlobs, readPatch, stage, writeTree } from "./change.js";
 import { Git } from "./git.js";
 
 /** The result of `task.checkout`, which is the same in every attempt. */
@@ -30,7 +32,7 @@ const COMMIT_MS = 20_000;
 const EARLIER_PATCH = ".git/earlier.patch";
 
 export class Repository {
-  readonly #checkouts = new Map<string, Checkout>();
+  readonly #checkouts = new Map<string, { result: Checkout; baseline: Baseline }>();
 
   constructor(
     private readonly lease: Lease,
@@ -42,29 +44,38 @@ export class Repository {
     fs.mkdirSync(folder, { recursive: true });
     const root = fs.realpathSync(folder);
     const known = this.#checkouts.get(root);
-    if (known) return known;
+    if (known) return known.result;
     this.#checkInHandler("checkout");
     if (fs.readdirSync(root).length > 0) this.#refuse(`checkout() needs an empty folder, and ${root} has files`);
-    const { commit, branch, prompt, patch } = await this.#source();
+    const { commit, branch, prompt, patch, is_turn, base_ref, base_commit } = await this.#source();
     const git = new Git(this.lease, root, `${root}/.git`);
-    await git.text("init", "--quiet", "--template=");
+    // git refuses to fetch into the current branch, so that must not be the base branch.
+    await git.text("init", "--quiet", "--template=", "--initial-branch=devart-unborn");
     await git.text("config", "user.name", "devart");
     await git.text("config", "user.email", "devart@localhost");
-    await git.fetch(commit);
+    const base = base_ref && base_commit ? ["heads", "remotes/origin"].map((it) => `${base_commit}:refs/${it}/${base_ref}`) : [];
+    await git.fetch(commit, "refs/tags/*:refs/tags/*", ...base);
     await git.text("checkout", "--quiet", ...(branch ? ["-B", branch] : ["--detach"]), commit);
     const result: Checkout = { prompt: prompt ?? this.task.message, commit, conflicts: [] };
+    const baseline = new Baseline();
+    await baseline.ignoreGenerated(git);
+    let carried = new Set<string>();
     if (patch) {
       const path = `/api/tasks/${patch.task_id}/files/${patch.file_id}`;
       const content = await this.lease.api.download(path, { timeoutSeconds: 600 });
       fs.writeFileSync(`${root}/${EARLIER_PATCH}`, new Uint8Array(content));
       const [state, conflicts] = await applyEarlier(git);
+      carried = new Set((await stagedChanges(git, commit)).keys());
       const forced = await forcedPaths(git);
       await git.text("reset", "--quiet");
       await stage(git, forced);
       result.prompt += `\n\nYour unpublished change from an earlier turn (${EARLIER_PATCH}) ${state}.`;
       result.conflicts = conflicts;
     }
-    this.#checkouts.set(root, result);
+    if (is_turn) {
+      currentContext()?.afterSetup?.push(() => this.#withPrivateGit(root, (it) => noteSetup(it, commit, baseline, carried)));
+    }
+    this.#checkouts.set(root, { result, baseline });
     return result;
   }
 
@@ -74,10 +85,8 @@ export class Repository {
     this.#checkInHandler("propose");
     if (!lease.parallel.isIdle()) this.#refuse("call propose() after all tools and steps have finished");
     const root = fs.realpathSync(folder);
-    if (!this.#checkouts.has(root)) this.#refuse(`call checkout() for ${root} before propose()`);
-    const directory = fs.mkdtempSync(`${fs.realpathSync(os.tmpdir())}/devart-proposal-`);
-    const remove = () => fs.promises.rm(directory, { recursive: true, force: true });
-    const change = await this.#upload(new Git(lease, root, directory)).finally(remove);
+    const { baseline } = this.#checkouts.get(root) ?? this.#refuse(`call checkout() for ${root} before propose()`);
+    const change = await this.#withPrivateGit(root, (git) => this.#upload(git, baseline));
     if (!change) return;
     await lease.workspace.complete();
     const request = { ...change, title: title || undefined, body: body || undefined };
@@ -86,14 +95,21 @@ export class Repository {
     lease.leave("its proposal");
   }
 
-  async #upload(git: Git): Promise<Omit<Api["NewProposal"], "lease_token"> | undefined> {
+  #withPrivateGit<T>(root: string, work: (git: Git) => Promise<T>): Promise<T> {
+    const directory = fs.mkdtempSync(`${fs.realpathSync(os.tmpdir())}/devart-proposal-`);
+    const remove = () => fs.promises.rm(directory, { recursive: true, force: true });
+    return work(new Git(this.lease, root, directory)).finally(remove);
+  }
+
+  async #upload(git: Git, baseline: Baseline): Promise<Omit<Api["NewProposal"], "lease_token"> | undefined> {
     const { commit: parent, is_turn, can_propose, max_files, max_bytes } = await this.#source();
     if (!is_turn) this.#refuse("a review cannot propose changes: only a turn of an issue can");
-    const tree = await writeTree(git, parent);
+    await prepare(git, parent, baseline);
+    const tree = await writeTree(git, parent, baseline);
     if (!tree) return undefined;
     const patch = await readPatch(git, parent, tree);
     if (patch) await this.task.writeFile("proposal.patch", patch);
-    const conflicts = this.#checkouts.get(git.folder)?.conflicts.join(", ");
+    const conflicts = this.#checkouts.get(git.folder)?.result.conflicts.join(", ");
     if (conflicts && new TextDecoder().decode(patch).includes("\n+<<<<<<< ours")) {
       this.#refuse(`resolve the conflict markers in ${conflicts}`);
     }

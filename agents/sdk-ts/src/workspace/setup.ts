@@ -17,7 +17,9 @@ export class Setup {
   async run(): Promise<void> {
     const { lease, folder, setup } = this;
     this.#isDue = false;
-    await withContext({ lease, enclosing: [], isSetup: true }, () => setup?.(folder));
+    const afterSetup: (() => Promise<void>)[] = [];
+    await withContext({ lease, enclosing: [], isSetup: true, afterSetup }, () => setup?.(folder));
+    for (const action of afterSetup) await action();
   }
 
   isDue(): boolean {

@@ -14,6 +14,7 @@ from collections import Counter
 from typing import Any
 
 from devart._core.errors import TaskFailed
+from devart._github.baseline import Baseline, environments, exclude, staged_changes
 from devart._github.git import Git
 
 _MAX_PATCH_BYTES = 25 * 1024 * 1024
@@ -39,13 +40,22 @@ def stage(git: Git, paths: bytes) -> None:
     git("update-index", "--add", "--remove", "-z", "--stdin", stdin=paths)
 
 
-class Change:
-    """The changed files of a working tree, without those that git ignores."""
+def note_setup(git: Git, parent: str, baseline: Baseline, carried: set[bytes]) -> None:
+    """Add the changes so far to the baseline, except in the paths of an earlier turn's change."""
+    git("read-tree", parent)
+    baseline.ignore_new_files(git, carried)
+    _write_tree(git, parent, baseline)
+    changes = staged_changes(git, parent)
+    baseline.changes = {path: it for path, it in changes.items() if path not in carried}
 
-    def __init__(self, git: Git, parent: str) -> None:
+
+class Change:
+    """The changed files of a working tree, without those that git ignores or the baseline has."""
+
+    def __init__(self, git: Git, parent: str, baseline: Baseline) -> None:
         self._git = git
         self.parent = parent
-        self.tree = _write_tree(git, parent)
+        self.tree = _write_tree(git, parent, baseline)
         self.files: list[dict[str, Any]] = []
         listed = git("diff-tree", "-r", "-z", *self._range()).decode(errors="surrogateescape")
         fields = listed.split("\0")[:-1]
@@ -77,10 +87,10 @@ class Change:
         return ["--no-renames", "--ignore-submodules=none", self.parent, self.tree, "--"]
 
 
-def _write_tree(git: Git, parent: str) -> str:
+def _write_tree(git: Git, parent: str, baseline: Baseline) -> str:
     if (index := git.folder / ".git/index").is_file():
         shutil.copyfile(index, git.directory / "index")
-    forced = forced_paths(git)
+    forced, staged = forced_paths(git), staged_changes(git, parent)
     git("read-tree", parent)
     entries = os.fsdecode(git("ls-files", "--stage", "-z")).split("\0")
     submodules = [it.split("\t", 1)[1] for it in entries if it.startswith(_SUBMODULE)]
@@ -89,12 +99,18 @@ def _write_tree(git: Git, parent: str) -> str:
             raise TaskFailed(f"a proposal cannot change the submodule {path}", retryable=False)
     # `git add` would run `git status` in each submodule, with that submodule's configuration.
     git("update-index", "--assume-unchanged", "--", *submodules)
-    (git.directory / "exclude").write_text("__pycache__/")
-    git("add", "--all", config={"core.excludesFile": str(git.directory / "exclude")})
+    exclude(git.directory, b"__pycache__/\n" + environments(git))
+    git("add", "--all")
     stage(git, forced)
     _keep_untouched(git, parent)
     git("update-index", "--no-assume-unchanged", "--", *submodules)
     git("update-index", "--remove", "--", *submodules)
+    undone = [
+        b"%s %s\t%s\0" % (change[1:7], change.split()[2], path)
+        for path, change in staged_changes(git, parent).items()
+        if baseline.changes.get(path) == change and path not in staged
+    ]
+    git("update-index", "-z", "--index-info", stdin=b"".join(undone))
     return git("write-tree").decode().strip()
 
 

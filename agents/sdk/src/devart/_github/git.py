@@ -56,8 +56,8 @@ class Git:
             cause = error.stderr.decode(errors="replace").strip()[-2000:]
             raise TaskFailed(f"git {arguments[0]} failed: {cause}") from None
 
-    def fetch(self, url: str, key: str, commit: str) -> None:
-        """Fetch a commit and its history from devart's git proxy."""
+    def fetch(self, url: str, key: str, *refs: str) -> None:
+        """Fetch commits or refs, with their history, from devart's git proxy."""
         [(header, value)] = _credential(key).items()
         config = {
             "http.extraHeader": f"{header}: {value}",
@@ -65,4 +65,4 @@ class Git:
         }
         if is_loopback(url):
             config["http.proxy"] = ""
-        self("fetch", "--quiet", "--no-tags", "--no-recurse-submodules", url, commit, config=config)
+        self("fetch", "--quiet", "--no-tags", "--no-recurse-submodules", url, *refs, config=config)

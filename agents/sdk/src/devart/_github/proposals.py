@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import tempfile
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -13,12 +16,14 @@ from devart._core import arguments
 from devart._core.errors import LeaseLost, StepRefused, TaskFailed, TaskStopped
 from devart._core.logs import get_logger
 from devart._core.models import Task
-from devart._github.change import Change, borrow_objects, forced_paths, stage
+from devart._github.baseline import Baseline, exclude, staged_changes
+from devart._github.change import Change, borrow_objects, forced_paths, note_setup, stage
 from devart._github.git import Git
 from devart._steps.durable import _between_steps, _leave
 from devart._transport.transport import Transport
 from devart._turns.turns import Turns
 from devart._workspaces.recorder import recorder_of
+from devart._workspaces.workspace import in_setup
 
 _log = get_logger("devart.proposals")
 
@@ -51,7 +56,8 @@ class Proposals(Turns):
         """Clone the task's repository, and apply an earlier turn's unpublished change.
 
         Call it outside of tools and steps. Further calls in the same attempt change nothing, so it
-        can be part of a workspace's `setup`. It needs git 2.31.
+        can be part of a workspace's `setup`, whose own changes are then not proposed. The clone has
+        the tags and the base branch. It needs git 2.31.
 
         Args:
             task: a turn of an issue, or a review whose rule has `checkout`.
@@ -72,16 +78,27 @@ class Proposals(Turns):
             raise _refusal(task, f"checkout() needs an empty folder, and {root} has files")
         source, git = self._checkout_source(task), Git(root, root / ".git")
         commit, branch = source["commit"], source["branch"]
-        git("init", "--quiet", "--template=")
+        # git refuses to fetch into the current branch, so that must not be the base branch.
+        git("init", "--quiet", "--template=", "--initial-branch=devart-unborn")
         git("config", "user.name", "devart")
         git("config", "user.email", "devart@localhost")
-        self._fetch_commit(task, git, commit)
+        refs = [commit, "refs/tags/*:refs/tags/*"]
+        if (base := source.get("base_ref")) and (at := source.get("base_commit")):
+            refs += [f"{at}:refs/heads/{base}", f"{at}:refs/remotes/origin/{base}"]
+        self._fetch(task, git, *refs)
         git("checkout", "--quiet", *(["-B", branch] if branch else ["--detach"]), commit)
         result = Checkout(source["prompt"] or task.message, commit)
+        _baseline(task, root).ignore_generated(git)
+        carried: set[bytes] = set()
         if patch := source["patch"]:
             file = self._file_routes().named(patch["task_id"], "output", "proposal.patch")
             note, conflicts = _apply(git, self.read_file(file))
             result = Checkout(f"{result.prompt}\n\n{note}", commit, conflicts)
+            carried, forced = set(staged_changes(git, commit)), forced_paths(git)
+            git("reset", "--quiet")
+            stage(git, forced)
+        if source["is_turn"] and in_setup.get() and (recorder := recorder_of(task)):
+            recorder.after_setup.append(partial(self._note_setup, task, root, commit, carried))
         _checkouts(task)[root] = result
         return result
 
@@ -134,12 +151,8 @@ class Proposals(Turns):
         source = self._checkout_source(task)
         if not source["is_turn"]:
             raise _refusal(task, "a review cannot propose changes: only a turn of an issue can")
-        with tempfile.TemporaryDirectory(prefix="devart-proposal-") as directory:
-            git = Git(root, Path(directory))
-            git("init", "--quiet", "--template=")
-            if not borrow_objects(git, source["commit"]):
-                self._fetch_commit(task, git, source["commit"])
-            change = Change(git, source["commit"])
+        with self._private_git(task, root, source["commit"]) as git:
+            change = Change(git, source["commit"], _baseline(task, root))
             if not change.files:
                 return None
             if patch := change.patch():
@@ -154,6 +167,20 @@ class Proposals(Turns):
         self.write_file("proposal.blobs", blobs, task=task)
         return {"parent": change.parent, "tree": change.tree, "files": change.files}
 
+    def _note_setup(self, task: Task[Any], root: Path, commit: str, carried: set[bytes]) -> None:
+        with self._private_git(task, root, commit) as git:
+            note_setup(git, commit, _baseline(task, root), carried)
+
+    @contextlib.contextmanager
+    def _private_git(self, task: Task[Any], root: Path, commit: str) -> Iterator[Git]:
+        with tempfile.TemporaryDirectory(prefix="devart-proposal-") as directory:
+            git = Git(root, Path(directory))
+            git("init", "--quiet", "--template=")
+            exclude(git.directory, _baseline(task, root).ignored)
+            if not borrow_objects(git, commit):
+                self._fetch(task, git, commit)
+            yield git
+
     def _checkout_source(self, task: Task[Any]) -> dict[str, Any]:
         path, body = f"/api/tasks/{task.id}/checkout", {"lease_token": task.lease_token}
         deadline = time.monotonic() + _COMMIT_SECONDS
@@ -164,14 +191,19 @@ class Proposals(Turns):
                 raise LeaseLost("the task's lease was lost", code="lease_lost")
         return source
 
-    def _fetch_commit(self, task: Task[Any], git: Git, commit: str) -> None:
+    def _fetch(self, task: Task[Any], git: Git, *refs: str) -> None:
         url = f"{self._transport.api_url.rstrip('/')}/api/tasks/{task.id}/git"
-        git.fetch(url, self._transport.api_key, commit)
+        git.fetch(url, self._transport.api_key, *refs)
 
 
 def _checkouts(task: Task[Any]) -> dict[Path, Checkout]:
     checkouts: dict[Path, Checkout] = task.attempt_state.files.setdefault(Checkout, {})
     return checkouts
+
+
+def _baseline(task: Task[Any], root: Path) -> Baseline:
+    baselines: dict[Path, Baseline] = task.attempt_state.files.setdefault(Baseline, {})
+    return baselines.setdefault(root, Baseline())
 
 
 def _refusal(task: Task[Any], message: str) -> Exception:
@@ -191,9 +223,6 @@ def _apply(git: Git, patch: bytes) -> tuple[str, tuple[str, ...]]:
             counts = _names(git("apply", "--numstat", "-z", _EARLIER_PATCH))
             paths = [it.split("\t", 2)[2] for it in counts]
             state = f"no longer applies, so you must make it again in: {', '.join(paths)}"
-    forced = forced_paths(git)
-    git("reset", "--quiet")
-    stage(git, forced)
     return f"Your unpublished change from an earlier turn ({_EARLIER_PATCH}) {state}.", tuple(paths)
 
 

@@ -35,6 +35,7 @@ class Recorder:
         threads: for async calls. Plain calls that wait for a turn can fill the event loop's.
         lock: held while files are scanned or restored.
         warn: adds a warning to the task's log.
+        after_setup: functions to call when the running setup has returned.
     """
 
     def __init__(self, task: Task[Any], warn: Callable[[str], None]) -> None:
@@ -45,6 +46,7 @@ class Recorder:
         self._task = task
         self._attempt = task.attempt_state
         self.warn = warn
+        self.after_setup: list[Callable[[], None]] = []
         self._stores: list[Store] = []
         self._writer: Work | None = None
         self._failure: Exception | None = None
@@ -96,6 +98,8 @@ class Recorder:
             for key in filter(workspace.store.steps.get, self._attempt.replayed_steps):
                 raise Refused(f"step {key} changed it and was already replayed. Open it earlier")
             workspace.set_up()
+            while self.after_setup:
+                self.after_setup.pop()()
 
     def remove(self, name: str) -> None:
         """Close a workspace."""
