@@ -17,8 +17,11 @@ from devart._core.task_in_hand import task_in_hand
 from devart.async_agent import AsyncAgentSDK
 from devart.client import Client
 from devart.langchain._nodes import Nodes
+from devart.langchain._open_calls import with_missing_results
+from devart.langchain._parallel_tools import ParallelTools
 from devart.langchain._questions import ask
 from devart.langchain._rewind import rewind
+from devart.langchain._store import RecordedStore
 
 Answer = Callable[[Interrupt, str], Any]
 
@@ -35,7 +38,7 @@ def invoke(
     """Run a graph in the current task, and return its output. Each interrupt becomes a question.
 
     Every attempt starts at the checkpoint before this task's input, and replays model calls, tools,
-    steps and answers. Other code in the nodes runs again.
+    steps, answers and the use of the graph's store. Other code in the nodes runs again.
 
     Args:
         sdk: the agent's client.
@@ -52,10 +55,12 @@ def invoke(
         TaskWaits: the task now waits. Let it propagate.
     """
     run = _Run(sdk, graph, config, answer)
-    config = run.start(state)
+    state, config = run.start(state)
     while True:
-        with run.nodes.one_pass():
-            output = graph.invoke(state, config, **options)
+        with run.nodes.one_pass(), run.tools.one_pass():
+            output = run.graph.invoke(state, config, **options)
+        if config.get("max_concurrency") != 1:  # An async ToolNode ignores this limit.
+            run.tools.check()
         state, config = run.resume(output), run.config
         if state is None:
             return output
@@ -72,10 +77,12 @@ async def ainvoke(
 ) -> Any:
     """Async `invoke`. It calls `answer` in a thread."""
     run = _Run(sdk, graph, config, answer)
-    config = await run.client._in_thread(partial(run.start, state))
+    state, config = await run.client._in_thread(partial(run.start, state))
     while True:
-        with run.nodes.one_pass():
-            output = await graph.ainvoke(state, config, **options)
+        with run.nodes.one_pass(), run.tools.one_pass():
+            output = await run.graph.ainvoke(state, config, **options)
+        await run.tools.finish()
+        run.tools.check()
         state, config = await run.client._in_thread(partial(run.resume, output)), run.config
         if state is None:
             return output
@@ -101,19 +108,25 @@ class _Run:
         self.config = config.copy()
         self.config["configurable"] = {**config["configurable"], "thread_id": str(thread_id)}
         self.nodes = Nodes(task.attempt_state, str(thread_id))
+        self.tools = ParallelTools(task)
+        self.graph = graph
+        if graph.store is not None:
+            serde = graph.checkpointer.serde
+            store = RecordedStore(graph.store, serde, self.client, task, self.nodes)
+            self.graph = graph.copy({"store": store})
         self._task = task
-        self._graph = graph
         self._answer = answer or partial(ask, self.client)
 
-    def start(self, state: object) -> RunnableConfig:
-        """Return the config of the first pass."""
+    def start(self, state: object) -> tuple[Any, RunnableConfig]:
+        """Return the input and the config of the first pass."""
         if state is None or isinstance(state, Command):
             raise StepRefused("pass the graph's input: devart.langchain resumes it by itself")
         config = self.config
-        checkpoint, marks = rewind(self.client, self._task, self._graph.checkpointer, config)
+        checkpoint, marks = rewind(self.client, self._task, self.graph.checkpointer, config)
         config["metadata"] = {**config.get("metadata", {}), **marks}
         config["configurable"].pop("checkpoint_id", None)
-        return {**config, "configurable": {**config["configurable"], "checkpoint_id": checkpoint}}
+        config = {**config, "configurable": {**config["configurable"], "checkpoint_id": checkpoint}}
+        return with_missing_results(self.graph, state, config), config
 
     def resume(self, output: object) -> Command[Any] | None:
         """Return the input of the next pass, or None if the graph has ended."""
@@ -126,7 +139,7 @@ class _Run:
         if isinstance(output, Mapping):
             interrupts = output.get("__interrupt__", ())
         if not interrupts:
-            for unfinished in self._graph.get_state(self.config).tasks:
+            for unfinished in self.graph.get_state(self.config).tasks:
                 raise StepRefused(
                     f"the graph stopped at node {unfinished.name} without a question: use "
                     "interrupt() instead of a breakpoint, and the default stream_mode"

@@ -117,6 +117,17 @@ class Nodes(BaseCallbackHandler):
                 self._last_use[key] = place
             return cast(_T, self._made[use, len(callers)])
 
+    def unique_name(self, subject: str) -> str:
+        """Name this use of `subject` by the calling node, alike in every pass and attempt."""
+
+        def make() -> str:
+            # Without the numbers of the graph's steps, which change if a deploy adds a node.
+            nodes = [(it.graph, it.node) for it in self._place(ensure_config()["metadata"])]
+            digest = hashlib.sha256(ascii([nodes, self._work_key(), subject]).encode())
+            return f"{digest.hexdigest()[:16]} {self._attempt.next_occurrence(digest.digest())}"
+
+        return self.recall(("name", subject), make)
+
     def pauses(self, error: BaseException, work: Work) -> bool:
         """See `Reruns`."""
         if not isinstance(error, GraphInterrupt):
