@@ -211,3 +211,17 @@ def test_a_turn_runs_in_the_harness() -> None:
     assert (harness.chunks, harness.output_files) == (["Hello"], {"out": b"X"})
     with pytest.raises(InvalidArgument, match="name"):
         harness.run(lambda _: harness.sdk.write_file("../x", b""))
+
+
+def test_the_error_for_a_repeated_question_in_a_thread_names_the_key() -> None:
+    def ask_in_a_loop(*keys: str | None) -> Any:
+        harness = Rehearsal(answers={"More?": "yes"})
+
+        async def handle(_: Task) -> list[str]:
+            return [await asyncio.to_thread(harness.sdk.ask, "More?", key=it) for it in keys]
+
+        return harness.run(handle)
+
+    with pytest.raises(StepRefused, match="give each call its own key"):
+        ask_in_a_loop(None, None)
+    assert ask_in_a_loop("1", "2") == ["yes", "yes"]

@@ -99,7 +99,13 @@ class Turns(Durable):
             identity = {"key": arguments.identifier("key", key), "schema": question["schema"]}
         digest = hashlib.sha256(json.dumps(identity, sort_keys=True, default=str).encode())
         question["expires_in_seconds"] = _whole_seconds(timeout)
-        question["step"] = _wait_key(task, f"question {digest.hexdigest()[:16]}")
+        try:
+            question["step"] = _wait_key(task, f"question {digest.hexdigest()[:16]}")
+        except StepRefused as error:
+            raise StepRefused(
+                "ask() repeats a question in a thread, asyncio task or process, where the order "
+                'can differ on replay: give each call its own key, such as key=f"confirm {number}"'
+            ) from error
         return self._outcome(task, question, "questions").get("answer")
 
     def history(self, limit: int | None = None, *, task: Task[Any] | None = None) -> list[Turn]:
