@@ -66,3 +66,17 @@ def test_a_killed_agent_pays_once_and_sends_once(world: World, folder: Path, rec
     calls = api("GET", f"/model-calls?task_id={task_id}")["items"]
     paid = [(call["attempt"], float(call["cost_usd"]) > 0) for call in reversed(calls)]
     assert paid == [(1, True), (2, False), (3, False), (3, True)]
+
+
+@pytest.mark.usefixtures("recipe")
+def test_a_tool_has_its_context_and_a_callback_gets_a_dict(world: World, folder: Path) -> None:
+    script = 'call identify {"name": "Ada"}\ncall refund {"dollars": 5}'
+    with closing(Agent(world, [RUNTIME, folder / "adk_shop.py"], folder)) as agent:
+        for number, decision, text in [(1, "approve", "5 to Ada 1"), (2, "reject", "Ada decided.")]:
+            task_id = agent.create(title="Refund", description=script)
+            actions = [it["action"] for it in agent.finish(task_id, decision)]
+            assert actions == ['refund {"dollars":5}', "Close the ticket"]
+            status, state, has_escalated = api("GET", f"/tasks/{task_id}")["result"]
+            assert text in status
+            assert state == {"customer": f"Ada {number}", "seen": ["Ada"]}
+            assert has_escalated == (decision == "approve")

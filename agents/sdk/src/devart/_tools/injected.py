@@ -18,6 +18,7 @@ _CLASSES = {
     ("langchain_core", "BaseRunManager"): (),
     ("langchain_core", "BaseCallbackManager"): (),
 }
+_ADK_CONTEXTS = ("Context", "ToolContext")
 # LangChain marks plain values by their annotation.
 _ANNOTATION = re.compile(r"\b(RunnableConfig|Injected(State|Store|ToolArg|ToolCallId))\b")
 
@@ -51,6 +52,9 @@ class Injected:
 
     def _take(self, name: str, annotation: str, value: Any) -> bool:
         for cls in type(value).__mro__:
+            if cls.__module__.startswith("google.adk.") and cls.__name__ in _ADK_CONTEXTS:
+                self._take_adk(value)
+                return True
             if (members := _CLASSES.get((package_of(cls), cls.__name__))) is not None:
                 self.contexts.update({member: getattr(value, member) for member in members})
                 self._call_id = getattr(value, "tool_call_id", self._call_id)
@@ -68,6 +72,13 @@ class Injected:
             self.contexts[name] = value
             self._take_state(value)
         return True
+
+    def _take_adk(self, context: Any) -> None:
+        # ADK saves a change inside a list or dict only if the call has read that key.
+        for key in context.state.to_dict():
+            context.state.get(key)
+        session = context.session
+        self.contexts.update(state=session.state, actions=context.actions, user_id=session.user_id)
 
     def _take_state(self, state: object) -> None:
         if isinstance(state, Mapping) and isinstance(state.get("messages"), list):
