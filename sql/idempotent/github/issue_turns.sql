@@ -240,10 +240,11 @@ set search_path = pg_catalog, pg_temp as $$
         '`.github/devart.yml` is ' || substring(p_error from
             '^The checkout failed: [.]github/devart[.]yml is '
             '(larger than 64 KiB|not a regular file)'),
-        '`' || m.parts[1] || '` in `.github/devart.yml` ' || case m.parts[2]
-            when 'changed' then 'changed a tracked file' else 'failed' end,
+        '`' || m.parts[1] || '` in `.github/devart.yml` '
+            || coalesce(m.parts[2], 'failed'),
         case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed' end)
-    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml ([a-z]+)') m (parts)
+    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
+        '(?: [(]it (changed tracked files))?') m (parts)
 $$;
 
 -- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once

@@ -65,8 +65,8 @@ async fn the_comment_names_the_script_that_failed_without_its_output() -> Result
             "`setup` in `.github/devart.yml` failed,",
         ),
         (
-            "services in .github/devart.yml changed SECRET",
-            "`services` in `.github/devart.yml` changed a tracked file,",
+            "services in .github/devart.yml failed (it changed tracked files)",
+            "`services` in `.github/devart.yml` changed tracked files,",
         ),
         ("--setup failed (SECRET)", "The runner's `--setup` failed,"),
         (
