@@ -14,6 +14,8 @@ from repository import ROOT, Finding, files, read, report
 _ELSEWHERE = re.compile(r"^[a-z][a-z0-9+.-]*:|^//")
 _PATH = re.compile(r"^[\w.-]+(?:/[\w.*{},-]+)*$")
 _LINE = re.compile(r":\d+(?:-\d+)?$")
+# Paths in the repositories of users.
+_OF_USERS = {".github/devart.yml"}
 
 
 class Links:
@@ -33,7 +35,7 @@ class Links:
                 if problem := self._link_problem(path, target):
                     yield Finding(path, number, problem)
             for code in markdown.spans(line):
-                if not self._is_there(path, code):
+                if code not in _OF_USERS and not self._is_there(path, code):
                     yield Finding(path, number, f"`{code}` is not in the repository")
 
     def _link_problem(self, path: str, target: str) -> str | None:
