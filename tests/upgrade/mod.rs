@@ -10,6 +10,7 @@ mod from_0_5;
 mod from_0_6;
 mod from_0_7;
 mod from_0_8;
+mod from_0_9;
 
 use std::path::Path;
 use std::process::Command;
