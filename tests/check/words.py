@@ -43,6 +43,7 @@ _INSTEAD = {
     "broke off": "was interrupted",
     "database is away": "database is unavailable",
 }
+_ANY = re.compile(rf"(?<![\w-])(?:{'|'.join(_INSTEAD)})", re.IGNORECASE)
 # Code spans, quoted values, parameters, placeholders, link targets, and names, flags and paths.
 _CODE = re.compile(
     r"`[^`\n]*`|'\w+'|^ +\w+: |\{[\w.:?]*\}|\]\([^)]*\)|[\w-]*(?:--|[/_]|\.(?=\w))[\w./-]+"
@@ -110,6 +111,8 @@ def in_text(path: str, first_line: int, text: str) -> Iterator[Finding]:
     """Find the words of one text that the glossary replaces."""
     for number, line in enumerate(text.splitlines(), first_line):
         prose = _CODE.sub("", line)
+        if not _ANY.search(prose):
+            continue
         for words, instead in _INSTEAD.items():
             if found := re.search(rf"(?<![\w-])(?:{words})(?![\w-])", prose, re.IGNORECASE):
                 yield Finding(path, number, f"{found[0]}: write {instead}")
