@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { afterEach, test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { account, API_URL, isIn, isLive, signIn, sql, startRealtime, visitor } from "./surroundings.mjs";
+import { account, API_URL, isIn, isLive, NIGHTLY, signIn, sql, startRealtime, visitor } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
 const MARKUP = '<img src=x class=injected onerror="localStorage.ran=1">';
@@ -180,7 +180,7 @@ test("a conversation's turns are shown together, oldest first", async () => {
   await check("conversation");
 });
 
-test("replaced turns are marked and folded, below the customer", async () => {
+test("replaced turns are marked and folded, below the customer", NIGHTLY, async () => {
   const back = page.url();
   let last;
   for (const [title, isEdit] of [["Hello"], ["Is it blue?"], ["Is it blue?", true], ["Is it green?", true]]) {
@@ -200,7 +200,7 @@ test("replaced turns are marked and folded, below the customer", async () => {
   await page.goto(back);
 });
 
-test("the top search finds a wrong answer, which opens as Markdown with the word marked", async () => {
+test("the top search finds a wrong answer, which opens as Markdown with the word marked", NIGHTLY, async () => {
   await post("tasks", asApp, { title: "Can I wash it?", customer: "c_9", conversation: "care" });
   claim().complete("It is **dishwasher safe**: ![label](https://example.org/label.png)");
   const back = page.url();
@@ -217,7 +217,7 @@ test("the top search finds a wrong answer, which opens as Markdown with the word
   await page.goto(back);
 });
 
-test("tasks, calls and costs are found by customer", async () => {
+test("tasks, calls and costs are found by customer", NIGHTLY, async () => {
   await post("tasks", asApp, { title: "Where is my parcel?", customer: "c_7" });
   attempt = claim();
   assert.equal(await attempt.model("mock:tokens=20"), 200);
@@ -244,7 +244,7 @@ test("tasks, calls and costs are found by customer", async () => {
   await check("costs");
 });
 
-test("an admin limits customers and tasks, and overrides the default for one customer", async () => {
+test("an admin limits customers and tasks, and overrides the default for one customer", NIGHTLY, async () => {
   await page.goto("services?tab=budgets");
   await button("Set limits").click();
   const form = page.getByRole("dialog");
@@ -272,7 +272,7 @@ test("an admin limits customers and tasks, and overrides the default for one cus
   await check("budgets");
 });
 
-test("a task at its limit on calls continues after an approval without an amount", async () => {
+test("a task at its limit on calls continues after an approval without an amount", NIGHTLY, async () => {
   assert.equal(await attempt.model("Once more"), 402);
   await page.goto("inbox");
   await button("Allow more calls").waitFor();

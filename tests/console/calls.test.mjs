@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { signedIn, sql } from "./surroundings.mjs";
+import { NIGHTLY, signedIn, sql } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
 
@@ -83,7 +83,7 @@ test("a total budget is set, and shown with the models", async () => {
   await total.getByText("$100.00 left").waitFor();
 });
 
-test("a mistyped provider fails the model's test, and is corrected by an edit", async () => {
+test("a mistyped provider fails the model's test, and is corrected by an edit", NIGHTLY, async () => {
   sql(`select devart.add_model('local', 'mokc', input_price => 2, output_price => 3, budget_usd => 9, fallback => 'smart'),
     devart.add_model('claude-*', 'anthropic')`);
   await page.goto("/models");
@@ -112,7 +112,7 @@ test("a mistyped provider fails the model's test, and is corrected by an edit", 
   await page.getByRole("complementary").getByText("Model test").waitFor();
 });
 
-test("a deployment is added, reweighted and removed", async () => {
+test("a deployment is added, reweighted and removed", NIGHTLY, async () => {
   await page.goto("/models");
   await page.getByRole("row", { name: "local" }).getByRole("button", { name: "Add deployment" }).click();
   const form = page.getByRole("dialog", { name: "Deployment of local" });
@@ -132,7 +132,7 @@ test("a deployment is added, reweighted and removed", async () => {
   assert.equal(sql("select provider from devart.deployment_status where model = 'local'"), "mock");
 });
 
-test("an edit sends only the changed fields, so catalog prices do not become overrides", async () => {
+test("an edit sends only the changed fields, so catalog prices do not become overrides", NIGHTLY, async () => {
   sql("select devart.add_model('gpt-5-mini')");
   await page.goto("/models");
   await page.getByRole("row", { name: "gpt-5-mini" }).getByRole("button", { name: "Edit model" }).click();
@@ -143,7 +143,7 @@ test("an edit sends only the changed fields, so catalog prices do not become ove
   await page.getByRole("row", { name: "gpt-5-mini" }).getByText("$7.00").waitFor();
 });
 
-test("a call to an unknown model is listed as refused, with the reason", async () => {
+test("a call to an unknown model is listed as refused, with the reason", NIGHTLY, async () => {
   const response = await fetch(`${GATEWAY_URL}/v1/chat/completions`, {
     method: "POST",
     headers: { authorization: `Bearer ${agent.api_key}`, "content-type": "application/json" },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { account, goTo, signedIn, signIn, sql, visitor } from "./surroundings.mjs";
+import { account, goTo, NIGHTLY, signedIn, signIn, sql, visitor } from "./surroundings.mjs";
 
 const lead = account("viewer");
 sql("delete from devart.user_roles where role = 'viewer'");
@@ -42,7 +42,7 @@ test("the other exports also tell Excel that they are UTF-8", async () => {
   }
 });
 
-test("the page names its project, and a failed export saves no file", async () => {
+test("the page names its project, and a failed export saves no file", NIGHTLY, async () => {
   await admin.getByText("Covers only the project support.").waitFor();
   const body = "id\r\n1\r\nERROR: This export is incomplete. Try again.\r\n";
   await admin.route("**/api/charges/csv?*", (route) => route.fulfill({ body }));
@@ -51,7 +51,7 @@ test("the page names its project, and a failed export saves no file", async () =
   await admin.getByText("no file was saved").first().waitFor();
 });
 
-test("the audit log shows and exports all projects, with names", async () => {
+test("the audit log shows and exports all projects, with names", NIGHTLY, async () => {
   await admin.goto("/audit");
   await admin.getByText("Covers only the project default.").waitFor();
   await admin.getByLabel("All projects").click();
@@ -67,7 +67,7 @@ test("the audit log shows and exports all projects, with names", async () => {
   await inspect(admin, "audit-entry");
 });
 
-test("a project's admin sees its own spending and sets the default per member", async () => {
+test("a project's admin sees its own spending and sets the default per member", NIGHTLY, async () => {
   await member.goto("/p/support/services");
   await signIn(member, lead);
   await member.getByRole("article").getByText("$12.00").waitFor();
@@ -82,7 +82,7 @@ test("a project's admin sees its own spending and sets the default per member", 
   await inspect(member, "costs-budgets");
 });
 
-test("a service that is limited to another project leaves the member's page", async () => {
+test("a service that is limited to another project leaves the member's page", NIGHTLY, async () => {
   await admin.goto("/services");
   await admin.getByRole("button", { name: "Actions for smart" }).click();
   await admin.getByRole("menuitem", { name: "Share service" }).click();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { signedIn, sql, until } from "./surroundings.mjs";
+import { NIGHTLY, signedIn, sql, until } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
 
@@ -62,7 +62,7 @@ test("a viewer creates a key, spends the budget, and gets more through the inbox
   assert.equal(await statusOf(secret), 200);
 });
 
-test("the owner edits, rotates and revokes the key", async () => {
+test("the owner edits, rotates and revokes the key", NIGHTLY, async () => {
   await choose("Edit key");
   await dialog.getByLabel("Store prompts").click();
   await dialog.getByRole("button", { name: "Save key" }).click();
@@ -79,7 +79,7 @@ test("the owner edits, rotates and revokes the key", async () => {
   assert.equal(await statusOf(rotated), 401);
 });
 
-test("each coding assistant gets a model under the name that it knows", async () => {
+test("each coding assistant gets a model under the name that it knows", NIGHTLY, async () => {
   for (const [name, upstream] of [["best", "gpt-5.5"], ["gpt-5.5", "gpt-5.5"], ["claude-opus-4-5", "claude-opus-4-5"]]) {
     sql(`select devart.add_model('${name}', 'mock', upstream => '${upstream}', input_price => 1, output_price => 4)`);
   }

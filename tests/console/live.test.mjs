@@ -5,6 +5,7 @@ import {
   createTask,
   isIn,
   isLive,
+  NIGHTLY,
   signedIn,
   signIn,
   sql,
@@ -63,7 +64,7 @@ test("when live changes are interrupted people are told, and miss nothing", asyn
   await card("To do", "Happened after it").waitFor();
 });
 
-test("one table whose changes come no more is asked for, then followed again", async () => {
+test("one table whose changes come no more is asked for, then followed again", NIGHTLY, async () => {
   const page = await visitor();
   let endTasks;
   await page.routeWebSocket(/\/realtime\//, (socket) => {
@@ -80,7 +81,7 @@ test("one table whose changes come no more is asked for, then followed again", a
   await isLive(page);
 });
 
-test("a channel that is joined but reports an error is polled until changes flow again", async () => {
+test("a channel that is joined but reports an error is polled until changes flow again", NIGHTLY, async () => {
   const page = await visitor();
   let report;
   await page.routeWebSocket(/\/realtime\//, (socket) => {
@@ -99,7 +100,7 @@ test("a channel that is joined but reports an error is polled until changes flow
   await isLive(page);
 });
 
-test("what is new moves nothing that somebody points at or reads", async () => {
+test("what is new moves nothing that somebody points at or reads", NIGHTLY, async () => {
   await watcher.goto("/tasks");
   await isLive(watcher);
   const column = watcher.getByRole("region", { name: "To do" });
@@ -124,7 +125,7 @@ test("what is new moves nothing that somebody points at or reads", async () => {
   await watcher.getByRole("article", { name: "Read by somebody" }).waitFor();
 });
 
-test("a filtered list announces what comes into it, once", async () => {
+test("a filtered list announces what comes into it, once", NIGHTLY, async () => {
   await watcher.goto("/tasks?view=table&status=TODO");
   await isLive(watcher);
   const news = watcher.getByRole("button", { name: /^\d+ new$/ });
@@ -141,7 +142,7 @@ test("a filtered list announces what comes into it, once", async () => {
   assert.equal(await news.count(), 0);
 });
 
-test("a change that overtakes a list's response is not lost", async () => {
+test("a change that overtakes a list's response is not lost", NIGHTLY, async () => {
   await watcher.goto("/tasks?view=table");
   await isLive(watcher);
   await watcher.getByRole("row", { name: "Comes, too" }).waitFor();

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use devart_stack::ports;
+use devart_tests::in_two_sizes;
 use serde_json::json;
 use tokio::sync::Semaphore;
 
@@ -46,7 +47,6 @@ files! {
     a_new_user_gets_from_sign_in_to_the_cost_report_without_an_admin: "rollout.test.mjs"
     the_first_load_is_small: "first_load.test.mjs"
     what_is_empty_says_how_to_fill_it: "empty.test.mjs"
-    what_happens_is_seen_at_once: "live.test.mjs"
     a_run_is_watched_to_its_end: "workflows.test.mjs"
     a_spent_budget_is_red_until_it_is_raised: "budgets.test.mjs"
     people_edit_without_undoing_what_others_do: "edits.test.mjs"
@@ -54,17 +54,11 @@ files! {
     #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
     a_sandbox_is_watched_while_it_works: "sandboxes.test.mjs"
     approvals_are_decided_by_keyboard: "approvals.test.mjs"
-    failed_tasks_are_found_and_explained: "troubleshooting.test.mjs"
     the_console_works_below_a_path: "base_path.test.mjs"
-    model_calls_are_metered_and_shown: "calls.test.mjs"
     a_complaint_is_traced_to_its_cause: "search.test.mjs"
-    tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
     a_user_connects_an_account: "connections.test.mjs"
-    an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
-    a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
     members_see_only_their_project: "projects.test.mjs"
     a_team_finds_its_work_and_its_limits: "team.test.mjs"
-    costs_are_reported_and_services_shared_by_project: "costs.test.mjs"
     webhooks_are_added_tested_and_resent: "webhooks.test.mjs"
     data_is_erased_after_a_preview: "erasure.test.mjs"
     viewers_only_look: "roles.test.mjs"
@@ -74,6 +68,31 @@ files! {
     half_of_the_pages_is_accessible_in_both_themes: "pages.test.mjs" "1/2"
     the_other_half_of_the_pages_is_accessible_in_both_themes: "pages.test.mjs" "2/2"
     every_page_is_accessible_to_a_teams_members: "team_pages.test.mjs"
+}
+
+/// The same for files whose small form skips the tests that are marked `NIGHTLY`.
+macro_rules! long_files {
+    ($($name:ident: $file:literal)+) => {
+        const LONG_FILES: &[&str] = &[$($file),+];
+
+        $(
+            in_two_sizes!($name, "small", "");
+
+            async fn $name(part: &str) -> Result<()> {
+                passes($file, part).await
+            }
+        )+
+    };
+}
+
+long_files! {
+    tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
+    an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
+    model_calls_are_metered_and_shown: "calls.test.mjs"
+    costs_are_reported_and_services_shared_by_project: "costs.test.mjs"
+    what_happens_is_seen_at_once: "live.test.mjs"
+    failed_tasks_are_found_and_explained: "troubleshooting.test.mjs"
+    a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
 }
 
 async fn passes(file: &str, part: &str) -> Result<()> {
@@ -197,7 +216,8 @@ fn every_file_of_tests_is_run() -> Result<()> {
         let name = entry?.file_name().to_string_lossy().into_owned();
         found.extend(name.ends_with(".test.mjs").then_some(name));
     }
-    let run: BTreeSet<String> = FILES.iter().map(|file| (*file).to_owned()).collect();
+    let files = FILES.iter().chain(LONG_FILES);
+    let run: BTreeSet<String> = files.map(|file| (*file).to_owned()).collect();
     assert_eq!(found, run);
     Ok(())
 }

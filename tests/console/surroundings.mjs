@@ -15,6 +15,9 @@ export const { API_URL, GRAFANA_URL } = process.env;
 export const ROOT = `${import.meta.dirname}/../..`;
 export const PASSWORD = "correct horse battery";
 
+/** The options of a test that the small form of its file skips. Such tests come last in a file. */
+export const NIGHTLY = { skip: process.env.PART === "small" && "it runs in the nightly lane" };
+
 /** For each wait. Only a machine that does nothing else needs less than a second. */
 export const PATIENCE_MS = 60_000;
 

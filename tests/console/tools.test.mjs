@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { API_URL, ask, isLive, signedIn, sql, startRealtime, until } from "./surroundings.mjs";
+import { API_URL, ask, isLive, NIGHTLY, signedIn, sql, startRealtime, until } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
 
@@ -305,7 +305,7 @@ test("a possible repeat shows both calls, and the earlier result is used", async
   await inspect(page, "task-earlier-result");
 });
 
-test("a possible repeat runs too if the approver says so", async () => {
+test("a possible repeat runs too if the approver says so", NIGHTLY, async () => {
   const task = await reworded();
   await decide("Run this one too");
   await isQueued(task);
@@ -315,7 +315,7 @@ test("a possible repeat runs too if the approver says so", async () => {
   last.complete({});
 });
 
-test("an attempt with another context asks whether it is the same work", async () => {
+test("an attempt with another context asks whether it is the same work", NIGHTLY, async () => {
   const task = sql("select id from devart.create_task('Pay the unpaid invoices')");
   const pay = (invoice) => ({ tool: "pay_this_invoice", arguments: "{}", effect: "once", context: { invoice } });
   const first = claim();
@@ -349,7 +349,7 @@ test("an attempt with another context asks whether it is the same work", async (
   await inspect(page, "task-other-work");
 });
 
-test("an admin's own task shows both invoices first, also on a phone, and has all three answers", async (t) => {
+test("an admin's own task shows both invoices first, also on a phone, and has all three answers", NIGHTLY, async (t) => {
   const task = (await ask(page, "POST", "/api/tasks", { title: "Pay the next invoice" })).body.id;
   async function pay(invoice) {
     const attempt = claim();
@@ -403,7 +403,7 @@ test("an admin's own task shows both invoices first, also on a phone, and has al
   sql(`select devart.cancel_task('${next}')`);
 });
 
-test("an answer that would approve the user's own call is disabled, and says why", async () => {
+test("an answer that would approve the user's own call is disabled, and says why", NIGHTLY, async () => {
   const own = (await ask(page, "POST", "/api/tasks", { title: "Notify the customer" })).body.id;
   await reworded(own);
   const again = page.getByRole("button", { name: "Run this one too" });
@@ -414,7 +414,7 @@ test("an answer that would approve the user's own call is disabled, and says why
   await page.getByText("Task stopped:").waitFor();
 });
 
-test("a task names the tool that its model called and that is not wrapped", async () => {
+test("a task names the tool that its model called and that is not wrapped", NIGHTLY, async () => {
   const task = sql("select id from devart.create_task('Find the order')");
   const attempt = claim();
   const tools = [{ type: "function", function: { name: "find_order", parameters: { type: "object" } } }];
@@ -432,7 +432,7 @@ test("a task names the tool that its model called and that is not wrapped", asyn
   await inspect(page, "task-unrecorded-tool");
 });
 
-test("a changed request is marked, and its task is run again and forked", async () => {
+test("a changed request is marked, and its task is run again and forked", NIGHTLY, async () => {
   const task = sql("select id from devart.create_task('Answer the ticket')");
   const first = claim();
   await first.model("Where is my order?", "smart", system("Be brief."));
@@ -491,7 +491,7 @@ test("a changed request is marked, and its task is run again and forked", async 
   }
 });
 
-test("an approval that waits in place is reached from its task, and shows an earlier run of 8 MB", async () => {
+test("an approval that waits in place is reached from its task, and shows an earlier run of 8 MB", NIGHTLY, async () => {
   await startRealtime();
   const task = sql("select id from devart.create_task('Send the newsletter')");
   const attempt = claim();
@@ -521,7 +521,7 @@ test("an approval that waits in place is reached from its task, and shows an ear
   attempt.complete({});
 });
 
-test("an approver changes the amount of a budget request", async () => {
+test("an approver changes the amount of a budget request", NIGHTLY, async () => {
   sql("select devart.add_model('dear', 'mock', input_price => 100, output_price => 400, budget_usd => 0.001)");
   const task = sql("select id from devart.create_task('Write the summary')");
   await assert.rejects(claim().model("Hello", "dear"), /budget/);
@@ -541,7 +541,7 @@ test("an approver changes the amount of a budget request", async () => {
   assert.equal(Number(sql("select budget_usd from devart.service_registry where name = 'dear'")), 50);
 });
 
-test("Health lists the gateway, and without one its tool servers are offline", async (t) => {
+test("Health lists the gateway, and without one its tool servers are offline", NIGHTLY, async (t) => {
   await page.goto("/health");
   await page.getByRole("table", { name: "Gateways" }).getByText("2 tool servers").waitFor();
   await inspect(page, "health-gateway");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { signedIn, sql } from "./surroundings.mjs";
+import { NIGHTLY, signedIn, sql } from "./surroundings.mjs";
 
 sql(`insert into devart.service_registry (name, budget_usd) values ('model', 10);
   select devart.register_agent('clerk')`);
@@ -49,7 +49,7 @@ test("the board and the overview count the same failed tasks", async () => {
   await page.getByRole("link", { name: /^Failed\s*1$/ }).waitFor();
 });
 
-test("a bar of the cost chart leads to the tasks that were charged", async () => {
+test("a bar of the cost chart leads to the tasks that were charged", NIGHTLY, async () => {
   await page.goto("/costs?period=7d");
   const plot = page.getByRole("figure", { name: "Spent per day" }).locator(".u-over");
   const { width, height } = await plot.boundingBox();
@@ -58,7 +58,7 @@ test("a bar of the cost chart leads to the tasks that were charged", async () =>
   assert.equal(await row("Not needed").count(), 0);
 });
 
-test("tasks and the ledger are filtered by a preset or a custom range", async () => {
+test("tasks and the ledger are filtered by a preset or a custom range", NIGHTLY, async () => {
   const today = new Date().toISOString().slice(0, 10);
   for (const [path, text] of [["/tasks?view=table", "Parse the invoice"], ["/costs?tab=ledger", "$0.0021"]]) {
     await page.goto(path);
@@ -73,7 +73,7 @@ test("tasks and the ledger are filtered by a preset or a custom range", async ()
   }
 });
 
-test("a running task's log is followed until it is cut", async () => {
+test("a running task's log is followed until it is cut", NIGHTLY, async () => {
   const id = sql("select id from devart.create_task('Crawl the site')");
   const lease = sql(`select s.lease_token from devart.agents a, devart.start_task('${id}', a.id) s`);
   sql(`select devart.extend_lease('${id}', '${lease}', 3600)`);

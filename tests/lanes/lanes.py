@@ -10,7 +10,7 @@ _LISTED = ("slow", "nightly", "real")
 LANES = ("quick", *_LISTED)
 FILE = Path(__file__).with_name("lanes.txt")
 
-# CI must run every test with one of these in its path.
+# CI must run every test with one of these in its path, at least in its small form.
 _NEVER_NIGHTLY = {"access", "money", "permissions", "projects", "surface", "upgrade"}
 # The full form of a test that `in_two_sizes!` declares is nightly, whatever its module's lane.
 _FULL_SIZE = "::full_size"
@@ -33,6 +33,9 @@ def check(tests: Sequence[str], entries: Mapping[str, str]) -> None:
     unused = entries.keys() - {_entry_of(test, entries) for test in tests}
     problems += [f"{path} selects no test" for path in sorted(unused)]
     for test in tests:
+        # CI runs the small form instead.
+        if test.endswith(_FULL_SIZE) and f"{test.removesuffix(_FULL_SIZE)}::small" in tests:
+            continue
         if lane_of(test, entries) == "nightly" and _NEVER_NIGHTLY.intersection(test.split("::")):
             problems.append(f"{test} cannot be nightly: CI runs money, access and upgrade tests")
     if problems:

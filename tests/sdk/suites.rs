@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use devart_tests::in_two_sizes;
 
 use super::surroundings::Surroundings;
 use super::{agents, python};
@@ -23,7 +24,7 @@ macro_rules! suites {
         $(
             #[tokio::test]
             async fn $name() -> Result<()> {
-                passes($folder, &[$($file),+]).await
+                passes($folder, &[$($file),+], &[]).await
             }
         )+
     };
@@ -66,8 +67,6 @@ suites! {
         "sdk" ["tests/test_approvals.py"]
     the_sdk_reads_and_reviews_pull_requests:
         "sdk" ["tests/test_reviews.py", "tests/test_proposals.py"]
-    the_files_of_a_workspace_equal_those_of_a_calm_run:
-        "sdk" ["tests/test_random_workspaces.py"]
     the_sdk_runs_commands_in_sandboxes:
         "sdk" ["tests/test_sandboxes.py"]
     the_sdk_records_and_replays_files:
@@ -120,8 +119,18 @@ suites! {
         "template" ["test_agent.py"]
 }
 
+const RANDOM_WORKSPACES: &str = "tests/test_random_workspaces.py";
+
+in_two_sizes!(the_files_of_a_workspace_equal_those_of_a_calm_run, "1", "3");
+
+async fn the_files_of_a_workspace_equal_those_of_a_calm_run(seeds: &str) -> Result<()> {
+    const SEEDS: &str = "DEVART_TEST_WORKSPACE_SEEDS";
+    let seeds = std::env::var(SEEDS).unwrap_or_else(|_| seeds.to_owned());
+    passes("sdk", &[RANDOM_WORKSPACES], &[(SEEDS, seeds.as_str())]).await
+}
+
 /// Runs Python tests. One that is skipped counts as failed: here nothing is missing.
-async fn passes(folder: &str, files: &[&str]) -> Result<()> {
+async fn passes(folder: &str, files: &[&str], settings: &[(&str, &str)]) -> Result<()> {
     let surroundings = Surroundings::shared().await?;
     // Several work at the same time on queues of the same names.
     let broker = Broker::shared().await?;
@@ -132,6 +141,7 @@ async fn passes(folder: &str, files: &[&str]) -> Result<()> {
         .env_remove("RABBITMQ_URL")
         // Ours need no plugin, and loading those of other tests takes two thirds of a start.
         .env("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+        .envs(settings.iter().copied())
         .envs(surroundings.variables(&broker));
     // One that hangs is killed with its future, and says which it was.
     let what = format!("{folder} {files:?} ends");
@@ -156,6 +166,7 @@ fn every_file_of_python_tests_belongs_to_one_suite() -> Result<()> {
     let listed: Vec<String> = SUITES
         .iter()
         .flat_map(|(folder, files)| files.iter().map(move |file| format!("{folder}/{file}")))
+        .chain([format!("sdk/{RANDOM_WORKSPACES}")])
         .collect();
     let in_suites: BTreeSet<String> = listed.iter().cloned().collect();
     assert_eq!(listed.len(), in_suites.len(), "a file is in two suites");

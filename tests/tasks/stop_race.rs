@@ -12,6 +12,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 
 use anyhow::{Context, Result, bail};
+use devart_tests::in_two_sizes;
 use futures::future::{try_join, try_join_all};
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
@@ -25,8 +26,6 @@ use crate::support::wait::eventually;
 use crate::support::{Agent, Database};
 
 const CLIENTS: usize = 32;
-/// How often each of them is stopped.
-const TURNS: i32 = 2;
 const SCOPES: [&str; 5] = ["all", "service", "agent", "task", "run"];
 /// So many new ones come before each stop.
 const TASKS: i32 = 150;
@@ -326,8 +325,8 @@ impl Race {
         Stop(scope, id)
     }
 
-    async fn stop_again_and_again(&self, mut dice: Dice) -> Result<()> {
-        for _ in 0..TURNS {
+    async fn stop_again_and_again(&self, turns: i32, mut dice: Dice) -> Result<()> {
+        for _ in 0..turns {
             for scope in SCOPES {
                 self.add_tasks().await?;
                 self.wait_for_rounds(1 + dice.roll(5)).await;
@@ -376,8 +375,8 @@ impl Race {
     }
 
     /// Each task was taken once and paid for once.
-    async fn nothing_is_lost(&self) -> Result<()> {
-        let tasks = i64::from(TASKS * (1 + TURNS * SCOPES.len() as i32));
+    async fn nothing_is_lost(&self, turns: i32) -> Result<()> {
+        let tasks = i64::from(TASKS * (1 + turns * SCOPES.len() as i32));
         let (attempts, holds, spent): (i64, i64, Decimal) = sqlx::query_as(
             "select (select sum(attempt) from devart.tasks where id <> $1),
                     (select count(*) from devart.holds where status = 'SETTLED'),
@@ -392,16 +391,23 @@ impl Race {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn after_the_commit_of_a_stop_nothing_begins_and_after_its_end_nothing_is_lost() -> Result<()>
-{
+in_two_sizes!(
+    after_the_commit_of_a_stop_nothing_begins_and_after_its_end_nothing_is_lost,
+    1,
+    2
+);
+
+/// Each scope is stopped `turns` times.
+async fn after_the_commit_of_a_stop_nothing_begins_and_after_its_end_nothing_is_lost(
+    turns: i32,
+) -> Result<()> {
     let seed = seed("race of stops")?;
     let race = Race::create().await?;
     let dice = |number: usize| Dice::new(seed.wrapping_add(number as u64));
     let clients = try_join_all((0..CLIENTS).map(|number| race.client(number, dice(number))));
-    try_join(clients, race.stop_again_and_again(dice(CLIENTS))).await?;
+    try_join(clients, race.stop_again_and_again(turns, dice(CLIENTS))).await?;
     assert_eq!(complete(&race.db.owner, &race.parent).await?, "DONE");
-    race.nothing_is_lost().await?;
+    race.nothing_is_lost(turns).await?;
     let stopped = race.stopped.lock().expect("nobody panics with it").clone();
     assert!(stopped.len() > 1, "stops met clients at {stopped:?} alone");
     audit(&race.db.owner).await;

@@ -12,6 +12,7 @@ mod from_0_7;
 mod from_0_8;
 mod from_0_9;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
@@ -368,11 +369,9 @@ async fn install(session: &mut PgConnection, version: &str) -> Result<()> {
 async fn assert_like_a_fresh_one(db: &Database) -> Result<()> {
     let fresh = snapshot::catalog(&Database::create().await?.owner).await?;
     let upgraded = snapshot::catalog(&db.owner).await?;
-    let differences: Vec<&String> = fresh
-        .iter()
-        .filter(|line| !upgraded.contains(line))
-        .chain(upgraded.iter().filter(|line| !fresh.contains(line)))
-        .collect();
+    let fresh: BTreeSet<String> = fresh.into_iter().collect();
+    let upgraded: BTreeSet<String> = upgraded.into_iter().collect();
+    let differences: Vec<&String> = fresh.symmetric_difference(&upgraded).collect();
     assert!(differences.is_empty(), "{differences:#?}");
     Ok(())
 }

@@ -21,9 +21,21 @@ const SEQUENCES: u32 = 725;
 /// Rolled back sequences leave dead rows, which the audit would read.
 const VACUUM_EVERY: u32 = 100;
 
-#[test]
-fn random_sequences_end_as_the_model_says() -> Result<()> {
-    let sequences = number("DEVART_TEST_SEQUENCES").map_or(SEQUENCES, |n| n as u32);
+/// Not declared with `in_two_sizes!`, because proptest's runner is synchronous.
+mod random_sequences_end_as_the_model_says {
+    #[test]
+    fn small() -> anyhow::Result<()> {
+        super::play_sequences(super::SEQUENCES / 5)
+    }
+
+    #[test]
+    fn full_size() -> anyhow::Result<()> {
+        super::play_sequences(super::SEQUENCES)
+    }
+}
+
+fn play_sequences(size: u32) -> Result<()> {
+    let sequences = number("DEVART_TEST_SEQUENCES").map_or(size, |n| n as u32);
     let seed = number("DEVART_TEST_SEED").unwrap_or_else(|| uuid::Uuid::new_v4().as_u64_pair().0);
     // Past the capturing of a test's output: it is wanted of runs that succeed, too.
     writeln!(

@@ -10,6 +10,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use devart_tests::in_two_sizes;
 use futures::future::try_join_all;
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
@@ -21,7 +22,6 @@ use crate::support::budget::{audit, extend, mark_dispatched, service, settle};
 use crate::support::dice::{Dice, seed};
 use crate::support::maintenance::MAINTAIN;
 
-const CALLS: u64 = 10_000;
 const AGENTS: u64 = 16;
 
 /// What a call cost, in millionths of a dollar.
@@ -264,11 +264,18 @@ async fn end_some(session: &mut PgConnection, most: i64) -> Result<bool> {
     Ok(sqlx::query_scalar(any_left).fetch_one(session).await?)
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_ledger_is_never_below_what_was_served_and_equals_it_in_the_end() -> Result<()> {
+in_two_sizes!(
+    the_ledger_is_never_below_what_was_served_and_equals_it_in_the_end,
+    2_000,
+    10_000
+);
+
+async fn the_ledger_is_never_below_what_was_served_and_equals_it_in_the_end(
+    size: u64,
+) -> Result<()> {
     let calls = std::env::var("DEVART_TEST_CALLS").ok();
     let wanted = calls.and_then(|calls| calls.parse().ok());
-    let wanted = wanted.unwrap_or(CALLS);
+    let wanted = wanted.unwrap_or(size);
     let seed = seed(&format!("mock provider, {wanted} calls"))?;
     let db = Database::create().await?;
     let service_id = service(&db.owner, "model", "1000000").await?;
@@ -300,7 +307,7 @@ async fn the_ledger_is_never_below_what_was_served_and_equals_it_in_the_end() ->
     assert_eq!(world.spent().await?, total, "with DEVART_TEST_SEED={seed}");
     let late_overruns = world.late_overruns.load(Ordering::Relaxed);
     ensure!(
-        late_overruns > 0 || wanted < CALLS,
+        late_overruns > 0 || wanted < size,
         "nothing was late and dearer than what was held"
     );
     audit(&world.db.owner).await;

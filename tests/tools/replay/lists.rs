@@ -244,7 +244,7 @@ async fn play(world: &World, dice: &mut Dice, place: Place) -> Result<()> {
 
 in_two_sizes!(
     each_intended_payment_is_made_once_and_a_withdrawn_one_never,
-    2,
+    1,
     4
 );
 async fn each_intended_payment_is_made_once_and_a_withdrawn_one_never(rounds: usize) -> Result<()> {
