@@ -131,6 +131,10 @@ export interface components {
         };
         /** @description The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`. */
         Checkout: {
+            /** @description For a turn: the head of the default branch when `commit` was fixed. */
+            base_commit?: string | null;
+            /** @description For a turn: the name of the default branch. */
+            base_ref?: string | null;
             branch?: string | null;
             /** @description False for a review, a fork and a replay. */
             can_propose: boolean;
