@@ -59,6 +59,8 @@ pub enum ExpressionError {
     NoValue,
     #[error("reads a field of text that is not a JSON object or list")]
     PlainText,
+    #[error("reads a field of text that has different JSON in several code fences")]
+    SeveralFences,
     #[error("must evaluate to {wanted}, not {found}")]
     Gives {
         wanted: &'static str,

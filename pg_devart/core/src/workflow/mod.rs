@@ -26,6 +26,7 @@ pub mod completion;
 mod definition;
 pub mod expression;
 mod graph;
+mod json_text;
 mod names;
 mod placeholder;
 mod plan;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use super::json_text::Held;
 use super::schema_parts::{self, ALWAYS, MAYBE};
 use crate::template;
 
@@ -76,7 +77,7 @@ pub struct Scope<'v> {
     /// `index` and `item`, in a fan-out.
     pub element: Option<(&'v Value, &'v Value)>,
     /// Texts of the context with the JSON that they hold, so that a fan-out parses each only once.
-    pub decoded: &'v [(&'v str, Option<Value>)],
+    pub decoded: &'v [(&'v str, Held)],
 }
 
 impl<'v> Scope<'v> {

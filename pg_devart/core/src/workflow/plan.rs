@@ -7,11 +7,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::expression;
+use super::json_text::{self, Held};
 use super::names::Scope;
 use super::placeholder;
 use super::work::{VISIT, Work};
 use crate::argument_error::ArgumentError;
-use crate::json::{MAX_TASK_BYTES, check_text, container_in};
+use crate::json::{MAX_TASK_BYTES, check_text};
 use crate::template::{self, TemplateError};
 
 const TITLE_MOST_CHARS: usize = 500;
@@ -108,7 +109,10 @@ impl<'r> Renderer<'r> {
     fn render_each(&self, items: &[Cow<Value>]) -> Result<Vec<PlannedTask>, String> {
         let earlier = self.context["tasks"].as_object().into_iter().flatten();
         let texts = earlier.filter_map(|(_, task)| task["result"].as_str());
-        let decode = |text: &'r str| self.spend(text.len()).map(|()| (text, container_in(text)));
+        let decode = |text: &'r str| {
+            self.spend(text.len())
+                .map(|()| (text, json_text::decode(text)))
+        };
         let decoded = texts.map(decode).collect::<Result<Vec<_>, _>>()?;
         let mut left = TOGETHER_MOST_BYTES;
         let mut tasks = Vec::with_capacity(items.len());
@@ -127,7 +131,7 @@ impl<'r> Renderer<'r> {
     fn render(
         &self,
         item: Option<(usize, &Cow<Value>)>,
-        decoded: &[(&str, Option<Value>)],
+        decoded: &[(&str, Held)],
     ) -> Result<PlannedTask, String> {
         let template = self.template;
         self.spend(VISIT + self.length)?;
@@ -358,6 +362,31 @@ mod tests {
             let titles = titles_after(result, for_each, title);
             assert_eq!(titles, Ok(vec![expected.to_owned()]), "{for_each}: {title}");
         }
+    }
+
+    #[test]
+    fn every_kind_of_expression_reads_json_in_a_code_fence() {
+        let json = r#"{"ok": true, "files": ["a.py"], "note": "Use ``` for code"}"#;
+        let holds = |text: &str| {
+            let context = json!({"tasks": {"a": {"result": text}}});
+            let condition = "tasks.a.result.ok | default(false)";
+            expression::condition(condition, &context, &Work::of_a_call(&|| ()))
+        };
+        for text in [
+            "Here it is:\n\n```json\n#\n```\nAnything else?",
+            "```sh\nls\n```\r\nSo:\r\n````\r\n#\r\n````\r\n",
+            "The verdict: ```JSON #```",
+            "```json\n#\n```\nAgain:\n```json\n#\n```",
+        ] {
+            let text = text.replace('#', json);
+            assert_eq!(holds(&text), Ok(true), "{text}");
+            let title = "{{ item }} {{ tasks.a.result.ok }}";
+            let titles = titles_after(json!(text), "tasks.a.result.files", title);
+            assert_eq!(titles, Ok(vec!["a.py true".to_owned()]), "{text}");
+        }
+        assert_eq!(holds(&format!("```python\n{json}\n```")), Ok(false));
+        let two = holds(&format!("```\n{{}}\n```\n```\n{json}\n```"));
+        assert_eq!(two, Err(expression::ExpressionError::SeveralFences));
     }
 
     #[test]

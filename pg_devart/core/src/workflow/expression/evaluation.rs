@@ -8,12 +8,12 @@ use minijinja::machinery::ast::{BinOpKind, CallArg, CompareOpKind, Expr, UnaryOp
 use minijinja::value::ValueKind;
 use serde_json::{Map, Number, Value};
 
+use super::super::json_text::{self, Held};
 use super::super::names::Scope;
 use super::super::work::{VISIT, Work};
 use super::number::{self, Operation};
 use super::operand::{Operand, text};
 use super::{ExpressionError, filter, strict, syntax, test};
-use crate::json;
 
 /// The work of parsing one byte of JSON.
 const PARSING: usize = 4;
@@ -122,16 +122,21 @@ impl<'c> Evaluation<'c> {
         };
         self.work.spend(self.scope.decoded.len())?;
         let mut known = self.scope.decoded.iter();
-        let decoded = match known.find(|(known, _)| std::ptr::eq(*known, text)) {
-            Some((_, decoded)) => decoded.as_ref().map(Operand::from),
+        let without_value = |held: &Held| match held {
+            Held::Several => Err(ExpressionError::SeveralFences),
+            _ if self.refuses_plain_text => Err(ExpressionError::PlainText),
+            _ => Ok(None),
+        };
+        match known.find(|(known, _)| std::ptr::eq(*known, text)) {
+            Some((_, Held::One(value))) => Ok(Some(value.into())),
+            Some((_, other)) => without_value(other),
             None => {
                 self.work.spend(PARSING * text.len())?;
-                json::container_in(text).map(Operand::from)
+                match json_text::decode(text) {
+                    Held::One(value) => Ok(Some(value.into())),
+                    other => without_value(&other),
+                }
             }
-        };
-        match decoded {
-            None if self.refuses_plain_text => Err(ExpressionError::PlainText),
-            decoded => Ok(decoded),
         }
     }
 
