@@ -354,6 +354,25 @@ STRICT STABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'actor_wrapper';
 
+CREATE  FUNCTION devart_private."arguments_are_variant"(
+	"run" TEXT, /* & str */
+	"shown" TEXT, /* & str */
+	"call" TEXT, /* & str */
+	"is_approved" bool /* bool */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'arguments_are_variant_wrapper';
+
+CREATE  FUNCTION devart_private."arguments_differ_at"(
+	"one" TEXT, /* & str */
+	"other" TEXT, /* & str */
+	"paths" jsonb /* RawJsonb */
+) RETURNS bool /* Result < bool, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'arguments_differ_at_wrapper';
+
 CREATE  FUNCTION devart_private."as_devart"(
 	"statement" TEXT, /* & str */
 	"arguments" jsonb /* RawJsonb */
@@ -597,12 +616,12 @@ IMMUTABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_ready_node_wrapper';
 
-CREATE  FUNCTION devart_private."judge_tool_call"(
+CREATE  FUNCTION devart_private."judge_tool_facts"(
 	"facts" jsonb /* RawJsonb */
 ) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
-AS 'MODULE_PATHNAME', 'judge_tool_call_wrapper';
+AS 'MODULE_PATHNAME', 'judge_tool_facts_wrapper';
 
 CREATE  FUNCTION devart_private."lock_lease"(
 	"task_id" uuid, /* Option < Uuid > */

@@ -78,10 +78,23 @@ mod devart_private {
         messages::differing_part(own, Some(other))
     }
 
-    /// The number of arguments that two tool calls have in common.
+    /// The number of fields that two tool calls have in common.
     #[pg_extern(immutable, parallel_safe)]
     fn shared_arguments(one: &str, other: &str) -> i32 {
         i32::try_from(arguments::shared(one, other)).unwrap_or(i32::MAX)
+    }
+
+    /// Whether two tool calls have different values at one of the paths in a JSON array.
+    #[pg_extern(immutable, parallel_safe)]
+    fn arguments_differ_at(one: &str, other: &str, paths: RawJsonb) -> Result<bool, ErrorReport> {
+        let paths: Vec<String> = typed!(paths);
+        Ok(arguments::differ_at(one, other, &paths))
+    }
+
+    /// Whether a call is the one that a user was shown beside a run, apart from what varies.
+    #[pg_extern(immutable, parallel_safe)]
+    fn arguments_are_variant(run: &str, shown: &str, call: &str, is_approved: bool) -> bool {
+        arguments::is_variant(run, shown, call, is_approved)
     }
 
     /// Returns an array of `arguments::Changed`.

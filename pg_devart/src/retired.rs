@@ -5,6 +5,7 @@
 use devart_core::outlier::Method;
 use devart_core::policy::History;
 use devart_core::replay::guard;
+use devart_core::tool_call::older;
 use pgrx::AllocatedByPostgres;
 use pgrx::heap_tuple::PgHeapTuple;
 use pgrx::pg_sys::panic::ErrorReport;
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 use crate::error::Error;
 use crate::pg::new_row::NewRow;
 use crate::pg::raw_json::RawJsonb;
-use crate::{json, policies};
+use crate::{json, policies, tool_calls};
 
 /// The trigger that validated task payloads in 0.1.0. Later versions use a domain.
 #[pg_trigger(sql = false)]
@@ -41,10 +42,20 @@ fn usual_costs(
     Ok(TableIterator::new(row))
 }
 
-/// The guard of 0.8.0. Later versions use `judge_tool_call`.
+/// The decision of 0.9.0, in which a missing flag is false. Later versions use `judge_tool_facts`.
+#[pg_extern(immutable, parallel_safe, sql = false)]
+fn judge_tool_call(facts: RawJsonb) -> Result<RawJsonb, ErrorReport> {
+    let mut facts = json::read("facts", &facts, tool_calls::MAX_FACTS_BYTES)?;
+    older::complete_facts(&mut facts);
+    tool_calls::decide(facts)
+}
+
+/// The guard of 0.8.0. Later versions use `judge_tool_facts`.
 #[pg_extern(immutable, parallel_safe, sql = false)]
 fn judge_runs(runs: RawJsonb) -> Result<RawJsonb, ErrorReport> {
-    let runs: Vec<guard::Run> = serde_json::from_value(json::read("runs", &runs, 64 << 20)?)
+    let mut runs = json::read("runs", &runs, 64 << 20)?;
+    older::complete_runs(&mut runs);
+    let runs: Vec<guard::Run> = serde_json::from_value(runs)
         .map_err(|problem| Error::invalid("runs", problem.to_string()))?;
     Ok(RawJsonb::of(&json!(guard::judge(&runs))))
 }

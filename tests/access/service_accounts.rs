@@ -304,6 +304,7 @@ const SETTINGS: &[(&str, bool)] = &[
     ("password_sign_in", false),
     ("priority_aging_seconds", true),
     ("record_model_bodies", false),
+    ("repeats_by_code", false),
     ("replay_matching", false),
     ("retention_days_charges", false),
     ("retention_days_model_bodies", false),

@@ -1,4 +1,4 @@
-//! Requests with the current date, before and after a budget wait.
+//! System prompts with the current date, before and after a budget wait.
 
 use anyhow::Result;
 use serde_json::json;
@@ -9,17 +9,27 @@ use super::*;
 /// Returns whether the response was replayed.
 async fn ask(client: &Http, route: &str, days_ago: i64, topic: &str) -> Result<bool> {
     let date = OffsetDateTime::now_utc().date() - Duration::days(days_ago);
-    let body = request(route, &format!("Today is {date}. Research {topic}."));
+    let system = json!(format!("Today is {date}."));
+    let mut body = request(
+        route,
+        &format!("Research {topic}.").replace("DATE", &date.to_string()),
+    );
+    match route {
+        RESPONSES => body["instructions"] = system,
+        MESSAGES => body["system"] = system,
+        _ => body["messages"] = json!([{"role": "system", "content": system}, body["messages"][0]]),
+    }
     let response = client.post(route, body).await?;
     assert_eq!(response.status, 200, "{}", response.said());
     Ok(response.header("x-devart-replayed") == "true")
 }
 
-/// An attempt that has made two calls three days ago.
+/// An attempt that has made three calls three days ago.
 async fn started(world: &World, route: &str) -> Result<(Claim, Http)> {
     let (claim, client) = world.task().await?;
     ask(&client, route, 3, "tea").await?;
     ask(&client, route, 3, "rice").await?;
+    ask(&client, route, 3, "the news of DATE").await?;
     sqlx::query(
         "update devart.model_calls set created_at = created_at - interval '72 hours'
          where task_id = $1",
@@ -52,6 +62,7 @@ async fn after_a_budget_wait_a_request_with_a_new_date_is_replayed_once() -> Res
     for route in ROUTES {
         let (claim, client) = after_budget_wait(&world, route).await?;
         assert!(!ask(&client, route, 0, "coffee").await?);
+        assert!(!ask(&client, route, 0, "the news of DATE").await?);
         assert!(!ask(&client, route, 9, "tea").await?);
         assert!(ask(&client, route, 0, "rice").await?);
         assert!(ask(&client, route, 0, "tea").await?);

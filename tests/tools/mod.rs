@@ -50,6 +50,7 @@ impl World {
             json!({
                 "command": "/usr/bin/python3", "args": [script, folder.path("")],
                 "env": {"MAIL": "${MAIL_TOKEN}"}, "untrusted": untrusted, "replay": replay,
+                "identifiedBy": {"send_email": ["invoice"]},
             })
         };
         let servers = json!({"mcpServers": {

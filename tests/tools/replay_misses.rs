@@ -57,8 +57,9 @@ async fn the_first_difference_is_named_on_every_route() -> Result<()> {
         );
         let expected = json!([
             "Attempt 2 paid again from call 2: the result of look_up changed. Wrap it with sdk.tool.",
-            "Attempt 4 paid again from call 1: message 1 changed. Compute values that vary, such as \
-             the time, in a step.",
+            "Attempt 4 paid again from call 1: message 1 changed. Read values that vary, such as \
+             the date or the order of sources, in a step. See \"Keep prompts stable\" in \
+             docs/guides/frameworks.md.",
         ]);
         assert_eq!(world.value(&misses).await?, expected, "{route}");
     }

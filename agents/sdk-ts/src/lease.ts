@@ -20,6 +20,7 @@ export class Lease {
   readonly workspace = new WorkspaceSlot(this);
   /** How often each identical tool call or child has occurred. */
   readonly #occurrences = new Map<string, number>();
+  readonly #released = new Map<string, number[]>();
   /** The names of the steps, waits and approvals so far. */
   readonly stepNames = new Set<string>();
   readonly replayedSteps: string[] = [];
@@ -51,9 +52,16 @@ export class Lease {
 
   /** Returns the number of a tool call or a child among those with the same key. */
   nextOccurrence(key: string): number {
+    const released = this.#released.get(key)?.shift();
+    if (released !== undefined) return released;
     const occurrence = (this.#occurrences.get(key) ?? 0) + 1;
     this.#occurrences.set(key, occurrence);
     return occurrence;
+  }
+
+  /** Lets `nextOccurrence` return these numbers again. */
+  releaseOccurrences(key: string, numbers: number[]): void {
+    this.#released.set(key, [...numbers, ...(this.#released.get(key) ?? [])].sort((a, b) => a - b));
   }
 
   /** Sends the buffered log lines and chunks, which need the lease. */

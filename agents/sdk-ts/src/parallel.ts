@@ -12,6 +12,9 @@ const TIMEOUT_SECONDS = 900;
 /** The API reports that other steps or tool calls are running. */
 export class Busy extends StepRefused {}
 
+/** A call waits for the replay of parallel calls, and does not count as running meanwhile. */
+export class AheadOfReplay extends StepRefused {}
+
 /** A step or a tool call. */
 export interface Work {
   /** A step's name, or a tool call's id once it runs. */
@@ -105,6 +108,10 @@ export class Parallel {
         return await request();
       } catch (error) {
         if (!(error instanceof StepRefused) || this.lease.interruption) throw error;
+        if (error instanceof AheadOfReplay) {
+          await sleep(0.2);
+          continue;
+        }
         const [enclosing, isBusy] = [this.enclosing(), error instanceof Busy];
         const overlapped = this.#changes !== changes || this.#inTheWay().length > 0;
         // Without a context, a plain step cannot tell whether it would wait for itself.

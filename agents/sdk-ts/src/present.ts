@@ -15,11 +15,16 @@ const IN_TEXT = new RegExp(String.raw`${TIME.source}|\b(?:\d{13}|\d{10})(?:\.\d+
 
 /** The time from the start of an attempt until now. */
 export class Present {
+  readonly #keepsDates: boolean;
   readonly #from: number;
   readonly #to = Date.now() + LATER_MS;
 
-  /** @param started when the attempt began, from `Date.now`. */
-  constructor(started: number) {
+  /**
+   * @param started when the attempt began, from `Date.now`.
+   * @param options `keepsDates` treats a date without a time as data.
+   */
+  constructor(started: number, { keepsDates = false } = {}) {
+    this.#keepsDates = keepsDates;
     this.#from = started - EARLIER_MS;
   }
 
@@ -32,7 +37,7 @@ export class Present {
 
   #has(text: string, day?: string, clock?: string, zone?: string): boolean {
     if (!clock) {
-      if (day) return this.#days().includes(day);
+      if (day) return !this.#keepsDates && this.#days().includes(day);
       return this.#overlaps(Number(text)) || this.#overlaps(Number(text) * 1000);
     }
     // A time without a zone may be local or UTC.

@@ -1,4 +1,4 @@
-import { checkTimes, derivedKey } from "./child-keys.js";
+import { childWithoutKey } from "./child-keys.js";
 import { ignoreUnknownRoute, StepRefused } from "./errors.js";
 import { listFiles, readFile, type TaskFile, upload } from "./files.js";
 import { type GatewayOptions, gatewayOptions } from "./gateway.js";
@@ -279,12 +279,10 @@ export class Task<Payload = unknown> {
     this.#lease.throwIfEnded();
     const child = withoutDefaultTrust(args.length === 1 ? args[0] : args[1]);
     const body: Api["NewTask"] = { ...child, parent_task_id: this.id };
-    const idempotencyKey =
-      args.length === 1 ? await derivedKey(this.#lease, child) : `child-${this.id}-${args[0]}`;
-    const { api } = this.#lease;
-    const created = await api.request<TaskRecord>("POST", "/api/tasks", body, { idempotencyKey });
-    if (args.length === 1) checkTimes(this.#lease, child, created);
-    return created;
+    const create = (idempotencyKey: string) =>
+      this.#lease.api.request<TaskRecord>("POST", "/api/tasks", body, { idempotencyKey });
+    if (args.length === 1) return childWithoutKey(this, this.#lease, child, create);
+    return create(`child-${this.id}-${args[0]}`);
   }
 
   /** Waits until all children have ended or the timeout passes. Returns them in creation order. */

@@ -86,6 +86,12 @@ async function sendNewest<T>(lease: Lease, path: string, body: object, newest: N
 }
 
 /** Outlasts an outage of the API. Given an error, the model might call the tool again. */
-function send<T>(lease: Lease, action: string, body: object): Promise<T> {
-  return lease.persist<T>(action, body);
+async function send<T>(lease: Lease, action: string, body: object): Promise<T> {
+  try {
+    return await lease.persist<T>(action, body);
+  } catch (error) {
+    if (!String(error).includes("unknown field `identified_by`")) throw error;
+    // The field only avoids questions, so a call to an API before 0.10.0 does without it.
+    return lease.persist<T>(action, { ...body, identified_by: undefined });
+  }
 }

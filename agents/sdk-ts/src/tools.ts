@@ -4,7 +4,7 @@ import { hasStatus, isLeaseGone, StepRefused, TaskStopped, ToolRejected } from "
 import type { Lease } from "./lease.js";
 import { errorClasses, hadNoEffect } from "./no-effect.js";
 import { outcomeOfError } from "./outcome.js";
-import { Busy, type Work } from "./parallel.js";
+import { AheadOfReplay, Busy, type Work } from "./parallel.js";
 import { Present } from "./present.js";
 import { backoff, sleep } from "./runtime.js";
 import type { StepOptions } from "./steps.js";
@@ -54,6 +54,11 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   classes?: readonly Class[];
   /** Errors of these classes mean that the tool did nothing, as `NoEffect` does. Adds to the agent's. */
   noEffectErrors?: readonly Class[];
+  /**
+   * The arguments that identify the effect of a `once` tool, such as `["invoice"]` or `["payment.invoice"]`.
+   * Nobody is asked whether a call repeats an earlier one that had other values there.
+   */
+  identifiedBy?: readonly string[];
   /** The default is the task that is current at each call. */
   task?: Task;
 }
@@ -91,8 +96,13 @@ export function toolSettings(options: ToolOptions<never>, shared: readonly Class
   if (options.question !== undefined && (typeof options.question !== "function" || !approver)) {
     throw new TypeError("question must be a function, together with the option approver");
   }
+  const { identifiedBy = [] } = options;
+  if (!(identifiedBy instanceof Array && identifiedBy.every((it) => typeof it === "string" && it !== ""))) {
+    throw new TypeError("identifiedBy must be an array of names of arguments");
+  }
   const noEffectErrors = [...errorClasses(options.noEffectErrors), ...shared];
-  return { effect, wait: Math.ceil(wait), replay, untrusted, workspace, classes, noEffectErrors, approver };
+  const settings = { effect, replay, untrusted, workspace, classes, noEffectErrors, identifiedBy };
+  return { ...settings, wait: Math.ceil(wait), approver };
 }
 
 export class ToolCall {
@@ -117,6 +127,7 @@ export class ToolCall {
       classes,
       noEffectErrors,
       workspace,
+      identifiedBy,
       ...call
     }: Settings & { tool: string; approval: boolean; question?: string },
     [input, context]: unknown[],
@@ -131,12 +142,13 @@ export class ToolCall {
     this.#comparesFiles = workspace;
     this.#context = call.replay ? contextIn(context) : undefined;
     this.#readFields = () =>
-      fieldsIn(call.replay ? context : undefined, volatile, classes, new Present(lease.started));
+      fieldsIn(call.replay ? context : undefined, volatile, classes, new Present(lease.started, { keepsDates: true }));
     this.#fields = this.#readFields();
     this.#request = {
       ...withoutDefaultTrust(call),
       approver: call.approval ? call.approver : undefined,
       arguments: text,
+      identified_by: unlessEmpty([...identifiedBy]),
       occurrence,
       within: unlessEmpty(lease.parallel.enclosing().map((it) => it.key)),
       replayed_steps: unlessEmpty(lease.replayedSteps.slice(-MAX_REPLAYED_STEPS)),
@@ -156,6 +168,7 @@ export class ToolCall {
     this.#work.waitsInPlace = Boolean(this.#request.wait);
     let permit = await this.#ask();
     for (let poll = 0; permit.verdict === "pending"; poll++) {
+      if (!permit.approval_id) throw new AheadOfReplay(`tool ${tool} waits for the replay of parallel calls`);
       this.#work.waitsInPlace = true;
       this.#work.turn?.giveUp();
       await sleep(Math.min(backoff(poll), 2), lease.signal);

@@ -831,6 +831,55 @@ describe("the questions of the gateway and of a completion", SUITE, () => {
   }
 });
 
+describe("code that varies between attempts", SUITE, () => {
+  const day = (offset) => new Date(Date.now() + offset * 86_400_000).toISOString().slice(0, 10);
+
+  it("asks only about a payment of the same invoice", async () => {
+    const paid = [];
+    const { id, seen, again } = await twice(async (agent, task) => {
+      const pay = agent.tool("pay", (it) => paid.push(it.invoice), { effect: "once", identifiedBy: ["invoice"] });
+      if (task.attempt > 1) await pay({ invoice: 2 });
+      return pay({ invoice: 1, reference: randomUUID() });
+    });
+    await decide(id, "use_earlier");
+    await again();
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual({ seen, paid }, { seen: [1, 1], paid: [1, 2] });
+  });
+
+  it("lets the replay pass that a call has overtaken", async () => {
+    let isAhead = false;
+    const watch = async (url, init) => {
+      const response = await fetch(url, init);
+      if (String(url).endsWith("/tool-calls")) isAhead ||= (await response.clone().json()).verdict === "pending";
+      return response;
+    };
+    const work = async (agent, task) => {
+      const pay = agent.tool("pay", (to) => to, { effect: "once" });
+      if (task.attempt === 1) return pay("ada");
+      const replay = eventually(() => isAhead).then(() => pay("ada"));
+      return Promise.all([task.step("ahead", () => pay("bob")), replay]);
+    };
+    const { id, seen } = await twice(work, { fetch: watch });
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual(seen, ["ada", ["bob", "ada"]]);
+  });
+
+  for (const decision of ["approve", "reject"]) {
+    it(`asks whether today's child is yesterday's, and follows the decision ${decision}`, async () => {
+      const titles = [day(-1), day(0)];
+      const { id, seen, again } = await twice((agent, task) =>
+        task.createChild({ title: titles[Number(task.attempt > 1)], required_capabilities: ["reports"] }),
+      );
+      assert.match((await decide(id, decision)).summary, /same child/);
+      await again();
+      await assertTask(id, { status: "DONE" });
+      assert.equal(seen[1].title, titles[Number(decision === "approve")]);
+      for (const child of new Set(seen.map((it) => it.id))) await admin("POST", `/tasks/${child}/cancel`, {});
+    });
+  }
+});
+
 describe("the current time", () => {
   // The extension and the Python SDK are tested with the same cases.
   const file = new URL("../../../pg_devart/core/src/replay/present.json", import.meta.url);
@@ -842,7 +891,7 @@ describe("the current time", () => {
     process.env.TZ = "UTC";
     function masked(text, seconds) {
       const clock = t.mock.method(Date, "now", () => seconds * 1000);
-      const present = new Present(Date.now());
+      const present = new Present(Date.now(), { keepsDates: true });
       clock.mock.restore();
       return present.masked(`It is ${text}.`);
     }

@@ -1,8 +1,9 @@
 """A later attempt finds the children that were created without a key."""
 
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta, timezone
+from typing import Any
 
 import pytest
 
@@ -13,10 +14,15 @@ TODAY = datetime.now(timezone.utc)
 
 
 def children(
-    monkeypatch: pytest.MonkeyPatch, first: Sequence[str], second: Sequence[str]
+    monkeypatch: pytest.MonkeyPatch, first: Sequence[str], second: Sequence[str], answer: str = ""
 ) -> list[list[str]]:
     """Return the ids of the children with these titles, in two attempts that are two days apart."""
-    harness, clock = Rehearsal(), time.time
+
+    def decide(request: Mapping[str, Any]) -> str:
+        assert answer or request["action"] == "go on"
+        return answer or "approve"
+
+    harness, clock = Rehearsal(people=decide), time.time
     ids: list[list[str]] = []
 
     def handle(task: Task) -> None:
@@ -40,9 +46,23 @@ def test_identical_children_are_numbered_whatever_their_order(
     assert (len(set(first)), second) == (3, [first[2], *first[:2]])
 
 
-def test_the_current_date_does_not_make_another_child(monkeypatch: pytest.MonkeyPatch) -> None:
-    first, second = children(monkeypatch, [day(0)], [day(2)])
+def test_the_current_time_does_not_make_another_child(monkeypatch: pytest.MonkeyPatch) -> None:
+    now = datetime.now(timezone.utc)
+    first, second = children(monkeypatch, [str(now)], [str(now + timedelta(days=2))])
     assert second == first
+
+
+@pytest.mark.parametrize("answer", ["approve", "reject"])
+def test_a_user_decides_about_a_child_with_the_current_date(
+    monkeypatch: pytest.MonkeyPatch, answer: str
+) -> None:
+    first, second = children(monkeypatch, [day(0)], [day(2)], answer)
+    assert (second == first) == (answer == "reject")
+
+
+def test_another_child_is_found_if_it_exists(monkeypatch: pytest.MonkeyPatch) -> None:
+    first, second = children(monkeypatch, [day(1), day(2)], [day(2), day(1)], "approve")
+    assert second == first[::-1]
 
 
 def test_a_date_that_is_today_in_only_one_attempt_is_data(monkeypatch: pytest.MonkeyPatch) -> None:

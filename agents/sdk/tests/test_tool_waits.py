@@ -256,3 +256,49 @@ def test_a_rehearsal_accepts_untrusted_tools_and_children() -> None:
         return [length("ab"), harness.sdk.create_task("Part", parent=task, untrusted=True).trust]
 
     assert harness.run(handle) == [2, "external"]
+
+
+def test_only_a_payment_of_the_same_invoice_raises_a_question(
+    client: Client, finish: Finish
+) -> None:
+    paid: list[int] = []
+
+    @client.tool(effect="once", identified_by=["invoice"])
+    def pay(invoice: int, reference: str) -> int:
+        paid.append(invoice)
+        return len(paid)
+
+    def handle(task: Task) -> int:
+        if task.attempt > 1:
+            pay(2, "constant")
+        receipt = pay(1, str(uuid4()))
+        client.request_approval("go on")
+        return receipt
+
+    assert (finish(handle, "reject"), paid) == ((1, 3, 2), [1, 2])
+    with pytest.raises(ValueError, match="identified_by names number"):
+        client.tool(pay, identified_by=["number"])
+
+
+def test_a_call_that_overtakes_a_replay_lets_it_pass(client: Client, finish: Finish) -> None:
+    pay = client.tool(lambda to: to, name="pay", effect="once")
+    is_ahead, send = threading.Event(), client._call
+
+    def watch(*args: Any, **options: Any) -> Any:
+        response = send(*args, **options)
+        if isinstance(response, dict) and response.get("verdict") == "pending":
+            is_ahead.set()
+        return response
+
+    def handle(task: Task) -> object:
+        with TaskThreads(1) as threads:
+            if task.attempt == 3:
+                ahead = threads.submit(pay, "bob")
+                assert is_ahead.wait(60)
+            client.request_approval("start")
+            pay("ada")
+            client.request_approval("go on")
+            return ahead.result()
+
+    with mock.patch.object(client, "_call", watch):
+        assert finish(handle) == ("bob", 3, 2)

@@ -84,17 +84,20 @@ declare
     v_verdicts constant jsonb := devart_private.lock_counts(
         v_call.project_id, devart_private.policy_verdicts(
             v_call, devart_private.policies_for(v_call), clock_timestamp()));
-    v_answer constant jsonb := jsonb_build_object(
-        'id', p_approval.id, 'is_approved', p_approval.status = 'APPROVED',
-        'objections', p_approval.detail -> 'policies');
-    v_decision constant jsonb := jsonb_strip_nulls(devart_private.judge_tool_call(
-        jsonb_strip_nulls('{"task": {}, "grant": {}}' || jsonb_build_object(
+    v_answer constant jsonb := devart_private.answer_facts(p_approval, null);
+    v_decision constant jsonb := jsonb_strip_nulls(devart_private.judge_tool_facts(
+        jsonb_strip_nulls(jsonb_build_object(
+            'task', jsonb '{"has_record": false, "may_have_used_tool": false,
+                "is_untrusted": false, "is_restored": false}',
+            'grant', devart_private.answer_facts(null, null),
             'call', jsonb_build_object(
+                'needs_confirmation', false, 'runs_each_attempt', false,
                 'has_task', true, 'is_once', true, 'is_under_policy', true, 'needs_approval',
                 (devart_private.rule_of_issue(v_issue)).needs_approval is not false
                     or devart_private.restored_at(v_call.task_id) is not null
                     or devart_private.ends_in_doubt(v_call.task_id)),
-            'approval', v_answer, 'policies', jsonb_build_object('answer', v_answer),
+            'approval', v_answer, 'policies', jsonb_build_object(
+                'answer', v_answer, 'cannot_wait', false, 'is_premature', false),
             'objections', devart_private.objections_among(v_verdicts)))));
 begin
     v_call.policies := v_decision -> 'objections';

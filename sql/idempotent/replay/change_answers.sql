@@ -25,7 +25,8 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object('name', 'same_work', 'decision', 'reject',
             'label', 'It is the same work',
             'effect', case when p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]'
-                then 'The task ends as done, without the approved call.'
+                then format('The task ends as done, without the %scall.', case
+                    when p_approval.detail #> '{changed,0}' ? 'approval_id' then 'approved ' end)
                 else 'The task continues with its earlier decisions, and uses an open approval if '
                     'you could have given it. If this is really other work, that work may never '
                     'be done.' end),

@@ -17,8 +17,10 @@ set search_path = pg_catalog, pg_temp as $$
             p_change ->> 'field', p_change ->> 'tool')
         when 'message' then format(
             'The call of %s now follows another message.', p_change ->> 'tool')
-        when 'unmade' then format(
-            'The agent finished without making the approved call of %s.', p_change ->> 'tool') end
+        when 'unmade' then format(case when p_change ? 'approval_id'
+            then 'The agent finished without making the approved call of %s.'
+            else 'The agent finished without its call of %s, which needed a user and timed out.'
+            end, p_change ->> 'tool') end
 $$;
 
 -- The passages that were removed and added in the request that raised the question, or else in the

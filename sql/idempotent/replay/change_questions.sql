@@ -5,7 +5,8 @@
 -- - claimed: call_id was replayed for a changed request, and then its own request arrived
 -- - field: a field of a tool's context differs from that of call_id
 -- - message: call_id was requested after a different user message
--- - unmade: the handler returned without making the call that approval_id approved
+-- - unmade: the handler returned without making the call that approval_id approved, or without a
+--   call that still waited to ask for approval
 
 -- Whether a user has accepted the difference with this key. A field, message or prompt can differ
 -- again in a new way, so the answer does not count while it would lend an approval that its user
@@ -112,7 +113,8 @@ end
 $$;
 
 -- Returns, as differences, the approved tool calls that this attempt omitted after replaying a
--- changed request. A call that only followed a restarted turn is exempt.
+-- changed request, or after their client may have timed out. A call that only followed a restarted
+-- turn is exempt.
 create or replace function devart_private.unmade_calls(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -129,10 +131,14 @@ set search_path = pg_catalog, pg_temp as $$
             and q.detail -> 'changed'
                 @> jsonb_build_array(jsonb_build_object('approval_id', a.id))))
       and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
-      and exists (
+      and (exists (
           select from devart.model_calls m
           where m.task_id = p_task.id and m.attempt = p_task.attempt
-            and m.request_changes is not null)
+            and m.request_changes is not null
+      ) or w.server is not null and exists (
+          select from devart_private.replay_attempts r
+          where r.task_id = p_task.id and r.attempt = w.attempt
+            and r.delayed_calls ? devart_private.tool_step_key(w)))
       -- Exclude a call that was made again, or replaced by a reworded one that needed its own
       -- decision.
       and not exists (
@@ -151,11 +157,15 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_task devart.tasks;
 begin
-    if not exists (select from devart.approvals a where a.subject_id = p_task_id) then
+    if not exists (select from devart.approvals a where a.subject_id = p_task_id) and not exists (
+        select from devart_private.replay_attempts r
+        where r.task_id = p_task_id and r.delayed_calls is not null
+    ) then
         return false;
     end if;
     select t.* into v_task from devart.tasks t where t.id = p_task_id;
     return devart_private.unmade_calls(v_task) is not null
+        or devart_private.dropped_calls(v_task) is not null
         or (devart_private.open_change_request(v_task)).id is not null;
 end
 $$;
@@ -202,7 +212,9 @@ begin
     perform devart_private.commit_calls(p_task_id);
     update devart_private.replay_attempts a set result = p_result
     where a.task_id = p_task_id and a.attempt = v_task.attempt;
-    perform devart_private.ask_about_changes(p_task_id, devart_private.unmade_calls(v_task), false);
+    perform devart_private.ask_about_changes(p_task_id,
+        coalesce(devart_private.unmade_calls(v_task), '[]')
+            || coalesce(devart_private.dropped_calls(v_task), '[]'), false);
     return true;
 end
 $$;

@@ -111,6 +111,7 @@ begin
                 when devart_private.restored_at(p_approval.subject_id) is not null
                 then 'The new call may also have run after the backup was taken.' end)
             || devart_private.evidence_line('For the agent''s developer', case
+                when v_detail ->> 'reason' = 'by_code' then devart_private.advice_on_repeats(v_run)
                 when v_run.outcome = 'failed' and v_run.server is null
                 then 'If this kind of error means that the tool did nothing, list its class in '
                     'no_effect_errors (TypeScript: noEffectErrors). Nobody is asked then.' end));

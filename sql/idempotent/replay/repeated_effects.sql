@@ -43,8 +43,8 @@ begin
             select c.* from calls c
             where c.attempt = p_call.attempt or c.outcome in ('succeeded', 'failed') and (
                 p_options @> '{"resumed": true}'
-                or c.nested_in is not null and c.nested_in && (
-                    select devart_private.replayed_keys(p_call, array(
+                or (c.nested_in is not null or p_call.server is not null) and c.id in (
+                    select devart_private.calls_inside_replays(p_call, array(
                         select jsonb_array_elements_text(p_options -> 'replayed_steps'))))
                 or c.asked_by = any ((
                     select devart_private.resumed_responses(p_call.task_id, p_call.attempt)
@@ -57,7 +57,11 @@ begin
         where r.effect = 'once' and r.had_no_effect is not true
           and (r.approval_id is not null or not p_options @> '{"replay": false}')
           and (r.digest, r.occurrence) not in (select s.digest, s.occurrence from seen s)
-          and r.id not in (select coalesce(s.replay_of, s.id) from seen s));
+          and r.id not in (select coalesce(s.replay_of, s.id) from seen s)
+          -- A call for which a user chose the run's result has a copy, which is replayed instead.
+          and r.id not in (
+              select c.replay_of from calls c join seen s on s.replay_of = c.id
+              where c.replay_of is not null));
 end
 $$;
 
@@ -136,8 +140,18 @@ set search_path = pg_catalog, pg_temp as $$
         'approval_id', a.id, 'is_approved', a.decision = 'approve',
         'is_consumed', a.consumed_at is not null,
         'is_about_call', (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence),
+        'is_about_run', coalesce(a.detail ->> 'closest' = p_run.id::text, true),
+        'is_about_variant', (devart_private.arguments_are_variant(
+                p_run.arguments, shown.arguments, p_call.arguments, a.decision = 'approve')
+            and (a.decision = 'reject' or devart_private.still_counts(a))
+            and devart_private.differing_fields(shown, p_call.task_id, p_context) = '{}'
+            and not devart_private.found_other_files(shown, p_files)
+            and (a.detail ? 'has_other_message'
+                 or not devart_private.follow_other_messages(shown.asked_by, p_call.asked_by))
+            ) is true,
         'shown', jsonb_build_object(
-            'similarity', a.detail -> 'similarity', 'has_reason', a.detail ? 'reason',
+            'similarity', coalesce(a.detail -> 'similarity', '0'),
+            'has_reason', a.detail ? 'reason',
             'has_other_context', a.detail ? 'fields',
             'has_other_message', a.detail ? 'has_other_message'),
         'has_other_context',
@@ -197,11 +211,13 @@ begin
         select coalesce(jsonb_agg(jsonb_build_object(
             'id', c.id, 'reason', u.reason,
             'is_in_flight', c.outcome = 'running' and c.server is not null,
-            'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
+            'similarity',
+                coalesce(devart_private.shared_arguments(c.arguments, p_call.arguments), 0),
             'decisions', devart_private.decisions_about_run(
                 p_call, p_options -> 'context', p_options -> 'files', c)
         ) order by c.created_at), '[]')
         from devart_private.suspect_runs(p_call, p_options) u
-        join devart.tool_calls c on c.id = u.id);
+        join devart.tool_calls c on c.id = u.id
+        where not devart_private.is_other_effect(p_call, c, p_options));
 end
 $$;

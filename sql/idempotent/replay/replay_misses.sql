@@ -25,12 +25,14 @@ declare
         (select b.request::text from devart.model_call_bodies(p_new_id) b),
         devart_private.conversation_member(v_new.route));
     v_name constant text := v_cause ->> 'name';
+    v_advice constant text := ' Read values that vary, such as the date or the order of sources, '
+        'in a step. See "Keep prompts stable" in docs/guides/frameworks.md.';
 begin
     return case v_cause ->> 'kind'
         when 'continues' then null
         when 'member' then format('"%s" in the request changed.', left(v_name, 100))
-        when 'message' then format(
-            'message %s changed. Compute values that vary, such as the time, in a step.', v_name)
+            || case when v_name ~ '^(input|prompt|instructions|system)' then v_advice else '' end
+        when 'message' then format('message %s changed.', v_name) || v_advice
         when 'result' then format('the result of %s changed.', left(v_name, 128)) || case
             when exists (
                 select from devart.tool_calls c where c.task_id = v_new.task_id and c.tool = v_name)

@@ -101,13 +101,65 @@ begin
 end
 $$;
 
--- The keys of the steps and tool calls that this attempt has replayed.
+-- The keys of the steps and tool calls that this attempt has replayed, and of the runs whose
+-- results a user chose for them. p_steps are those that the client names, at most the last 1,000.
 create or replace function devart_private.replayed_keys(p_call devart.tool_calls, p_steps text[])
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_steps || array(
-        select devart_private.tool_step_key(c) from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.replay_of is not null)
+        select r.key from devart_private.replayed_steps r
+        where r.task_id = p_call.task_id and r.attempt = p_call.attempt
+        union
+        select devart_private.tool_step_key(k)
+        from devart.tool_calls c left join devart.tool_calls o on o.id = c.replay_of
+        join devart.tool_calls k on k.id = any (array[c.id, o.id, o.replay_of])
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.replay_of is not null
+          and k.task_id = c.task_id)
+$$;
+
+-- The model call by which a tool call's attempt received the response that names its tool.
+create or replace function devart_private.requesting_call(p_call devart.tool_calls)
+returns devart.model_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select m from devart.model_calls m
+        where m.task_id = p_call.task_id and m.attempt = p_call.attempt
+          and coalesce(m.replay_of, m.id) = p_call.asked_by
+          and devart_private.times_called(m.turn, p_call.server, p_call.tool) > 0
+        order by m.created_at limit 1);
+end
+$$;
+
+-- The earlier calls of this tool inside the steps and tools that this attempt has replayed. A
+-- server's call does not name its steps. It counts as inside one that ran throughout the call and
+-- the model call that requested it.
+create or replace function devart_private.calls_inside_replays(
+    p_call devart.tool_calls, p_steps text[]
+)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_call.server is null then
+        return query
+        select c.id from devart.tool_calls c, unnest(c.nested_in) n
+        where c.task_id = p_call.task_id and c.tool = p_call.tool
+          and n in (select unnest((select devart_private.replayed_keys(p_call, p_steps))));
+        return;
+    end if;
+    return query
+    with enclosed as materialized (
+        select c as call, s.started_at
+        from devart.task_steps s join devart.tool_calls c using (task_id, attempt)
+        where s.task_id = p_call.task_id and s.effect <> 'wait'
+          and s.key in (select unnest((select devart_private.replayed_keys(p_call, p_steps))))
+          -- A server's tool encloses nothing.
+          and not (s.key ^@ 'tool:' and s.hold_id is not null)
+          and c.server = p_call.server and c.tool = p_call.tool
+          and s.started_at < c.created_at and c.finished_at < s.finished_at)
+    select (e.call).id from enclosed e
+    where ((devart_private.requesting_call(e.call)).created_at < e.started_at) is not true;
+end
 $$;
 
 -- The numbers of identical earlier calls that this attempt has skipped.

@@ -158,9 +158,9 @@ set search_path = pg_catalog, pg_temp as $$
           and c.attempt = p_call.attempt)
 $$;
 
--- The reason is null for a run of an earlier attempt that this one has not replayed. p_options is
--- as for decide_tool_call. If the customer confirms the tool, earlier turns are mentioned in the
--- confirmation instead.
+-- The reason is null or by_code for a run of an earlier attempt that this one has not replayed.
+-- p_options is as for decide_tool_call. If the customer confirms the tool, earlier turns are
+-- mentioned in the confirmation instead.
 create or replace function devart_private.suspect_runs(p_call devart.tool_calls, p_options jsonb)
 returns table (id uuid, reason text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -171,14 +171,20 @@ set search_path = pg_catalog, pg_temp as $$
         select r, 'restarted', 2
         from devart_private.restarted_runs(p_call, p_options -> 'context') r
         union all
-        select r, null, 3 from unnest(devart_private.repeated_runs(p_call, p_options)) r
+        select r, null, 4 from unnest(devart_private.repeated_runs(p_call, p_options)) r
         union all
-        select r, 'renamed', 4 from devart_private.runs_under_other_names(p_call, p_options) r
+        -- If a response names the tool, the rules for a model's calls take precedence.
+        select r, 'by_code',
+            case (select devart_private.times_requested(p_call)) when 0 then 3 else 5 end
+        from devart_private.runs_repeated_by_code(p_call, p_options) r
+        where devart_private.asks_about_code(p_call.task_id)
         union all
-        select r, 'earlier_turn', 5 from devart_private.runs_of_earlier_turns(p_call) r
+        select r, 'renamed', 6 from devart_private.runs_under_other_names(p_call, p_options) r
+        union all
+        select r, 'earlier_turn', 7 from devart_private.runs_of_earlier_turns(p_call) r
         where not p_options ? 'approver' and not devart_private.is_settled(p_call, r)
         union all
-        select c.id, 'unsaved', 6 from devart_private.workspaces w
+        select c.id, 'unsaved', 8 from devart_private.workspaces w
         join devart.tool_calls c on c.id = any (w.unsaved_calls) and c.tool = p_call.tool
             and c.server is not distinct from p_call.server
         where p_options @> '{"resumed": true}' and w.task_id = p_call.task_id

@@ -96,7 +96,7 @@ create or replace trigger tasks_after_edit_steps
     execute function devart_private.tasks_after_edit_steps();
 
 -- Records a replay that policies need to know of (replay/reached_calls.sql): of a step with tool
--- calls, or of the wait that ended the previous attempt.
+-- calls, or of the wait that ended the previous attempt. Any replay prolongs wait_for_replays.
 create or replace function devart_private.note_replayed_step(
     p_task_id uuid, p_key text, p_attempt int
 )
@@ -112,5 +112,7 @@ begin
             else p_key = any (c.nested_in) or c.created_at between s.started_at and s.finished_at
         end)
     on conflict do nothing;
+    update devart_private.replay_attempts a set step_replayed_at = clock_timestamp()
+    where a.task_id = p_task_id and a.attempt = p_attempt and a.delayed_calls is not null;
 end
 $$;

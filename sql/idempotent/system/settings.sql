@@ -103,6 +103,10 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'With conversation, the model calls that led to an effect or an approval request are replayed '
      'even if their requests have changed. With exact, only identical requests are replayed.',
      '{"type": "string", "enum": ["conversation", "exact"]}'),
+    ('repeats_by_code', '"ask"',
+     'What happens when code calls a once tool with new arguments while an earlier attempt''s call '
+     'of it has not been replayed. With ask, a user decides. With alert, it runs with an alert.',
+     '{"type": "string", "enum": ["ask", "alert"]}'),
     ('retention_days_model_bodies', '30',
      'Requests and responses of model calls are deleted after this many days. The calls themselves '
      'are kept for retention_days_tasks.',

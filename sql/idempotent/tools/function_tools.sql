@@ -26,13 +26,15 @@ $$;
 -- full_arguments: the arguments with their defaults, which policies and approvers see.
 -- files: the digest of the workspaces' files; a hash of each that has changed since the previous
 --   call; the unrecorded changes to a plain sandbox; and whether the call is patient.
+-- identified_by: the arguments that identify the effect, with dots for nested fields.
 -- denied says that a policy has just denied the call, and by_code that no model will read a new or
 -- replayed denial. The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error
 --   rejected  it must not run; error says why
 --   busy      it needs a user, but other steps are running: call again when they have finished
---   pending   only with wait: approval_id is not decided yet, so call again soon
+--   pending   only with wait: call again soon. approval_id is not decided yet or, if it is null,
+--             parallel calls may still be replayed
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
 --   other_files  only if patient: it was recorded with other files, so let parallel calls go first
 -- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
@@ -49,13 +51,16 @@ drop function if exists devart.begin_tool_call(
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
     text);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
+    text, text, jsonb);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
     replayed_steps text[] default null, approver text default null, context jsonb default null,
     untrusted boolean default false, question text default null, full_arguments text default null,
-    files jsonb default null
+    files jsonb default null, identified_by text[] default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
@@ -103,6 +108,11 @@ begin
             'replay', 'cannot be false for a tool that needs approval or has the effect once');
     elsif cardinality(nested_in) > 100 then
         perform devart_private.refuse_argument('nested_in', 'must have at most 100 elements');
+    elsif cardinality(identified_by) > 20 or array_ndims(identified_by) > 1 or exists (
+        select from unnest(identified_by) n where coalesce(char_length(n), 0) not between 1 and 200
+    ) then
+        perform devart_private.refuse_argument(
+            'identified_by', 'must be a list of at most 20 names of 1 to 200 characters');
     end if;
     perform devart_private.check_context(context);
     files := jsonb_strip_nulls(files);
@@ -126,13 +136,15 @@ begin
     v_options := jsonb_strip_nulls(jsonb_build_object(
         'needs_approval', approval and approver is null, 'approver', approver, 'replay', replay,
         'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context, 'wait', wait,
-        'question', question, 'files', files));
+        'question', question, 'files', files, 'identified_by', identified_by));
     v_decided := devart_private.decide_tool_call(v_call, v_options);
     v_call := v_decided.tool_call;
     v_decision := v_decided.decision;
-    if v_decision is null then
-        return query select 'other_files', null::uuid, null, null, null::uuid, null, occurrence,
-            false, false, false;
+    if v_decision is null
+       or (case when wait is not null then devart_private.wait_for_replays(v_call, v_decision) end)
+    then
+        return query select case when v_decision is null then 'other_files' else 'pending' end,
+            null::uuid, null, null, null::uuid, null, occurrence, false, false, false;
         return;
     end if;
     v_options['instead_of'] := to_jsonb(v_decided.instead_of);

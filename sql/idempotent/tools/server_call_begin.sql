@@ -2,10 +2,11 @@
 
 -- Reserves the price of the call and starts it. Over budget, its task waits as for a model call.
 drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8),
-    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean);
+    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean),
+    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, jsonb, uuid, float8, boolean);
 create or replace function devart_private.pay_for_tool_call(
     p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb, p_service_id uuid,
-    p_hold_seconds float8, p_may_wait boolean
+    p_hold_seconds float8, p_may_wait boolean, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -14,7 +15,7 @@ declare
 begin
     if (v_hold ->> 'admitted')::boolean then
         p_call.id := v_hold ->> 'call_id';
-        return devart_private.write_tool_decision(p_call, p_decision, p_verdicts);
+        return devart_private.write_tool_decision(p_call, p_decision, p_verdicts, p_options);
     elsif v_hold ? 'rate_limit' then
         perform devart_private.note_rate_limited(
             p_call.task_id, p_call.attempt, p_call.digest, v_hold);
@@ -62,7 +63,8 @@ $$;
 
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
--- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running). For a
+-- failed to open one), may_wait, awaited_id (the call_id of an earlier verdict running),
+-- identified_by, abandoned (the client has left) and timed_out (the gateway waits no longer). For a
 -- server with OAuth it also has account, public_url, url_digest and the session's grant_id.
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
@@ -87,6 +89,8 @@ declare
     v_decided record;
     v_decision jsonb;
     v_connect jsonb;
+    v_options jsonb;
+    v_written jsonb;
     v_unknown constant text := format('the server %s has no such tool.', p_server);
     v_problem text;
 begin
@@ -140,14 +144,21 @@ begin
     if p_task_id is not null and p_state ->> 'url_digest' is not null then
         perform devart_private.void_approvals_of_other_urls(v_call, p_state ->> 'url_digest');
     end if;
-    v_decided := devart_private.decide_tool_call(v_call, jsonb_build_object(
+    v_options := jsonb_strip_nulls(jsonb_build_object(
         'needs_approval', v_tool.action = 'ask', 'replay', v_tool.replay,
-        'resumed', p_state -> 'resumed', 'awaited_id', p_state -> 'awaited_id'));
+        'resumed', p_state -> 'resumed', 'awaited_id', p_state -> 'awaited_id',
+        'identified_by', p_state -> 'identified_by'));
+    v_decided := devart_private.decide_tool_call(v_call, v_options);
     v_call := v_decided.tool_call;
     v_decision := v_decided.decision;
     if p_state ->> 'account' is not null and v_decision ->> 'verdict' in ('run', 'ask')
        and not v_decision ? 'changes' then
         v_connect := devart_private.connect_for_call(v_call, p_state);
+        if v_connect ->> 'verdict' = 'busy' then
+            if devart_private.interrupt_enclosing_steps(v_call, p_state) then
+                v_connect := devart_private.connect_for_call(v_call, p_state);
+            end if;
+        end if;
         if v_connect ->> 'verdict' <> 'connect' or v_decision ->> 'verdict' = 'run'
            and v_connect -> 'grant_id' is distinct from p_state -> 'grant_id' then
             return v_connect;
@@ -164,10 +175,19 @@ begin
         v_call.connection_id := v_connect ->> 'connection_id';
     end if;
     if v_decision ->> 'verdict' = 'ask' then
-        return devart_private.as_devart(
-            'select devart_private.write_tool_decision(
-                 jsonb_populate_record(null::devart.tool_calls, $1 -> 0), $1 -> 1, null)',
-            jsonb_build_array(v_call, v_decision));
+        if devart_private.wait_for_replays(v_call, v_decision)
+           and not p_state @> '{"timed_out": true}' and not p_state @> '{"abandoned": true}' then
+            return '{"verdict": "busy"}';
+        end if;
+        loop
+            v_written := devart_private.as_devart(
+                'select devart_private.write_tool_decision(
+                     jsonb_populate_record(null::devart.tool_calls, $1 -> 0), $1 -> 1, null)',
+                jsonb_build_array(v_call, v_decision));
+            exit when v_written ->> 'verdict' <> 'busy';
+            exit when not devart_private.interrupt_enclosing_steps(v_call, p_state);
+        end loop;
+        return v_written;
     elsif v_decision ->> 'verdict' <> 'run' then
         return devart_private.write_tool_decision(v_call, v_decision, v_decided.verdicts);
     elsif not p_state @> '{"connected": true}' then
@@ -175,6 +195,6 @@ begin
     end if;
     return devart_private.pay_for_tool_call(
         v_call, v_decision, v_decided.verdicts, v_tool.id, (p_state ->> 'hold_seconds')::float8,
-        p_state @> '{"may_wait": true}');
+        p_state @> '{"may_wait": true}', v_options);
 end
 $$;

@@ -80,10 +80,28 @@ begin
 end
 $$;
 
+-- A decision, or null for none, as an Answer of pg_devart/core/src/tool_call/facts.rs.
+-- p_last_effect_at is null if the tool has not run.
+create or replace function devart_private.answer_facts(
+    p_answer devart.approvals, p_last_effect_at timestamptz
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return jsonb_build_object(
+        'id', p_answer.id, 'is_approved', p_answer.status is not distinct from 'APPROVED',
+        'is_consumed', p_answer.consumed_at is not null,
+        'objections', p_answer.detail -> 'policies',
+        'chose_earlier_run', p_answer.detail -> 'repeats' is not null
+            and p_answer.decision is not distinct from 'reject',
+        'is_overtaken', p_last_effect_at is not null and p_last_effect_at > p_answer.decided_at);
+end
+$$;
+
 -- The decision that still applies to the call's request of a kind: approval, confirmation or
--- policies. The kind grant approves the call by a standing grant, if there is one.
+-- policies.
 create or replace function devart_private.answer_about_call(p_call devart.tool_calls, p_kind text)
-returns jsonb language plpgsql
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_request devart.approvals := devart_private.tool_approval_request(p_call, p_kind);
@@ -94,8 +112,7 @@ begin
         -- A rejection stands even if the quorum has been raised since.
         v_request.quorum := 1;
     end if;
-    v_answer := case p_kind when 'grant' then devart_private.answer_by_grant(v_request)
-        else devart_private.answer_to(v_request) end;
+    v_answer := devart_private.answer_to(v_request);
     if v_answer.id is null and p_kind = 'approval' then
         -- A rejection that the conversation builds on still applies after a manual retry and in a
         -- fork.
@@ -108,13 +125,8 @@ begin
     end if;
     if v_answer.id is null
        or p_kind = 'policies' and v_answer.status = 'APPROVED' and v_answer.quorum < v_quorum then
-        return '{}';
+        return devart_private.answer_facts(null, null);
     end if;
-    return jsonb_build_object(
-        'id', v_answer.id, 'is_approved', v_answer.status = 'APPROVED',
-        'is_consumed', v_answer.consumed_at is not null,
-        'objections', v_answer.detail -> 'policies',
-        'chose_earlier_run', v_answer.detail ? 'repeats' and v_answer.decision = 'reject',
-        'is_overtaken', devart_private.last_effect_at(p_call) > v_answer.decided_at);
+    return devart_private.answer_facts(v_answer, devart_private.last_effect_at(p_call));
 end
 $$;

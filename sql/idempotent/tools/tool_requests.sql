@@ -13,6 +13,7 @@ begin
     return (
         with decided as (
             select w.created_at, w.asked_by, w.tool, w.attempt,
+                a.detail ->> 'reason' = 'by_code' as is_by_code,
                 a.consumed_at is not null or exists (
                     select from devart.tool_calls c
                     where c.task_id = w.task_id and c.digest = w.digest
@@ -24,7 +25,7 @@ begin
               and a.created_at > (select devart_private.other_work_since(p_call.task_id))
               and case when a.detail ? 'repeats' and a.decision in ('approve', 'reject')
                   -- Such a decision can also apply to another call, or follow a transient failure.
-                  then a.decision = 'reject'
+                  then (a.decision = 'reject' or a.detail ->> 'reason' = 'by_code')
                       and coalesce(a.detail ->> 'reason', '') not in ('failed', 'restarted')
                       and not exists (
                           select from devart.tool_calls c
@@ -42,7 +43,8 @@ begin
               and c.outcome in ('running', 'succeeded') and c.route <> 'embeddings'
         )
         select count(*) from unused u
-        where case when exists (select from calls c where c.id = u.asked_by)
+        where case when u.is_by_code then u.tool = p_call.tool
+            when exists (select from calls c where c.id = u.asked_by)
             then u.tool = p_call.tool and (select devart_private.calls_to_come(p_call)) < (
                 select count(*) from unused o
                 where o.tool = u.tool and o.asked_by in (select c.id from calls c))

@@ -30,6 +30,16 @@ def test_one_client_serves_the_attempts_before_and_after_an_approval(agent: Agen
     assert (len(case.requests), case.runs) == (3, {"first": 1, "post": 1})
 
 
+def test_a_delegated_post_asks_from_inside_its_tool(agent: Agent, world: World) -> None:
+    api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "ask"})
+    inner = Case([["first"], ["post"]])
+    world.cases[inner.id] = inner
+    outer = Case([[inner.id]])
+    [approval] = agent.finish(agent.submit(outer))
+    assert approval["action"].startswith("mail/post ")
+    assert (len(outer.requests), len(inner.requests), inner.runs) == (2, 3, {"first": 1, "post": 1})
+
+
 def test_a_script_that_is_killed_under_the_runner_is_replayed(world: World, folder: Path) -> None:
     api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "allow"})
     runner = [os.environ["DEVART_TEST_CLI"], "agent", "run", "--tools", "time,mail"]

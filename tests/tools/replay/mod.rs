@@ -2,6 +2,7 @@
 //! model rewords every tool call.
 
 mod answers;
+mod by_code;
 mod conversation;
 mod forks;
 mod gemini;
@@ -10,6 +11,7 @@ mod hidden_context;
 mod in_place;
 mod lists;
 mod matching;
+mod nested;
 mod policies;
 mod questions;
 mod random;

@@ -2,6 +2,7 @@
 
 use devart_tests::in_two_sizes;
 
+use super::by_code::email;
 use super::*;
 use crate::support::dice::{self, Dice};
 use crate::tools::policies::set_policies;
@@ -96,6 +97,44 @@ async fn play(
     anyhow::bail!("the task did not end in 30 attempts")
 }
 
+/// Runs a handler that sends two emails itself, in any order. Each has a new uuid in some attempts.
+/// Returns how often a user let a repeated call run.
+async fn play_code(attempt: &mut Attempt<'_>, dice: &mut Dice) -> Result<u64> {
+    let (mut allowed, mut faults) = (0, 3);
+    let mut emails = ["ada", "bob"].map(|to| (to, email(to)));
+    'attempt: for _ in 0..30 {
+        for (to, arguments) in &mut emails {
+            if dice.roll(3) > 0 {
+                *arguments = email(to);
+            }
+            if attempt.call("send_email", arguments).await?.is_none() {
+                let runs_again = allowed < 2 && dice.roll(3) == 0;
+                allowed += u64::from(runs_again);
+                attempt
+                    .decide(if runs_again {
+                        "run_again"
+                    } else {
+                        "use_earlier"
+                    })
+                    .await?;
+                continue 'attempt;
+            }
+        }
+        if faults == 0 {
+            queue::complete(&attempt.world.db.owner, &attempt.claim).await?;
+            assert_eq!(attempt.status().await?, "DONE");
+            return Ok(allowed);
+        }
+        faults -= 1;
+        emails.rotate_left(dice.roll(2) as usize);
+        match dice.roll(3) {
+            0 => attempt.crash().await?,
+            fault => attempt.fail(fault == 1).await?,
+        }
+    }
+    anyhow::bail!("the task did not end in 30 attempts")
+}
+
 in_two_sizes!(
     no_effect_repeats_without_a_decision_and_every_task_ends,
     6,
@@ -104,6 +143,11 @@ in_two_sizes!(
 async fn no_effect_repeats_without_a_decision_and_every_task_ends(tasks: usize) -> Result<()> {
     let world = start().await?;
     let mut dice = Dice::new(dice::seed("replay")?);
+    for _ in 0..tasks / 2 {
+        let mut attempt = Attempt::first(&world, false).await?;
+        let allowed = play_code(&mut attempt, &mut dice).await?;
+        assert_eq!(attempt.counts().await?[1], 2 + allowed);
+    }
     for task in 0..tasks + tasks / 2 {
         let has_policies = task >= tasks;
         if has_policies {

@@ -17,7 +17,6 @@ from typing import Any, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
 from devart._core import arguments
-from devart._core.child_keys import check_times, derived_key
 from devart._core.errors import Conflict, DevartError, ServerError
 from devart._core.events import refuse_in_event_loop
 from devart._core.json_form import Hook, json_form, marked
@@ -36,6 +35,7 @@ from devart._money.late_settlements import LateSettlements
 from devart._money.money import Money
 from devart._sandbox.sandboxes import Sandboxes
 from devart._steps.approvals import Approvals
+from devart._steps.child_keys import child_without_key
 from devart._streams.streams import Streams, flush_stream_before
 from devart._tools.tools import Tools
 from devart._transport.answers import read_answer
@@ -508,17 +508,18 @@ class Client(
             body["files"] = list(uploads)
         # A lost answer is asked for again, so there is a key in any case.
         arguments.idempotency_key("key", key)
-        name = None if key is None else f"child-{parent.id if parent else None}-{key}"
+
+        def create(name: str | None) -> TaskRecord:
+            headers = _key("key, prefixed with the parent's id,", name)
+            if traceparent := traceparent_for_child(parent):
+                headers["traceparent"] = traceparent
+            read = TaskRecord.from_json
+            child: TaskRecord = self._call("POST", "/api/tasks", body, headers=headers, read=read)
+            return child
+
         if key is None and parent is not None:
-            name = derived_key(parent, content)
-        headers = _key("key, prefixed with the parent's id,", name)
-        if traceparent := traceparent_for_child(parent):
-            headers["traceparent"] = traceparent
-        read = TaskRecord.from_json
-        child: TaskRecord = self._call("POST", "/api/tasks", body, headers=headers, read=read)
-        if key is None and parent is not None:
-            check_times(parent, content, child)
-        return child
+            return child_without_key(self, parent, content, create)
+        return create(None if key is None else f"child-{parent.id if parent else None}-{key}")
 
     def task(self, task_id: str) -> TaskRecord:
         """Read a task that this agent claimed or created, for example to get a child's result.

@@ -75,6 +75,12 @@ const words: Record<string, (it: Payload) => Told> = {
     more: text(it.reason),
     ...about("run", it.run_id),
   }),
+  possible_repeat: (it) => ({
+    state: "person",
+    title: `A task may have repeated a call of ${text(it.tool)}`,
+    more: text(it.message),
+    ...about("task", it.task_id),
+  }),
   schedule_failed: (it) => ({
     state: "failed",
     title: `The schedule ${text(it.schedule)} could not start a run`,

@@ -2,27 +2,32 @@
 //! A run is one execution of a tool.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+/// The reason of an unreplayed run if code, and not a model, makes the call.
+const BY_CODE: &str = "by_code";
+
 /// An earlier run that the call may repeat.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Run {
     pub id: String,
     /// Why it is suspect. `None` for a run of an earlier attempt that this one has not replayed.
     pub reason: Option<String>,
-    /// The number of arguments that it shares with the call.
+    /// The number of fields that it shares with the call.
     pub similarity: u32,
     /// Whether a tool server is still running it.
     pub is_in_flight: bool,
     /// Newest first.
+    #[serde(default)]
     pub decisions: Vec<Decision>,
 }
 
 /// A user's answer to a question that showed this run beside some call.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Decision {
     pub approval_id: String,
     /// The shown call was to run too. Otherwise it was to get the run's result.
@@ -30,6 +35,10 @@ pub struct Decision {
     pub is_consumed: bool,
     /// Whether the shown call is the present one.
     pub is_about_call: bool,
+    /// For a call by code: whether it is the shown one, apart from what varies between attempts.
+    pub is_about_variant: bool,
+    /// Whether this run was shown as the most similar one.
+    pub is_about_run: bool,
     pub shown: Shown,
     /// How the present call differs: for an approval from the run, and otherwise from the shown
     /// call.
@@ -40,8 +49,8 @@ pub struct Decision {
 }
 
 /// How the shown call related to the most similar run.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Shown {
     pub similarity: u32,
     pub has_reason: bool,
@@ -73,7 +82,7 @@ pub enum Verdict<'a> {
 pub fn judge(runs: &[Run]) -> Verdict<'_> {
     let open = runs
         .iter()
-        .map(|run| (run, run.decisions.iter().find(|it| applies(it, run))))
+        .map(|run| (run, decision_about(run)))
         .filter(|(_, decision)| !decision.is_some_and(|it| it.is_approved));
     let best = open.min_by_key(|(run, decision)| (Reverse(run.similarity), decision.is_none()));
     let Some((run, decision)) = best else {
@@ -94,6 +103,34 @@ pub fn judge(runs: &[Run]) -> Verdict<'_> {
             reason,
         },
     }
+}
+
+/// The answers that a call by code uses up if it runs, since each covers one call.
+pub fn used_answers(runs: &[Run]) -> BTreeSet<&str> {
+    let by_code = runs.iter().filter(|it| is_by_code(it));
+    let decisions = by_code.filter_map(decision_about);
+    decisions.map(|it| it.approval_id.as_str()).collect()
+}
+
+fn is_by_code(run: &Run) -> bool {
+    run.reason.as_deref() == Some(BY_CODE)
+}
+
+fn decision_about(run: &Run) -> Option<&Decision> {
+    run.decisions.iter().find(|it| match is_by_code(run) {
+        true => applies_to_code(it),
+        false => applies(it, run),
+    })
+}
+
+/// Code does not reword its calls, so an answer covers only the call that was shown. It lets that
+/// call run once, or gives it the result of the run that was shown.
+fn applies_to_code(decision: &Decision) -> bool {
+    let is_usable = match decision.is_approved {
+        true => !decision.is_consumed,
+        false => decision.is_about_run,
+    };
+    is_usable && (decision.is_about_call || decision.is_about_variant)
 }
 
 /// A decision about a call to Bob says nothing about a call to Ada, so it applies only if the case

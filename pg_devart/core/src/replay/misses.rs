@@ -19,8 +19,13 @@ pub const NOT_IDENTIFYING: [&str; 8] = [
     "safety_identifier",
 ];
 
-/// The system prompt is the cause only if nothing else has changed.
-const SYSTEM: [&str; 3] = ["system", "instructions", "systemInstruction"];
+/// The members with a system prompt. It is the cause only if nothing else has changed.
+pub(super) const SYSTEM: [&str; 4] = [
+    "system",
+    "instructions",
+    "systemInstruction",
+    "system_instruction",
+];
 
 /// The first difference of two requests.
 #[derive(Debug, PartialEq, Eq, Serialize)]

@@ -135,7 +135,23 @@ impl Times {
         }
     }
 
-    fn readings(&self, word: &str) -> Readings {
+    /// The date of the period that is written in full at this word: in digits, which a time may
+    /// follow, or as a day with its month.
+    pub(super) fn date_at(&self, words: &[&str], at: usize) -> Option<NaiveDate> {
+        let word = words[at];
+        let is_written = |texts: &[String; DATE_FORMATS]| {
+            word.contains(&texts[0])
+                || texts[..DAYS.start].iter().any(|it| it == word)
+                || texts[DAYS].iter().any(|it| it == word)
+                    && self.readings_at(words, at) != Readings::default()
+        };
+        self.dates
+            .iter()
+            .find(|it| is_written(&it.1))
+            .map(|it| it.0)
+    }
+
+    pub(super) fn readings(&self, word: &str) -> Readings {
         let mut readings = Readings::default();
         for (_, texts, zones) in &self.dates {
             for (reading, _) in readings.iter_mut().zip(texts).filter(|it| it.1 == word) {

@@ -1,9 +1,10 @@
-//! Recognizes a request that equals a recorded one, except that each states its own date or time.
+//! Recognizes a request that equals a recorded one, except for the date or time in its system
+//! prompt. A date in any other message says what to work on.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::lenient;
-use super::misses::NOT_IDENTIFYING;
+use super::misses::{NOT_IDENTIFYING, SYSTEM};
 use super::present::{CLOCK, Times, UNIX_TIME};
 use super::requests::Periods;
 
@@ -13,11 +14,31 @@ pub fn differs_only_in_time(recorded: &str, request: &str, periods: Periods) -> 
         let mut request = lenient::parse(json);
         let members = request.as_object_mut()?;
         members.retain(|name, _| !NOT_IDENTIFYING.contains(&name.as_str()));
-        Some(request)
+        let prompts = take_system_prompts(members);
+        Some((request, prompts))
     }) else {
         return false;
     };
-    is_same(&old, &new, &[periods.old, periods.new].map(Times::of))
+    old.0 == new.0 && is_same(&old.1, &new.1, &[periods.old, periods.new].map(Times::of))
+}
+
+/// Returns the system prompts of a request in the format of any API, and leaves null in their place.
+fn take_system_prompts(request: &mut Map<String, Value>) -> Value {
+    let is_system = |it: &Value| matches!(it["role"].as_str(), Some("system" | "developer"));
+    let mut prompts = Vec::new();
+    for (name, value) in request {
+        if SYSTEM.contains(&name.as_str()) {
+            prompts.push(value.take());
+        } else if let Value::Array(messages) = value {
+            prompts.extend(
+                messages
+                    .iter_mut()
+                    .filter(|it| is_system(it))
+                    .map(Value::take),
+            );
+        }
+    }
+    prompts.into()
 }
 
 fn is_same(old: &Value, new: &Value, times: &[Times; 2]) -> bool {
@@ -122,22 +143,58 @@ mod tests {
             ("2026-12-31", "2027-01-01 and more", false),
             ("2026-12-31", "", false),
         ] {
-            let request = |text| json!({"messages": [{"content": text}], "user": text});
+            let request =
+                |text| json!({"messages": [{"role": "system", "content": text}], "user": text});
             assert_eq!(matches(&request(old), &request(new)), expected, "{new}");
         }
     }
 
     #[test]
+    fn a_date_outside_the_system_prompt_makes_another_request() {
+        for (request, expected) in [
+            (r#"{"instructions": "DAY", "input": "Write"}"#, true),
+            (
+                r#"{"input": [{"role": "developer", "content": "DAY"}]}"#,
+                true,
+            ),
+            (
+                r#"{"system_instruction": {"parts": [{"text": "DAY"}]}}"#,
+                true,
+            ),
+            (
+                r#"{"instructions": "DAY", "input": "Write for DAY"}"#,
+                false,
+            ),
+            (
+                r#"{"messages": [{"role": "user", "content": "DAY"}]}"#,
+                false,
+            ),
+            (
+                r#"{"messages": [{"role": "tool", "content": "DAY"}]}"#,
+                false,
+            ),
+            (r#"{"contents": [{"parts": [{"text": "DAY"}]}]}"#, false),
+        ] {
+            let on = |day| lenient::parse(&request.replace("DAY", day));
+            assert_eq!(
+                matches(&on("2026-12-31"), &on("2027-01-01")),
+                expected,
+                "{request}"
+            );
+        }
+    }
+
+    #[test]
     fn other_parameters_make_another_request() {
-        let old = json!({"input": ["2026-12-31"], "seed": 1});
+        let old = json!({"system": ["2026-12-31"], "seed": 1});
         assert!(matches(
             &old,
-            &json!({"input": ["2027-01-01"], "seed": 1, "stream": true})
+            &json!({"system": ["2027-01-01"], "seed": 1, "stream": true})
         ));
         for new in [
-            json!({"input": ["2027-01-01"], "seed": 2}),
-            json!({"input": ["2027-01-01"]}),
-            json!({"input": ["2027-01-01", "Go on"], "seed": 1}),
+            json!({"system": ["2027-01-01"], "seed": 2}),
+            json!({"system": ["2027-01-01"]}),
+            json!({"system": ["2027-01-01", "Go on"], "seed": 1}),
             json!(null),
         ] {
             assert!(!matches(&old, &new), "{new}");

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::present::{Period, Present};
 use super::words::{self, Quoted, as_words, without};
-use super::{lenient, messages, passages};
+use super::{lenient, messages, passages, quoted_dates};
 
 const MOST_VALUES: usize = 5;
 
@@ -80,7 +80,11 @@ pub fn compare(record: Record<'_>, request: &str, periods: Periods) -> Differenc
     let mut quoted: Vec<_> = quoted(record, &removed_text).into_iter().collect();
     quoted.sort_by_key(|(_, is_argument)| !is_argument);
     let lost = quoted.into_iter().filter(is_lost).take(MOST_VALUES);
-    let values: Vec<_> = lost.map(|it| it.0).collect();
+    let mut values: Vec<_> = lost.map(|it| it.0).collect();
+    if values.is_empty() {
+        let dates = quoted_dates::lost(record.response, &removed_words, &added_words, periods);
+        values.extend(dates.iter().map(ToString::to_string));
+    }
     let [removed, added] = passages::changed(&removed, &added, &values);
     Difference {
         removed,

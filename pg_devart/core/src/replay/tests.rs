@@ -65,7 +65,9 @@ fn a_number_is_the_current_day_only_within_a_date() {
         ("It is March #. Pay INV-#", false),
     ] {
         let [before, after] = ["5", "7"].map(|day| text.replace('#', day));
-        let found = difference(&before, &after, &json!({"it": before}).to_string());
+        let number = words::as_words(&before);
+        let number = number.split(' ').find(|it| it.contains('5'));
+        let found = difference(&before, &after, &json!({"it": number}).to_string());
         assert_eq!(found.values.is_empty(), is_date, "{text}: {found:?}");
     }
 }
@@ -178,7 +180,7 @@ fn arguments_are_compared_by_value() {
     let before =
         r#"{"a": 1.0, "b": {"x": 1, "y": 2}, "c": 123456789012345678901234567890123, "d": 1}"#;
     let now = r#"{"a": 1, "b": {"y":2,"x":1}, "c": 123456789012345678901234567890124}"#;
-    assert_eq!(arguments::shared(before, now), 2);
+    assert_eq!(arguments::shared(before, now), 3);
     assert_eq!(arguments::shared("[", now), 0);
     let changed = arguments::differing(before, now);
     assert_eq!(changed.len(), 2);
@@ -238,10 +240,12 @@ fn a_call_is_the_recorded_one_another_one_or_in_doubt() {
 #[test]
 fn the_guard_asks_about_the_most_similar_run_that_no_decision_covers() {
     let verdict = |decision: Value| {
-        let runs: Vec<guard::Run> = read(json!([
+        let mut runs = json!([
             {"id": "far", "similarity": 0, "decisions": [decision]},
             {"id": "near", "similarity": 1, "decisions": [decision]},
-        ]));
+        ]);
+        crate::tool_call::older::complete_runs(&mut runs);
+        let runs: Vec<guard::Run> = read(runs);
         let verdict = json!(guard::judge(&runs));
         json!([verdict["verdict"], verdict["closest"]])
     };
@@ -260,5 +264,73 @@ fn the_guard_asks_about_the_most_similar_run_that_no_decision_covers() {
         (json!({"shown": shown(1), "has_other_context": true}), &ask),
     ] {
         assert_eq!(verdict(decision.clone()), *expected, "{decision}");
+    }
+}
+
+#[test]
+fn a_date_that_the_response_quotes_in_full_is_data() {
+    let (day, words) = (["2026-03-05", "2026-03-07"], ["March 5", "March 7"]);
+    let time = ["2026-03-05T14:07:20Z", "2026-03-07T09:41:05Z"];
+    let night = [
+        "On 2026-03-05, book 2026-03-05",
+        "On 2026-03-05, book 2026-03-07",
+    ];
+    for ([before, after], quoted, is_lost) in [
+        (day, "Booked for 2026-03-05.", true),
+        (day, "2026-03-05T19:00", true),
+        (day, "the 5th of March", true),
+        (words, "2026-03-05", true),
+        (time, "2026-03-05", true),
+        (night, "2026-03-05", true),
+        (day, "5 rooms in 2026", false),
+        (words, "5 rooms", false),
+        (time, "Sent on March 5, 2026 at 2:07 pm", false),
+        (["v1 2026-03-05", "v2 2026-03-05"], "2026-03-05", false),
+    ] {
+        let found = difference(before, after, &json!({"it": quoted}).to_string());
+        assert_eq!(!found.values.is_empty(), is_lost, "{before}: {quoted}");
+    }
+}
+
+#[test]
+fn only_two_values_that_differ_identify_other_effects() {
+    let call = |invoice: &Value| json!({"payment": {"invoice": invoice}}).to_string();
+    for (other, path, differs) in [
+        (json!(8), "payment.invoice", true),
+        (json!(8), "payment", true),
+        (json!(8), "invoice", false),
+        (json!(7.0), "payment.invoice", false),
+        (json!("7"), "payment.invoice", false),
+        (json!(null), "payment.invoice", false),
+    ] {
+        let found = arguments::differ_at(&call(&json!(7)), &call(&other), &[path.into()]);
+        assert_eq!(found, differs, "{other} at {path}");
+    }
+}
+
+#[test]
+fn a_variant_of_a_shown_call_differs_only_in_what_had_changed_before() {
+    let call = |text: &str| {
+        let (to, reference) = text.split_once(' ').expect("two fields");
+        json!({"payments": [{"to": to, "reference": reference}]}).to_string()
+    };
+    // Whether the answers "use the earlier result" and "run again" cover the call.
+    for (shown, now, covers) in [
+        ("ada 2222bbbb-22", "ada 3333cccc-33", [true, true]),
+        (
+            "ada 2026-03-05T14:07:20.5Z",
+            "ada 2026-03-07T09:41:05.25Z",
+            [true, true],
+        ),
+        ("ada 1772719640.25", "ada 1772876465.5", [true, true]),
+        ("ada 2222bbbb-22", "bob 3333cccc-33", [false, false]),
+        ("bob 2222bbbb-22", "bob 3333cccc-33", [true, true]),
+        ("bob 2222bbbb-22", "eve 3333cccc-33", [true, false]),
+        ("bob 2222bbbb-22", "bob 1111aaaa-11", [true, false]),
+        ("ada 125000.00", "ada 925000.00", [true, false]),
+    ] {
+        let [run, shown, now] = ["ada 1111aaaa-11", shown, now].map(call);
+        let found = [false, true].map(|it| arguments::is_variant(&run, &shown, &now, it));
+        assert_eq!(found, covers, "{shown} {now}");
     }
 }

@@ -104,20 +104,30 @@ fn end_word(words: &mut String) {
 /// and each word that contains a digit or an `@`.
 pub fn quoted_values(response: &str) -> Quoted {
     let mut quoted = Quoted::new();
+    visit_response(response, &mut |text, is_argument| {
+        add_words(text, &mut quoted);
+        if is_argument && text.chars().count() <= LONGEST_VALUE {
+            quoted.insert(text.to_owned(), true);
+        }
+    });
+    quoted
+}
+
+/// Visits each text of a response, with whether it is an argument value of a tool call.
+pub fn visit_response(response: &str, visit: &mut dyn FnMut(&str, bool)) {
     walk_text(&lenient::readable(response), 0, &mut |json| {
         let members = lenient::members(json);
         let member = |name: &str| members.get(name).map(|it| it.get());
         for text in ["text", "content"].map(member).into_iter().flatten() {
-            add_words(&string(text).unwrap_or_default(), &mut quoted);
+            visit(&string(text).unwrap_or_default(), false);
         }
         if !members.contains_key("name") {
             return;
         }
         for arguments in ["arguments", "input", "args"].map(member) {
-            add_arguments(arguments.unwrap_or_default(), &mut quoted);
+            visit_arguments(arguments.unwrap_or_default(), visit);
         }
     });
-    quoted
 }
 
 /// Adds each word that contains a digit or an `@`.
@@ -136,17 +146,14 @@ pub fn has_digit_or_at(text: &str) -> bool {
 }
 
 /// OpenAI's APIs wrap the arguments in a string.
-fn add_arguments(json: &str, quoted: &mut Quoted) {
+fn visit_arguments(json: &str, visit: &mut dyn FnMut(&str, bool)) {
     let wrapped = string(json).filter(|it| serde_json::from_str::<&RawValue>(it).is_ok());
     let json = lenient::readable(wrapped.as_deref().map_or(json, str::trim));
     walk_text(&json, 0, &mut |json| {
         // A number keeps its digits: 150.10 is not found as 150.1.
         let is_number = json.starts_with(|it: char| it.is_ascii_digit() || it == '-');
         if let Some(value) = string(json).or_else(|| is_number.then(|| json.to_owned())) {
-            add_words(&value, quoted);
-            if value.chars().count() <= LONGEST_VALUE {
-                quoted.insert(value, true);
-            }
+            visit(&value, true);
         }
     });
 }

@@ -1,5 +1,7 @@
 //! The decisions of users and customers that a call needs apart from policies.
 
+use std::collections::BTreeSet;
+
 use super::facts::Answer;
 use super::{Decision, Fact, Facts, Permit, Question, Refusal, Source, Stage, need, objections};
 use crate::replay::guard::{self, Verdict};
@@ -17,26 +19,28 @@ pub fn first_run(facts: &Facts) -> Stage<'_, Permit<'_>> {
     }
     let answer = need(&facts.approval, Fact::Approval)?;
     let is_overtaken = answer.is_approved && answer.is_overtaken;
+    let mut consumes = BTreeSet::new();
     if is_guarded && (answer.id.is_none() || answer.chose_earlier_run || is_overtaken) {
-        guard_repetition(facts)?;
+        consumes = guard_repetition(facts)?;
     }
     let approval_id = match approved(answer)?.filter(|_| !answer.is_consumed) {
         None if is_needed => need(&facts.grant, Fact::Grant)?.id.as_deref(),
         unused => unused,
     };
+    consumes.extend(approval_id);
     Ok(Permit {
         question: (is_needed && approval_id.is_none()).then_some(Question::Approval),
         approval_id,
-        consumes: Vec::from_iter(approval_id),
+        consumes: Vec::from_iter(consumes),
         ..Permit::default()
     })
 }
 
-/// Stops a `once` call that may repeat another.
-fn guard_repetition(facts: &Facts) -> Stage<'_, ()> {
+/// Stops a `once` call that may repeat another. Otherwise returns the answers that it uses up.
+fn guard_repetition(facts: &Facts) -> Stage<'_, BTreeSet<&str>> {
     let runs = need(&facts.suspects, Fact::Suspects)?;
     let decision = match guard::judge(runs) {
-        Verdict::Run => return Ok(()),
+        Verdict::Run => return Ok(guard::used_answers(runs)),
         Verdict::Ask {
             closest,
             repeats,

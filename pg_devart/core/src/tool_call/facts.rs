@@ -1,5 +1,4 @@
-//! What the database knows about a tool call. A missing flag is false, and an unknown one is an
-//! error.
+//! What the database knows about a tool call. A flag that is missing or unknown is an error.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -18,7 +17,7 @@ pub struct Facts {
     pub(super) approval: Option<Answer>,
     /// The runs that the call may repeat, oldest first.
     pub(super) suspects: Option<Vec<guard::Run>>,
-    /// An approval by a standing grant. Loading it uses the grant.
+    /// An approval by a standing grant.
     pub(super) grant: Option<Answer>,
     pub(super) second_run: Option<SecondRun>,
     pub(super) confirmation: Option<Answer>,
@@ -26,8 +25,8 @@ pub struct Facts {
     pub(super) objections: Option<Vec<Objection>>,
 }
 
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Call {
     pub has_task: bool,
     pub is_once: bool,
@@ -40,7 +39,7 @@ pub struct Call {
 }
 
 #[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(deny_unknown_fields)]
 pub struct Record {
     /// How the call differs from a recorded call with the same arguments.
     pub changes: Option<Value>,
@@ -56,8 +55,8 @@ pub struct Record {
 }
 
 /// The call's latest outcome, if that is a denial.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Denial {
     pub id: String,
     pub is_of_other_response: bool,
@@ -66,8 +65,8 @@ pub struct Denial {
     pub has_later_effect: bool,
 }
 
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Run {
     pub id: String,
     pub outcome: Outcome,
@@ -82,19 +81,18 @@ pub struct Run {
     pub is_stale_error: bool,
 }
 
-#[derive(Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
     Running,
     Succeeded,
     Failed,
-    #[default]
     Unknown,
 }
 
-/// All but the first of these are loaded only for a `once` call.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+/// All but the first of these are false unless the call is `once`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Task {
     /// It has an earlier attempt or a fork, or is one.
     pub has_record: bool,
@@ -105,8 +103,8 @@ pub struct Task {
 }
 
 /// The decision about a request. Without an id, there is none that still applies.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Answer {
     pub id: Option<String>,
     pub is_approved: bool,
@@ -116,19 +114,20 @@ pub struct Answer {
     /// The tool has run since the decision.
     pub is_overtaken: bool,
     /// The objections that the request showed.
+    #[serde(default)]
     pub objections: Vec<Objection>,
 }
 
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct SecondRun {
     pub is_allowed: bool,
     /// The note of an approver who did not allow it.
     pub note: Option<String>,
 }
 
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Policies {
     /// The call's last run, if the task was suspended inside it.
     pub suspended_id: Option<String>,

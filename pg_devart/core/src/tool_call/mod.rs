@@ -15,6 +15,7 @@ mod approval;
 mod decision;
 mod facts;
 mod objections;
+pub mod older;
 mod record;
 #[cfg(test)]
 mod tests;

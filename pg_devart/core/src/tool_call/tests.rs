@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use super::decide;
+use super::{Facts, decide, older};
 
 /// Decides as the database does. A fact that `known` lacks is empty, and `call` has a task.
 fn decision(known: &Value) -> Value {
@@ -8,6 +8,7 @@ fn decision(known: &Value) -> Value {
         json!({"call": known["call"], "record": known.get("record").unwrap_or(&json!({}))});
     loaded["call"]["has_task"] = json!(true);
     loop {
+        older::complete_facts(&mut loaded);
         let facts = serde_json::from_value(loaded.clone()).expect("facts");
         let decision = json!(decide(&facts));
         let Some(fact) = decision["fact"].as_str() else {
@@ -196,4 +197,35 @@ fn an_objection_that_the_approver_did_not_see_asks_again() {
         });
         assert_eq!(decision(&known)["verdict"], verdict, "{known}");
     }
+}
+
+#[test]
+fn an_answer_about_a_call_by_code_covers_one_call() {
+    let once = json!({"is_once": true});
+    let with = |flags: &str| {
+        let mut answer: Value = flags.split(' ').map(|it| (it, true)).collect();
+        answer["approval_id"] = json!("a");
+        let run = json!({"reason": "by_code", "decisions": [answer]});
+        json!({"task": {"has_record": true}, "suspects": [run]})
+    };
+    let asks = "ask repetition";
+    check(json!([
+        [once, with("is_approved is_about_variant"), "run a"],
+        [once, with("is_approved is_about_variant is_consumed"), asks],
+        [once, with("is_approved is_about_run"), asks],
+        [once, with("is_about_variant is_about_run"), "replay took_effect"],
+        [once, with("is_about_variant"), asks],
+        [once, with("is_about_run"), asks],
+        [{"is_once": true, "needs_approval": true}, with("is_approved is_about_variant"), "ask approval"],
+    ]));
+}
+
+#[test]
+fn a_missing_flag_is_an_error() {
+    let mut facts = json!({"call": {}, "approval": {}});
+    older::complete_facts(&mut facts);
+    let answer = facts["approval"].as_object_mut().expect("an object");
+    answer.remove("is_overtaken");
+    let error = serde_json::from_value::<Facts>(facts).expect_err("an error");
+    assert_eq!(error.to_string(), "missing field `is_overtaken`");
 }

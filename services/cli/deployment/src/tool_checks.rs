@@ -1,4 +1,4 @@
-//! The tool server checks of `devart doctor`.
+//! The checks of tools and tool servers in `devart doctor`.
 
 use devart_common::output;
 use sqlx::PgConnection;
@@ -12,8 +12,36 @@ const CONNECT_ERRORS: &str = "
         where g.online_until > now() and s.id = any (g.tool_server_ids))
     order by s.name";
 
-/// Finds the servers at which the latest attempt to connect an account failed.
+const ONLY_ALERTS: &str = r#"select devart_private.setting('repeats_by_code') = '"alert"'"#;
+
+/// Checks the tool servers, and the guard against repeated effects.
 pub async fn run(db: &mut PgConnection) -> Vec<Check> {
+    let mut checks = connect_errors(db).await;
+    let only_alerts = sqlx::query_scalar(ONLY_ALERTS).fetch_one(db).await;
+    let (what, mend) = match only_alerts {
+        Ok(Some(true)) => (
+            "a call by code that may repeat an earlier one runs, and only sends an alert"
+                .to_owned(),
+            "devart settings set repeats_by_code ask    (first fix the tools that alerts name)",
+        ),
+        Ok(_) => return checks,
+        Err(error) => (
+            format!("not checked: {error}"),
+            "connect as the database's owner",
+        ),
+    };
+    checks.push(Check {
+        what: "once tools",
+        finding: Finding::Hint {
+            what,
+            mend: mend.to_owned(),
+        },
+    });
+    checks
+}
+
+/// Finds the servers at which the latest attempt to connect an account failed.
+async fn connect_errors(db: &mut PgConnection) -> Vec<Check> {
     let hint = |what, mend: &str| Check {
         what: "tool servers",
         finding: Finding::Hint {

@@ -68,7 +68,10 @@ impl Call {
         let canonical = json!(arguments).to_string();
         let (mut session, started) = (server.session(caller, None), Instant::now());
         let mut state = self.state().await?;
+        state.identified_by = server.config.identified_by.get(&tool).cloned();
         let error = loop {
+            state.abandoned = self.abandoned.is_cancelled();
+            state.timed_out = started.elapsed() >= server.timeout;
             state.connected = session.is_some();
             state.may_wait = started.elapsed() < LIMIT_WAIT.min(self.gateway.hold_wait);
             let verdict = server
@@ -107,7 +110,7 @@ impl Call {
                          {approval_id}. Stop now, and repeat this call when the task continues."
                     );
                 }
-                Verdict::Busy if started.elapsed() < server.timeout => {
+                Verdict::Busy if !state.timed_out => {
                     tokio::time::sleep(POLL_INTERVAL).await;
                 }
                 Verdict::Busy => {

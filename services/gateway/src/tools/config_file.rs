@@ -34,6 +34,9 @@ pub struct ServerConfig {
     /// Whether the server's results are untrusted input.
     pub untrusted: bool,
     pub replay: Option<bool>,
+    /// The arguments that identify the effect of each tool.
+    #[serde(rename = "identifiedBy")]
+    pub identified_by: BTreeMap<String, Vec<String>>,
     #[serde(skip)]
     pub oauth: Option<OAuthConfig>,
     r#type: String,
@@ -137,7 +140,8 @@ impl ServerConfig {
         let mut server = Self::deserialize(normalized(entry.clone())).map_err(|_| {
             anyhow!(
                 "has a value of the wrong type: args is a list of strings, env and headers map \
-                 names to strings, and untrusted and replay are true or false"
+                 names to strings, identifiedBy maps tools to lists of strings, and untrusted and \
+                 replay are true or false"
             )
         })?;
         ensure!(

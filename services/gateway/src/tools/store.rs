@@ -28,6 +28,11 @@ pub struct CallState {
     pub tags: Tags,
     pub connected: bool,
     pub may_wait: bool,
+    /// The client has stopped waiting.
+    pub abandoned: bool,
+    /// The gateway does not ask again after the verdict `Busy`.
+    pub timed_out: bool,
+    pub identified_by: Option<Vec<String>>,
     pub connect_error: Option<String>,
     pub awaited_id: Option<Uuid>,
     pub account: Option<&'static str>,

@@ -50,7 +50,8 @@ async def await_reply(case: str, text: str) -> str:
 
 async def delegate(ctx: RunContextWrapper[Context], case: str, text: str) -> str:
     """Ask another agent."""
-    return str((await Runner.run(wrapped, case, context=ctx.context)).final_output)
+    agent = wrapped.clone(mcp_servers=[servers["mail"]])
+    return str((await Runner.run(agent, case, context=ctx.context)).final_output)
 
 
 def show_error(_: object, error: Exception) -> str:

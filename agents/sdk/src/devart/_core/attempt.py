@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import heapq
 import itertools
 import os
 import threading
@@ -17,10 +18,17 @@ _enclosing: ContextVar[tuple[Work, ...]] = ContextVar("devart_enclosing", defaul
 class _Numbering:
     def __init__(self) -> None:
         self._occurrences: dict[bytes, Iterator[int]] = {}
+        self._unused: dict[bytes, list[int]] = {}
 
     def next_occurrence(self, digest: bytes) -> int:
         """Return the number of a tool call or a child among those with the same digest."""
+        with contextlib.suppress(KeyError, IndexError):
+            return heapq.heappop(self._unused[digest])
         return next(self._occurrences.setdefault(digest, itertools.count(1)))
+
+    def release_occurrence(self, digest: bytes, number: int) -> None:
+        """Let `next_occurrence` return a number again."""
+        heapq.heappush(self._unused.setdefault(digest, []), number)
 
 
 class Attempt(_Numbering):

@@ -40,9 +40,17 @@ class Present:
             and self._from <= number - time.monotonic() + self._now <= self._to
         )
 
-    def masked(self, text: str) -> str:
-        """Return a text with a placeholder for each current ISO date, time or Unix time."""
-        text = TIME.sub(lambda it: "<now>" if self._has_match(*it.groups()) else it[0], text)
+    def masked(self, text: str, *, dates: bool = False) -> str:
+        """Return a text with a placeholder for each current ISO time or Unix time.
+
+        A date without a time is usually data, and is replaced only with `dates`.
+        """
+
+        def mask(match: re.Match[str]) -> str:
+            is_kept = match[0] == match[1] and not dates
+            return "<now>" if not is_kept and self._has_match(*match.groups()) else match[0]
+
+        text = TIME.sub(mask, text)
         return _UNIX_TIME.sub(lambda it: "<now>" if self.has_number(float(it[0])) else it[0], text)
 
     def _has_match(

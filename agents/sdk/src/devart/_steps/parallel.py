@@ -29,7 +29,7 @@ class Busy(StepRefused):
 
 
 class Pending(StepRefused):
-    """A tool call waits in place for an approval."""
+    """A tool call waits in place for an approval, or for the replay of parallel calls."""
 
 
 def suspending(task: Task[Any], request: Callable[[], _T]) -> _T:

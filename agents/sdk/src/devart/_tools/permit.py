@@ -31,7 +31,11 @@ _log = get_logger("devart.tools")
 _NEWER = "tools that wait, or whose types and context are replayed"
 _NEWEST = "comparing the contexts of tool calls, and tools that fail without an effect"
 _FILES = "warning approvers of files that a sandbox lacks"
-_DEFAULTS = "showing the defaults of Pydantic models to policies and approvers"
+# The fields that a call can do without.
+_OPTIONAL = {
+    "full_arguments": "showing the defaults of Pydantic models to policies and approvers",
+    "identified_by": "the option identified_by of tools",
+}
 
 
 class Permit:
@@ -41,7 +45,7 @@ class Permit:
         client: the agent's client.
         task: the task that makes the call.
         request: the call's `tool`, `arguments`, `effect`, `approval`, and perhaps `approver`,
-            `full_arguments`, `question` and `untrusted`.
+            `full_arguments`, `identified_by`, `question` and `untrusted`.
         wait: seconds to wait in place for an approval.
         replay: whether a later attempt replays the call.
         workspace: whether the call is replayed only with the same files.
@@ -92,10 +96,12 @@ class Permit:
             raise
         finally:
             verdict = self.response.get("verdict")
-            if self.work.is_pending and verdict != "pending":
+            # Without an approval, it waits for parallel replays and must not hold them up.
+            is_pending = verdict == "pending" and self.response.get("approval_id") is not None
+            if self.work.is_pending and not is_pending:
                 self._attempt.finished += 1
-            self.work.is_pending = verdict == "pending"
-            if verdict not in ("run", "pending"):
+            self.work.is_pending = is_pending
+            if verdict != "run" and not is_pending:
                 self.work.withdraw()
         if verdict == "pending":
             raise Pending(f"tool {self.tool} is waiting for approval")
@@ -185,9 +191,10 @@ class Permit:
             try:
                 return self._client._call("POST", path, body)
             except InvalidArgument as refusal:
-                if "full_arguments" in body and "unknown field `full_arguments`" in refusal.detail:
-                    self._client._newer_api.lacks(_DEFAULTS, refusal)
-                    body = {name: it for name, it in body.items() if name != "full_arguments"}
+                lacking = [it for it in _OPTIONAL if f"unknown field `{it}`" in refusal.detail]
+                if lacking and lacking[0] in body:
+                    self._client._newer_api.lacks(_OPTIONAL[lacking[0]], refusal)
+                    body = {name: it for name, it in body.items() if name != lacking[0]}
                     continue
                 if "files" in body and "unknown field `files`" in refusal.detail:
                     if "digest" in self.files:

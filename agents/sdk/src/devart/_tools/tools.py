@@ -47,6 +47,7 @@ class Tools:
         no_effect_errors: Iterable[type[Exception]] = ...,
         question: Callable[..., str] | None = ...,
         workspace: bool = ...,
+        identified_by: Iterable[str] = ...,
     ) -> _F: ...
 
     @overload
@@ -65,6 +66,7 @@ class Tools:
         no_effect_errors: Iterable[type[Exception]] = ...,
         question: Callable[..., str] | None = ...,
         workspace: bool = ...,
+        identified_by: Iterable[str] = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(  # noqa: PLR0913 - keyword options
@@ -83,6 +85,7 @@ class Tools:
         no_effect_errors: Iterable[type[Exception]] = (),
         question: Callable[..., str] | None = None,
         workspace: bool = True,
+        identified_by: Iterable[str] = (),
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -118,6 +121,9 @@ class Tools:
                 name and returns the text that the customer confirms. It is cut at 300 characters.
             workspace: False for a tool that does not depend on a workspace's files. Its calls and
                 approvals then stay valid if the files differ. Its changes are still recorded.
+            identified_by: the arguments that identify the effect of a `once` tool, such as
+                `["invoice"]` or `["payment.invoice"]`. Nobody is asked whether a call repeats an
+                earlier one that had other values there.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -141,6 +147,7 @@ class Tools:
         arguments.flag("untrusted", untrusted)
         arguments.flag("workspace", workspace)
         no_effect_errors = arguments.error_classes("no_effect_errors", no_effect_errors)
+        identified_by = arguments.names("identified_by", identified_by)
         if function is None:
             return functools.partial(
                 self.tool,
@@ -156,6 +163,7 @@ class Tools:
                 no_effect_errors=no_effect_errors,
                 question=question,
                 workspace=workspace,
+                identified_by=identified_by,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -173,6 +181,7 @@ class Tools:
             no_effect_errors=no_effect_errors,
             question=question,
             workspace=workspace,
+            identified_by=identified_by,
         ).wrapper()
 
 
@@ -194,6 +203,7 @@ class _Tool:
         no_effect_errors: tuple[type[Exception], ...],
         question: Callable[..., str] | None,
         workspace: bool,
+        identified_by: list[str],
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -207,6 +217,8 @@ class _Tool:
             raise ValueError("this function has no name: pass name=")
         if not re.fullmatch(r"[^\s/]{1,128}", arguments.text("name", self._name)):
             raise ValueError("name must have 1 to 128 characters and no slash or space")
+        _check_identifying(function, identified_by)
+        self._identified_by = identified_by
         self._client = client
         self._function = function
         self._effect = effect
@@ -256,6 +268,8 @@ class _Tool:
                 request["question"] = arguments.text("the tool's question", question)
             if self._untrusted:
                 request["untrusted"] = True
+            if self._identified_by:
+                request["identified_by"] = self._identified_by
             kind = RerunCall if reruns.get() else ToolCall
             return recall(
                 ("tool", self._name, texts["arguments"]),
@@ -299,6 +313,14 @@ class _Tool:
 def is_wrapped(function: object) -> bool:
     """Return whether a function is the result of `tool`, or a decorator's wrapper of one."""
     return hasattr(function, _MARK)
+
+
+def _check_identifying(function: Callable[..., Any], paths: list[str]) -> None:
+    for path in paths:
+        parameters = inspect.signature(function).parameters
+        takes_any = any(it.kind is it.VAR_KEYWORD for it in parameters.values())
+        if not (takes_any or path.partition(".")[0] in parameters):
+            raise ValueError(f"identified_by names {path}, which is not an argument of the tool")
 
 
 def _is_async(function: object) -> bool:

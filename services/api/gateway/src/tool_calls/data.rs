@@ -92,7 +92,7 @@ pub async fn begin(
 ) -> sqlx::Result<ToolCallPermit> {
     sqlx::query_as(
         "select * from devart.begin_tool_call(
-             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)",
+             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18)",
     )
     .bind(task_id)
     .bind(call.lease_token)
@@ -111,6 +111,7 @@ pub async fn begin(
     .bind(&call.question)
     .bind(&call.full_arguments)
     .bind(call.files.as_ref().map(Json))
+    .bind(&call.identified_by)
     .fetch_one(db)
     .await
 }

@@ -57,6 +57,9 @@ pub struct NewToolCall {
     /// The tool's result is untrusted input. After it, the task's `once` calls need approval.
     pub untrusted: Option<bool>,
     pub files: Option<CallFiles>,
+    /// The arguments that identify the effect of a `once` tool, such as `invoice` or
+    /// `payment.invoice`. The call does not repeat an earlier one that had other values there.
+    pub identified_by: Option<Vec<String>>,
 }
 
 /// The files that a call finds.
@@ -83,8 +86,9 @@ impl Validate for NewToolCall {
 pub struct ToolCallPermit {
     /// `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
     /// give `error` to the model. `busy`: repeat the request when the task's other steps have
-    /// finished. `pending`: the approval is not decided yet, so repeat the request soon. `waiting`:
-    /// the lease has ended, and the task awaits approval or has failed with `error`.
+    /// finished. `pending`: repeat the request soon. The approval is not decided yet or, without
+    /// `approval_id`, parallel calls may still be replayed. `waiting`: the lease has ended, and the
+    /// task awaits approval or has failed with `error`.
     pub verdict: String,
     pub call_id: Option<Uuid>,
     pub result: Option<String>,

@@ -1,0 +1,61 @@
+-- A call to a tool server that needs a user waits for the running steps and function tools. One
+-- that encloses the call, as around a sub-agent, would never finish, and MCP does not say which one
+-- does.
+
+-- Whether a blocked call should stop waiting for a running step. p_tool is the step's tool call, if
+-- any, and p_state is as for begin_server_call.
+create or replace function devart_private.may_interrupt(
+    p_call devart.tool_calls, p_since timestamptz, p_state jsonb, p_step devart.task_steps,
+    p_tool devart.tool_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request constant devart.model_calls := devart_private.requesting_call(p_call);
+begin
+    return case
+        -- It runs beside the call: it started later, or one response asked for both.
+        when p_step.started_at > p_since or v_request.id is not null
+            and p_tool.asked_by = p_call.asked_by and p_tool.tool <> p_call.tool then false
+        when p_state @> '{"timed_out": true}' then true
+        when p_step.effect = 'once' then false
+        when p_state @> '{"abandoned": true}' then true
+        -- The call's conversation began during the step. Some clients give up after five seconds
+        -- without saying so.
+        else p_since < clock_timestamp() - interval '3 seconds' and v_request.id is not null
+            and (devart_private.turn_start(v_request)).created_at > p_step.started_at end;
+end
+$$;
+
+-- Lets the task be suspended for a blocked call, if all running steps may be interrupted. Returns
+-- whether it did. The next attempt treats those steps as it would after a crash.
+create or replace function devart_private.interrupt_enclosing_steps(
+    p_call devart.tool_calls, p_state jsonb
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_since constant timestamptz := devart_private.delay_call(p_call);
+    v_calls uuid[];
+    v_steps text[];
+begin
+    select array_agg(c.id), array_agg(s.key) filter (where c.id is null) into v_calls, v_steps
+    from devart.task_steps s
+    left join devart.tool_calls c on c.task_id = s.task_id and c.attempt = s.attempt
+        and c.outcome = 'running' and devart_private.tool_step_key(c) = s.key
+    where s.task_id = p_call.task_id and s.attempt = p_call.attempt and s.status = 'RUNNING'
+      and s.hold_id is null and c.yielded is not true
+    having bool_and(devart_private.may_interrupt(p_call, v_since, p_state, s, c));
+    if not found then
+        return false;
+    end if;
+    update devart.tool_calls c set yielded = true where c.id = any (v_calls);
+    update devart.task_steps s
+    set status = 'FAILED', finished_at = clock_timestamp(), error = format(
+        'The step was interrupted, because a call of %s needed a user.',
+        devart_private.tool_name(p_call))
+    where s.task_id = p_call.task_id and s.key = any (v_steps);
+    perform devart_private.commit_calls(p_call.task_id);
+    return true;
+end
+$$;

@@ -1,0 +1,139 @@
+//! Code that calls a `once` tool with new arguments in every attempt.
+
+use super::*;
+
+pub fn email(to: &str) -> Value {
+    json!({"email": {"to": to, "reference": Uuid::now_v7()}})
+}
+
+async fn send(attempt: &mut Attempt<'_>, to: &str) -> Result<Option<String>> {
+    attempt.call("send_email", &email(to)).await
+}
+
+/// Makes the delayed calls a minute older.
+const LATER: &str = "update devart_private.replay_attempts set delayed_calls = (
+    select jsonb_object_agg(key, value || jsonb_build_object('since', now() - interval '1 minute'))
+    from jsonb_each(delayed_calls))";
+
+#[tokio::test]
+async fn one_answer_covers_one_call_although_its_uuid_changes_again() -> Result<()> {
+    let world = start().await?;
+    for is_inner_tool in [false, true] {
+        let mut attempt = Attempt::first(&world, false).await?;
+        let mut results = Vec::new();
+        for answer in ["", "run_again", "use_earlier", ""] {
+            if is_inner_tool {
+                Conversation::new("call look_up {}").ask(&attempt).await?;
+            }
+            // The last attempt leaves Ada out, since the answer about her is used up.
+            let recipients = if results.len() < 3 {
+                &["ada", "bob"][..]
+            } else {
+                &["bob"]
+            };
+            let mut sent = Vec::new();
+            for to in recipients {
+                match send(&mut attempt, to).await? {
+                    Some(result) => sent.push(result),
+                    None => break,
+                }
+            }
+            results.push(sent);
+            if answer.is_empty() {
+                attempt.crash().await?;
+                continue;
+            }
+            let evidence = "select devart_private.approval_evidence_repeat(a, true)::text
+                ~ 'identified_by' from devart.approvals a where status = 'PENDING'";
+            assert_eq!(attempt.value(evidence).await?, true);
+            attempt.decide(answer).await?;
+        }
+        assert_eq!(Vec::from_iter(results.iter().map(Vec::len)), [2, 0, 1, 1]);
+        assert_eq!(results[3][0], results[0][1]);
+        assert_eq!(attempt.counts().await?[1], 3);
+        attempt.complete().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_call_waits_for_the_replay_that_it_has_overtaken() -> Result<()> {
+    let world = start().await?;
+    let (ada, bob) = (email("ada"), email("bob"));
+    let mut attempt = Attempt::first(&world, false).await?;
+    attempt.wait = Some(0);
+    attempt.call("send_email", &ada).await?;
+    attempt.crash().await?;
+    let permit = attempt.begin("send_email", &bob).await?;
+    assert_eq!(
+        json!([permit["verdict"], permit["approval_id"]]),
+        json!(["pending", null])
+    );
+    attempt.call("send_email", &ada).await?;
+    attempt.call("send_email", &bob).await?;
+    assert_eq!(attempt.counts().await?, json!([0, 2, 0, 0]));
+
+    attempt.crash().await?;
+    let eve = email("eve");
+    assert_eq!(
+        attempt.begin("send_email", &eve).await?["verdict"],
+        "pending"
+    );
+    world.sql(LATER).await?;
+    assert_eq!(
+        attempt.begin("send_email", &eve).await?["verdict"],
+        "waiting"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn runs_inside_a_replayed_step_or_tool_count_as_replayed() -> Result<()> {
+    let world = start().await?;
+    let step = |function: &str| format!("select devart.{function}_step(TASK, LEASE, 's')");
+    let mut attempt = Attempt::first(&world, true).await?;
+    attempt.value(&step("begin")).await?;
+    send(&mut attempt, "ada").await?;
+    let inner = "select devart.begin_tool_call(
+        TASK, LEASE, 'send_email', effect => 'once', nested_in => '{s}')";
+    attempt.finish(&attempt.value(inner).await?, "'1'").await?;
+    attempt.value(&step("complete")).await?;
+    let outer = attempt.begin("look_up", &json!({})).await?;
+    send(&mut attempt, "bob").await?;
+    attempt.finish(&outer, "'1'").await?;
+
+    // This client does not name its replayed steps, as an SDK does not beyond the last 1,000.
+    attempt.crash().await?;
+    attempt.value(&step("begin")).await?;
+    attempt.begin("look_up", &json!({})).await?;
+    for uses_server in [false, true] {
+        attempt.uses_server = uses_server;
+        assert!(send(&mut attempt, "eve").await?.is_some());
+    }
+    attempt.crash().await?;
+    assert_eq!(send(&mut attempt, "eve").await?, None);
+    assert_eq!(attempt.counts().await?, json!([0, 5, 1, 0]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn with_the_setting_alert_the_call_runs_and_other_items_send_no_alert() -> Result<()> {
+    let world = start().await?;
+    world.db.set("repeats_by_code", json!("alert")).await?;
+    let mut attempt = Attempt::first(&world, true).await?;
+    let alerts = "select count(*) from devart.alerts where kind = 'possible_repeat'";
+    for (recipients, expected) in [
+        (["ada", "bob"], 0),
+        (["eve", "zoe"], 0),
+        (["ada", "bob"], 1),
+    ] {
+        for to in recipients {
+            let arguments = json!({"invoice": to, "reference": Uuid::now_v7()});
+            assert!(attempt.call("send_email", &arguments).await?.is_some());
+        }
+        assert_eq!(world.value(alerts).await?, expected);
+        attempt.crash().await?;
+    }
+    assert_eq!(attempt.counts().await?, json!([0, 6, 0, 0]));
+    Ok(())
+}
