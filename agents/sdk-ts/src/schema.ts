@@ -547,6 +547,11 @@ export interface components {
             files?: components["schemas"]["CallFiles"] | null;
             /** @description `arguments` with the defaults that it omits, for policies and approvers. */
             full_arguments?: string | null;
+            /**
+             * @description The arguments that identify the effect of a `once` tool, such as `invoice` or
+             *     `payment.invoice`. The call does not repeat an earlier one that had other values there.
+             */
+            identified_by?: string[] | null;
             /** Format: uuid */
             lease_token: string;
             /**
@@ -1015,8 +1020,9 @@ export interface components {
             /**
              * @description `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
              *     give `error` to the model. `busy`: repeat the request when the task's other steps have
-             *     finished. `pending`: the approval is not decided yet, so repeat the request soon. `waiting`:
-             *     the lease has ended, and the task awaits approval or has failed with `error`.
+             *     finished. `pending`: repeat the request soon. The approval is not decided yet or, without
+             *     `approval_id`, parallel calls may still be replayed. `waiting`: the lease has ended, and the
+             *     task awaits approval or has failed with `error`.
              */
             verdict: string;
         };

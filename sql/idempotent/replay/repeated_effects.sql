@@ -166,7 +166,11 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.approvals a
     join devart.tool_calls shown on shown.id = (a.detail ->> 'tool_call_id')::uuid,
         lateral (select case a.decision when 'approve' then p_run else shown end) o (call)
-    where a.subject_id = p_call.task_id and a.detail -> 'repeats' ? p_run.id::text
+    where a.subject_id = p_call.task_id and (a.detail -> 'repeats' ? p_run.id::text
+          -- A less similar run, which was replayed at the time, would not have changed the answer.
+          or a.decision = 'approve' and a.detail ->> 'reason' = 'by_code'
+             and a.consumed_at is null and (a.detail -> 'similarity')::int
+                 > devart_private.shared_arguments(p_run.arguments, shown.arguments))
       and a.decision in ('approve', 'reject') and a.voided_at is null
       -- An earlier result says nothing about other work.
       and (a.decision = 'approve' or a.decided_at > devart_private.other_work_since(p_call.task_id))

@@ -101,20 +101,17 @@ begin
 end
 $$;
 
--- The keys of the steps and tool calls that this attempt has replayed, and of the runs whose
--- results a user chose for them. p_steps are those that the client names, at most the last 1,000.
+-- The keys of the steps and tool calls that this attempt has replayed. p_steps are those that the
+-- client names, at most the last 1,000.
 create or replace function devart_private.replayed_keys(p_call devart.tool_calls, p_steps text[])
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_steps || array(
         select r.key from devart_private.replayed_steps r
         where r.task_id = p_call.task_id and r.attempt = p_call.attempt
-        union
-        select devart_private.tool_step_key(k)
-        from devart.tool_calls c left join devart.tool_calls o on o.id = c.replay_of
-        join devart.tool_calls k on k.id = any (array[c.id, o.id, o.replay_of])
-        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.replay_of is not null
-          and k.task_id = c.task_id)
+        union all
+        select devart_private.tool_step_key(c) from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.replay_of is not null)
 $$;
 
 -- The model call by which a tool call's attempt received the response that names its tool.
@@ -139,12 +136,20 @@ create or replace function devart_private.calls_inside_replays(
 )
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    -- A run whose result a user chose for another call counts too, also through a copy of it.
+    v_keys constant text[] := devart_private.replayed_keys(p_call, p_steps) || array(
+        select devart_private.tool_step_key(r)
+        from devart.tool_calls c join devart.tool_calls o on o.id = c.replay_of
+        join devart.tool_calls r on r.id = coalesce(o.replay_of, o.id)
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and r.task_id = c.task_id
+          and r.digest <> c.digest);
 begin
     if p_call.server is null then
         return query
         select c.id from devart.tool_calls c, unnest(c.nested_in) n
         where c.task_id = p_call.task_id and c.tool = p_call.tool
-          and n in (select unnest((select devart_private.replayed_keys(p_call, p_steps))));
+          and n in (select unnest(v_keys));
         return;
     end if;
     return query
@@ -152,7 +157,7 @@ begin
         select c as call, s.started_at
         from devart.task_steps s join devart.tool_calls c using (task_id, attempt)
         where s.task_id = p_call.task_id and s.effect <> 'wait'
-          and s.key in (select unnest((select devart_private.replayed_keys(p_call, p_steps))))
+          and s.key in (select unnest(v_keys))
           -- A server's tool encloses nothing.
           and not (s.key ^@ 'tool:' and s.hold_id is not null)
           and c.server = p_call.server and c.tool = p_call.tool

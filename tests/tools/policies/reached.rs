@@ -162,6 +162,8 @@ async fn only_the_latest_approval_request_shows_a_checkpoint() -> Result<()> {
 async fn a_servers_call_counts_only_the_steps_that_its_attempt_has_replayed() -> Result<()> {
     let world = World::start().await?;
     world.sql(ALLOW_ALL).await?;
+    // Each attempt sends new arguments, so that the policy is evaluated again.
+    world.db.set("repeats_by_code", json!("alert")).await?;
     let require = "results['mail/look_up'] | last is endingwith('Bo')";
     let policy = json!({"tools": ["mail/send_email"], "require": require, "else": "deny"});
     set_policies(&world.db, json!({"verified": policy})).await?;

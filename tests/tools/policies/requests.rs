@@ -152,11 +152,13 @@ async fn no_other_answer_is_that_of_a_policy() -> Result<()> {
         "waiting"
     );
     assert_eq!(work.asking().await?, ["a"]);
-    assert_eq!(
-        shop.value("select uses from devart.approval_grants")
-            .await?,
-        1
-    );
+    let uses = "select uses from devart.approval_grants";
+    assert_eq!(shop.value(uses).await?, 0);
+    // The grant does cover the tool's own approval.
+    set_policies(&shop.db, json!({"a": ask("true")})).await?;
+    let mut work = shop.task("customer => 'grace'").await?;
+    assert_eq!(work.call("refund", &none, "approval => true").await?, "run");
+    assert_eq!(shop.value(uses).await?, 1);
     Ok(())
 }
 

@@ -2,7 +2,7 @@
 
 use super::*;
 
-const DELETE: &str = "call delete_all {}";
+const DELETE: &str = r#"call delete_all {"reason": "Ada asked for it."}"#;
 
 #[tokio::test]
 async fn a_sub_agent_asks_from_inside_a_tool_and_a_step() -> Result<()> {
