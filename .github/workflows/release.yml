@@ -62,6 +62,8 @@ jobs:
           done
       - if: failure()
         run: docker compose logs
+      - name: Let bubblewrap create user namespaces
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - name: Follow the guide, with `up --build`
         env:
           DEVART_TEST_DOCKER_HOST: unix:///var/run/docker.sock
@@ -91,11 +93,13 @@ jobs:
       - name: Build and load the images
         run: |
           version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml)
-          for image in "services:$version" "postgres:$version-pg17" extension:test; do
+          for image in "services:$version" "runner:$version" "postgres:$version-pg17" extension:test; do
             docker build -f "services/deploy/images/${image%:*}.Containerfile" --build-context packages=dist \
               -t "localhost/devart/$image" services/deploy/images
             kind load docker-image "localhost/devart/$image"
           done
+      - name: Let bubblewrap create user namespaces
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - name: Follow the guide, with sandboxes
         env:
           DEVART_TEST_REGISTRY: localhost/devart
@@ -153,6 +157,7 @@ jobs:
             docker push "$image"
           }
           push services
+          push runner
           for major in 15 16 17 18; do push postgres "$major"; done
           push extension 18
           push supabase 17

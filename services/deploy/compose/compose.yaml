@@ -40,7 +40,7 @@ x-owner-url: &owner-url postgresql://postgres:${POSTGRES_PASSWORD:?run ./generat
 x-public-url: &public-url ${API_PUBLIC_URL:-http://127.0.0.1:${API_PORT:-8080}}
 
 services:
-  # Compiles devart once for both images. It never runs.
+  # Compiles devart once for all images. It never runs.
   packages:
     scale: 0
     extends: {file: images.yaml, service: "packages${DEVART_REGISTRY:+-prebuilt}"}
@@ -113,6 +113,7 @@ services:
   api:
     <<: *service
     command: [devart-api]
+    networks: [default, runner]
     ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${API_PORT:-8080}:8080"]
     env_file: [*network, {path: api.env, required: false}]
     environment:
@@ -133,6 +134,7 @@ services:
   gateway:
     <<: *service
     command: [devart-gateway]
+    networks: [default, runner]
     ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${GATEWAY_PORT:-8100}:8100"]
     env_file: [*network, {path: gateway.env, required: false}]
     environment:
@@ -211,6 +213,37 @@ services:
       SANDBOX_SECRET: ${API_SANDBOX_SECRET}
       KUBERNETES_CONFIG: /run/secrets/kubeconfig
     secrets: [kubeconfig]
+
+  # `devart agent run --sandbox`, with DEVART_API_KEY in runner.env. See docs/operations/runners.md.
+  runner:
+    profiles: [runner]
+    extends: {file: images.yaml, service: "runner${RUNNER_IMAGE:+-own}${DEVART_REGISTRY:+-prebuilt}"}
+    command: ${RUNNER_ARGUMENTS:-}
+    restart: unless-stopped
+    depends_on:
+      api: {condition: service_healthy}
+      gateway: {condition: service_healthy}
+    networks: [runner]
+    env_file: [{path: runner.env, required: false}]
+    environment:
+      DEVART_API_URL: http://api:8080
+      DEVART_GATEWAY_URL: http://gateway:8100
+    # Also if the image ends as root, who could change the kernel's settings in the unmasked /proc.
+    user: "10001:10001"
+    read_only: true
+    tmpfs: [/tmp]
+    volumes: ["runner-tasks:/var/tmp", "runner-cache:/home/devart/.cache"]
+    cap_drop: [ALL]
+    security_opt:
+      - no-new-privileges:true
+      # bubblewrap creates a user namespace, mounts in it, and needs a /proc of its own.
+      - seccomp=unconfined
+      - apparmor=unconfined
+      - systempaths=unconfined
+    cpus: ${RUNNER_CPUS:-2}
+    mem_limit: ${RUNNER_MEMORY:-8g}
+    pids_limit: ${RUNNER_PIDS:-4096}
+    stop_grace_period: ${RUNNER_STOP_TIMEOUT:-5m}
 
   rabbitmq:
     # A series starts only on the volume of certain earlier ones. 4.3 accepts that of 4.2.
@@ -308,9 +341,14 @@ secrets:
   kubeconfig: {file: ./kubeconfig}
   tool-servers: {file: "${GATEWAY_MCP_CONFIG:-./no-tool-servers.json}"}
 
+networks:
+  runner:
+
 volumes:
   postgres:
   postgrest-keys:
   rabbitmq:
   prometheus:
   grafana:
+  runner-tasks:
+  runner-cache:

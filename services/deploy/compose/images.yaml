@@ -24,6 +24,12 @@ services:
   services:
     image: localhost/devart-services
     pull_policy: never
+  runner:
+    image: localhost/devart-runner
+    build:
+      context: ../images
+      dockerfile: runner.Containerfile
+      additional_contexts: {packages: "service:packages"}
 
   services-prebuilt: &prebuilt
     image: ${DEVART_REGISTRY:-}/services:${DEVART_VERSION:-0.10.0}
@@ -31,3 +37,9 @@ services:
     image: ${DEVART_REGISTRY:-}/postgres:${DEVART_VERSION:-0.10.0}-pg${PG_MAJOR:-17}
   init-prebuilt: *prebuilt
   packages-prebuilt: *prebuilt
+  runner-prebuilt:
+    image: ${DEVART_REGISTRY:-}/runner:${DEVART_VERSION:-0.10.0}
+
+  runner-own: &own
+    image: ${RUNNER_IMAGE:-}
+  runner-own-prebuilt: *own

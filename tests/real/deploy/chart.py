@@ -26,6 +26,7 @@ EVERYTHING = [
     "--set=proxy.existingSecret=proxy,proxy.noProxy={corp.test},caBundle.configMap=ca",
     *(f"--set=services.{name}.enabled=true" for name in OPTIONAL),
 ]
+RUNNER = "runner.enabled=true,runner.image=runner:1,runner.existingSecret=key,runner.args={--,cat}"
 OWNER_PASSWORD = "with/odd:characters@#%"
 
 
@@ -142,9 +143,40 @@ def check_cloudnativepg():
     assert objects("secrets", "devart")["secrets"]["data"] == secret
     assert objects("jobs", "devart")["migration"]["metadata"]["name"] != job["metadata"]["name"]
     check_tool_servers()
+    check_runner()
     helm("uninstall", "devart")
     assert objects("clusters.postgresql.cnpg.io", "devart")
     return trigger["metadata"]["query"]
+
+
+def check_runner() -> None:
+    """Check that the runner needs a namespace of its own, from which the policies admit it."""
+    values = [IMAGE, *EVERYTHING, f"--set={RUNNER},runner.namespace=runners"]
+    for name in ("image", "existingSecret", "args"):
+        lacking = f"--set=runner.{name}=null"
+        error = run(tool("helm"), "template", CHART, *values, lacking, check=False)
+        assert f"set runner.{name} " in error, error
+    kubectl("create", "namespace", "runners")
+    kubectl("-nrunners", "create", "serviceaccount", "default")
+    for mode in ("false", "true"):
+        helm("upgrade", "devart", CHART, *values, f"--set=runner.userNamespace={mode}")
+        deployment = kubectl("-nrunners", "get", "deployment", "devart-runner", "-ojson")
+        assert "devart-secrets" not in deployment
+        template = json.loads(deployment)["spec"]["template"]
+        pod = {**template, "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "pod"}}
+        create = ["create", "--dry-run=server", "-f-"]
+        kubectl("-nrunners", *create, input=json.dumps(pod))
+        assert "violates PodSecurity" in kubectl(*create, input=json.dumps(pod), check=False)
+    peer = {
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "runners"}},
+        "podSelector": {"matchLabels": template["metadata"]["labels"]},
+    }
+    admitting = {
+        name
+        for name, policy in objects("networkpolicies", "devart").items()
+        if any(peer in rule["from"] for rule in policy["spec"].get("ingress", []))
+    }
+    assert admitting == {"api", "gateway"}
 
 
 def start_postgres():

@@ -1,8 +1,8 @@
 """Installs the chart as docs/operations/helm.md says, on the cluster DEVART_TEST_KUBECONFIG.
 
-The nodes get the images `services` and `postgres` from DEVART_TEST_REGISTRY, and sandboxes use
-DEVART_TEST_SANDBOX_IMAGES. DEVART_TEST_VALUES names a file of further values. The test creates and
-deletes devart's namespaces, and refuses a cluster that has them.
+The nodes get the images `services`, `runner` and `postgres` from DEVART_TEST_REGISTRY, and sandboxes
+use DEVART_TEST_SANDBOX_IMAGES. DEVART_TEST_VALUES names a file of further values. The test creates
+and deletes devart's namespaces, and refuses a cluster that has them.
 """
 
 # mypy: allow-untyped-calls
@@ -15,6 +15,7 @@ import uuid
 from typing import Any
 
 import httpx
+import sandboxed_task
 from complete_task import complete_task
 from guide import block, eventually
 from support import DEPLOY, ROOT, VERSION, Scratch, free_port, is_ready, run
@@ -28,7 +29,8 @@ POSTGRES = f"{REGISTRY}/postgres:{VERSION}-pg{os.environ.get('PG_MAJOR', '17')}"
 DEFAULT_IMAGES = "docker.io/library/debian:bookworm-slim docker.io/library/busybox:1.37"
 IMAGES = os.environ.get("DEVART_TEST_SANDBOX_IMAGES", DEFAULT_IMAGES).split()
 DATABASE = "devart-test-database"
-NAMESPACES = ("devart", "devart-sandboxes", DATABASE)
+RUNNERS = "devart-runners"
+NAMESPACES = ("devart", "devart-sandboxes", RUNNERS, DATABASE)
 PORT = free_port()
 API = f"http://127.0.0.1:{PORT}"
 
@@ -54,7 +56,7 @@ def sql(script: str) -> str:
     return kubectl("-n", DATABASE, "exec", "postgres", "--", *psql)
 
 
-def write_values(*, sandboxes: bool) -> None:
+def write_values(*, sandboxes: bool, runner: bool = False) -> None:
     """Write the values for a database of one's own."""
     values = {
         "image": {"repository": f"{REGISTRY}/services"},
@@ -65,6 +67,13 @@ def write_values(*, sandboxes: bool) -> None:
         "services": {
             "gateway": {"existingSecret": "provider-keys"},
             "kubernetes": {"enabled": sandboxes},
+        },
+        "runner": {
+            "enabled": runner,
+            "namespace": RUNNERS,
+            "image": f"{REGISTRY}/runner:{VERSION}",
+            "existingSecret": "coder",
+            "args": sandboxed_task.ARGUMENTS,
         },
     }
     (scratch.path / "values.json").write_text(json.dumps(values))
@@ -85,6 +94,21 @@ def install() -> None:
     kubectl("-ndevart", "create", "secret", "generic", "devart-superuser", *login)
     write_values(sandboxes=False)
     follow("helm install")
+
+
+def run_a_task_in_the_runner() -> None:
+    """Follow runners.md with the base image. The next upgrade removes the runner."""
+    url = "DATABASE_URL=postgresql://postgres@/devart?host=/run/postgresql"
+    register = ["env", url, "devart", "agent", "register", "coder", "--capability=coding"]
+    key = kubectl("-n", DATABASE, "exec", "postgres", "--", *register)
+    run("sh", "-ec", block("runners.md", "kubectl create").replace("dva_...", key), env=ENV)
+    write_values(sandboxes=False, runner=True)
+    follow("helm upgrade")
+    sql(sandboxed_task.CREATE)
+    eventually("the runner's task has ended", lambda: sql(sandboxed_task.ENDED))
+    sandboxed_task.assert_sandboxed(sql(sandboxed_task.ENDED))
+    status = kubectl("-n", RUNNERS, "exec", "deploy/devart-runner", "--", "cat", "/proc/1/status")
+    sandboxed_task.assert_unprivileged(status)
 
 
 def enable_sandboxes() -> str:
@@ -161,10 +185,11 @@ def check_a_failing_migration() -> None:
 existing = kubectl("get", "namespace", *NAMESPACES, "--ignore-not-found", "-oname")
 assert not existing, f"this cluster is in use: {existing}"
 with Scratch() as scratch:
-    scratch.callback(kubectl, "delete", "namespace", DATABASE, "--ignore-not-found")
+    scratch.callback(kubectl, "delete", "namespace", DATABASE, RUNNERS, "--ignore-not-found")
     scratch.callback(kubectl, "delete", "-k", DEPLOY / "kubernetes", "--ignore-not-found")
     try:
         install()
+        run_a_task_in_the_runner()
         agent_key = enable_sandboxes()
         check_sandboxes(agent_key)
         check_a_pod_that_cannot_be_created(agent_key)

@@ -38,6 +38,17 @@ with Scratch() as scratch:
     published = [port for service in services.values() for port in service.get("ports", [])]
     assert {port["host_ip"] for port in published} == {"127.0.0.1"}
 
+    assert not [secret for secret in secrets if "runner" in holders(secret)]
+    assert list(services["runner"]["networks"]) == ["runner"]
+    neighbors = {name for name, it in services.items() if "runner" in it["networks"]}
+    assert neighbors == {"runner", "api", "gateway"}
+    for registry in ("", "registry.test/devart"):
+        own = "RUNNER_IMAGE=own:1\nRUNNER_ARGUMENTS=--setup 'npm ci' --preset codex\n"
+        file.write_text(f"{first}{own}DEVART_REGISTRY={registry}\n")
+        runner = json.loads(run(*config, cwd=project))["services"]["runner"]
+        assert (runner["image"], runner.get("build")) == ("own:1", None)
+        assert runner["command"] == ["--setup", "npm ci", "--preset", "codex"]
+
     assert services["postgrest"]["depends_on"]["api"]["restart"]
     assert services["realtime"]["environment"]["SUPABASE_JWKS_URL"].startswith("http://api:8080/")
 
@@ -51,6 +62,7 @@ with Scratch() as scratch:
     assert not [it for it in prebuilt if "build" in it or "pull_policy" in it]
     assert {it["image"] for it in prebuilt if "devart" in it["image"]} == {
         f"registry.test/devart/services:{VERSION}",
+        f"registry.test/devart/runner:{VERSION}",
         f"registry.test/devart/postgres:{VERSION}-pg17",
     }
 

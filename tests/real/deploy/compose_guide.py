@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 import httpx
+import sandboxed_task
 from complete_task import complete_task
 from guide import block, eventually
 from support import ROOT, VERSION, Scratch, free_port, run
@@ -147,6 +148,20 @@ def start(clone: Path) -> str:
     return str(re.findall(r"dva_\S+", sh(commands))[0])
 
 
+def run_a_task_in_the_runner() -> None:
+    """Follow runners.md with the base image, and remove the runner, which would take other tasks."""
+    before = (project / ".env").read_text()
+    script = re.sub("RUNNER_IMAGE=.*\n", "", block("runners.md", "COMPOSE_PROFILES"))
+    sh(re.sub("--preset .*", " ".join(sandboxed_task.ARGUMENTS), script))
+    sql(sandboxed_task.CREATE)
+    eventually("the runner's task has ended", lambda: sql(sandboxed_task.ENDED))
+    sandboxed_task.assert_sandboxed(sql(sandboxed_task.ENDED))
+    sandboxed_task.assert_unprivileged(sh("docker compose exec -T runner cat /proc/1/status"))
+    sh("docker compose exec -T runner sh -c 'mkdir -p ~/.cache/devart/homes'")
+    sh("docker compose down --volumes runner")
+    (project / ".env").write_text(before)
+
+
 def approve_across_a_restart(key: str) -> None:
     """Check that a task that waits for approval survives a restart, and pays for one call."""
     task = cli("task create first --capability chat")
@@ -261,6 +276,7 @@ with Scratch() as scratch:
     scratch.callback(sh, "docker compose down --volumes --remove-orphans")
     try:
         agent_key = start(copy)
+        run_a_task_in_the_runner()
         approve_across_a_restart(agent_key)
         rotate_the_superusers_password()
         back_up_and_restore(agent_key)

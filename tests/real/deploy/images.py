@@ -32,6 +32,14 @@ with Scratch() as scratch:
     run(*supabase, "ls", f"{POSTGRES}/../lib/pg_devart.so")
     run(*supabase, "ls", "/usr/share/postgresql/15/extension/pg_devart.control")
 
+    # The tests of the guides start its sandbox, which needs a real container.
+    runner = containers.command(containers.build("runner", dist))
+    assert run(*runner, "id", "-u") == "10001"
+    assert run(*runner, "tini", "-s", "--", "devart", "--version") == f"devart {VERSION}"
+    run(*runner, "which", "bash", "git", "/usr/bin/unshare", "/usr/bin/setpriv")
+    bubblewrap = run(*runner, "bwrap", "--version").split()[1]
+    run("dpkg", "--compare-versions", bubblewrap, "ge", "0.12")
+
     # The base image here has no entrypoint, so the test creates the cluster.
     port = free_port()
     postgres = containers.command(

@@ -4,6 +4,7 @@
 import os
 
 from containers import POSTGRES, Containers
+from guide import block
 from support import PROGRAMS, VERSION, Scratch, free_port, is_ready, run, succeeds
 
 VECTOR = "/usr/lib/postgresql/15/lib/vector.so"
@@ -43,6 +44,7 @@ with Scratch() as scratch:
     )
     postgres = containers.command(containers.debian, "--user=postgres", env={"PGHOST": "/tmp"})
 
+    run(*root, "sh", "-c", "apt-get update && apt-get install -y --no-install-recommends systemd")
     run(*root, "sh", "-c", "! command -v cargo && apt-get install -y /dist/*.deb")
     run(*root, "sh", "-c", "! command -v devart-dev")
     run(*root, "sh", "-c", "tar -xf /dist/*.tar.gz -C /opt --strip-components=1")
@@ -58,10 +60,15 @@ with Scratch() as scratch:
     run(*postgres, "createdb", f"-p{port}", "-EUTF8", "-lC.UTF-8", "-Ttemplate0", "devart")
     run(*root, "devart", "init", f"--gateway-url=http://127.0.0.1:{gateway}")
 
+    # The runner's settings, without the lines that install bubblewrap and start the unit.
+    run(*root, "sh", "-ec", "\n".join(block("runners.md", "systemctl").splitlines()[1:-1]))
+    run(*root, "id", "devart-runner")
+    assert not run(*root, "sh", "-c", "systemd-analyze verify devart-runner.service 2>&1")
+
     # Each unit names a program and a required environment file that exist.
     units = "/usr/lib/systemd/system/devart-*.service"
     run(*root, "sh", "-c", f"sed -n 's|^EnvironmentFile=/|/|p' {units} | xargs ls")
-    run(*root, "sh", "-c", f"sed -n 's/^ExecStart=//p' {units} | xargs which")
+    run(*root, "sh", "-c", f"sed -n 's/^ExecStart=//p' {units} | cut -d' ' -f1 | xargs which")
     run(*root, "grep", "-rx", "Delegate=yes", "/usr/lib/systemd/system/devart-sandbox.service.d")
 
     tools = """echo '{"mcpServers": {}}' >/etc/devart/mcp.json

@@ -136,6 +136,34 @@ services:
     enabled: false
     serviceAccountName: devart-kubernetes
 
+# `devart agent run --sandbox`. See docs/operations/runners.md. `defaults` does not apply to it.
+runner:
+  enabled: false
+  # An existing namespace with the Pod Security level "privileged". Default: the release's.
+  namespace: ""
+  # Required. Built on runner.Containerfile, with its tag.
+  image: ""
+  # Required. A Secret in that namespace with DEVART_API_KEY. Its keys become environment variables.
+  existingSecret: ""
+  # Required. For example: [--preset, codex, --egress, "npm.example.org:443"]
+  args: []
+  env: {}
+  replicas: 1
+  # For all tasks of a pod together. The storage holds their directories and the package caches.
+  resources:
+    requests: {cpu: 500m, memory: 2Gi, ephemeral-storage: 10Gi}
+    limits: {cpu: "2", memory: 8Gi, ephemeral-storage: 40Gi}
+  # How long running tasks may take to finish.
+  terminationGracePeriodSeconds: 300
+  # With a user namespace, the container does not start as root. Needs Kubernetes 1.33 and containerd 2.
+  userNamespace: false
+  # bubblewrap cannot start under either RuntimeDefault profile.
+  seccompProfile: {type: Unconfined}
+  appArmorProfile: {type: Unconfined}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
 # The gateway's tool servers, by name, as in an `mcpServers` file:
 #   search: {url: "https://search.example.org/mcp"}
 # A server with OAuth needs GATEWAY_OAUTH_KEY in services.gateway.existingSecret.

@@ -4,6 +4,11 @@
 {{- $isPublic := has $name (list "api" "gateway") }}
 {{- if $isPublic }}
   {{- $peers = concat $peers $.Values.networkPolicy.clients }}
+  {{- if ($.Values.runner).enabled }}
+    {{- $pods := include "devart.selector" (list $ "runner") | fromYaml }}
+    {{- $namespace := dict "kubernetes.io/metadata.name" ($.Values.runner.namespace | default $.Release.Namespace) }}
+    {{- $peers = append $peers (dict "podSelector" (dict "matchLabels" $pods) "namespaceSelector" (dict "matchLabels" $namespace)) }}
+  {{- end }}
 {{- else if has $name (list "realtime" "postgrest" "kubernetes" "github") }}
   {{- $api := include "devart.selector" (list $ "api") | fromYaml }}
   {{- $peers = append $peers (dict "podSelector" (dict "matchLabels" $api)) }}
