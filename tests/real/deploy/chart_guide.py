@@ -1,8 +1,8 @@
 """Installs the chart as docs/operations/helm.md says, on the cluster DEVART_TEST_KUBECONFIG.
 
-The nodes get the images `services`, `runner` and `postgres` from DEVART_TEST_REGISTRY, and sandboxes
-use DEVART_TEST_SANDBOX_IMAGES. DEVART_TEST_VALUES names a file of further values. The test creates
-and deletes devart's namespaces, and refuses a cluster that has them.
+The nodes get the images `services`, `runner` and `postgres` from DEVART_TEST_REGISTRY, and
+sandboxes use DEVART_TEST_SANDBOX_IMAGES. DEVART_TEST_VALUES names a file of further values. The
+test creates and deletes devart's namespaces, and refuses a cluster that has them.
 """
 
 # mypy: allow-untyped-calls

@@ -149,7 +149,7 @@ def start(clone: Path) -> str:
 
 
 def run_a_task_in_the_runner() -> None:
-    """Follow runners.md with the base image, and remove the runner, which would take other tasks."""
+    """Follow runners.md with the base image, and remove the runner again."""
     before = (project / ".env").read_text()
     script = re.sub("RUNNER_IMAGE=.*\n", "", block("runners.md", "COMPOSE_PROFILES"))
     sh(re.sub("--preset .*", " ".join(sandboxed_task.ARGUMENTS), script))
