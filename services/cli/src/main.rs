@@ -199,6 +199,8 @@ enum Agent {
     },
     /// Run a command, or a coding agent such as Codex, for each task
     Run(Box<devart_runner::Options>),
+    /// Run this clone's .github/devart.yml in the runner's sandbox, without a server or a model
+    Check(devart_runner::CheckOptions),
     #[command(flatten)]
     Manage(agent::Manage),
 }
@@ -238,6 +240,7 @@ async fn run(command: Command) -> Result<()> {
             let project = devart_operator::project::selected();
             devart_runner::run(*options, &remote::api_url()?, project, agent::register).await
         }
+        Command::Agent(Agent::Check(options)) => devart_runner::check(options).await,
         Command::Agent(Agent::Manage(command)) => agent::manage(command).await,
         Command::Login(it) => login::login(&it).await,
         Command::Logout => login::logout().await,

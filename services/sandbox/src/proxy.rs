@@ -1,6 +1,7 @@
 //! The egress path of a sandbox: an HTTP proxy that allows only listed destinations. TLS and other
 //! protocols use CONNECT.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
@@ -10,7 +11,7 @@ use std::time::Duration;
 use devart_kit::sandbox::{Egress, RunnerError};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream, lookup_host};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
@@ -40,6 +41,10 @@ const OWN_HEADERS: [&str; 4] = [
 /// The hosts that mean the sandbox itself, and bypass the proxy.
 pub const LOOPBACK: [&str; 4] = ["localhost", "127.0.0.1", "0.0.0.0", "::1"];
 
+/// The first hosts and ports that were refused because they are not listed.
+pub type Refused = watch::Sender<BTreeSet<String>>;
+const MAX_REFUSED: usize = 20;
+
 /// The variables that point programs at the proxy. Libraries read different ones.
 pub fn environment() -> impl Iterator<Item = (&'static str, String)> {
     let names = ["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"];
@@ -57,11 +62,16 @@ pub fn adopt(listener: OwnedFd) -> io::Result<TcpListener> {
 
 /// Proxies connections to the destinations that `egress` allows, and to the hosts and ports in
 /// `services` whatever their addresses, until dropped.
-pub async fn serve(listener: TcpListener, egress: Egress, services: Vec<(String, u16)>) {
+pub async fn serve(
+    listener: TcpListener,
+    egress: Egress,
+    services: Vec<(String, u16)>,
+    refused: Refused,
+) {
     let allowed = Arc::new((egress, services));
     let handle = move |client| {
-        let allowed = Arc::clone(&allowed);
-        async move { pass(client, &allowed.0, &allowed.1).await }
+        let (allowed, refused) = (Arc::clone(&allowed), refused.clone());
+        async move { pass(client, &allowed.0, &allowed.1, &refused).await }
     };
     accept(listener, handle).await;
 }
@@ -107,6 +117,7 @@ async fn pass(
     mut client: TcpStream,
     egress: &Egress,
     services: &[(String, u16)],
+    refused: &Refused,
 ) -> io::Result<()> {
     let asked = timeout(TIMEOUT, read_head(&mut client)).await;
     let Some((head, rest)) = asked.unwrap_or(Ok(None))? else {
@@ -127,6 +138,12 @@ async fn pass(
         }
     };
     if addresses.is_empty() {
+        let destination = format!(
+            "{:.255}:{}",
+            wish.host.escape_debug().to_string(),
+            wish.port
+        );
+        refused.send_if_modified(|it| it.len() < MAX_REFUSED && it.insert(destination));
         let detail = format!("this sandbox may not reach {}:{}", wish.host, wish.port);
         return refuse(client, "403 Forbidden", &detail).await;
     }

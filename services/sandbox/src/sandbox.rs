@@ -417,7 +417,8 @@ pub async fn hear(control: &UnixStream) -> io::Result<Option<(u8, Vec<OwnedFd>)>
 }
 
 fn open_proxy(listener: OwnedFd, egress: Egress) -> io::Result<Proxy> {
-    let serving = tokio::spawn(proxy::serve(proxy::adopt(listener)?, egress, Vec::new()));
+    let (listener, refused) = (proxy::adopt(listener)?, proxy::Refused::default());
+    let serving = tokio::spawn(proxy::serve(listener, egress, Vec::new(), refused));
     Ok(AbortOnDropHandle::new(serving))
 }
 

@@ -9,6 +9,7 @@ use anyhow::Result;
 use devart_kit::http_client;
 use reqwest::{Client, Method, RequestBuilder, Response, StatusCode};
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
@@ -85,6 +86,19 @@ impl Api {
             is_impatient: Arc::default(),
             missed_beats: Arc::default(),
         })
+    }
+
+    /// The same client with connections of its own, for another runtime.
+    pub fn reconnected(&self) -> Result<Self> {
+        Ok(Self {
+            client: Self::new(&self.url, &self.key)?.client,
+            ..self.clone()
+        })
+    }
+
+    /// Identifies the agent without revealing its key.
+    pub fn fingerprint(&self) -> String {
+        hex::encode(Sha256::digest(format!("{} {}", self.url, self.key)))
     }
 
     /// The gateway, as the same agent.

@@ -3,6 +3,7 @@
 mod checkout;
 mod execution;
 mod proposal;
+mod setup;
 
 use std::process::ExitStatus;
 use std::time::Duration;
@@ -16,16 +17,18 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 
 use crate::api::{Api, Failure};
+use crate::cache::Caches;
 use crate::cleanup;
 use crate::crashes::{self, Crashes};
 use crate::directory::{self, InUse};
 use crate::files;
 use crate::launch::Launcher;
-use crate::leases::{Interruption, Lease, Leases};
-use crate::obstacle::Obstacle;
+use crate::leases::{Lease, Leases};
+use crate::obstacle::{Interruption, Obstacle};
 use crate::options::Options;
 use crate::output::{self, ERROR_BYTES, Printed};
 use crate::program::Program;
+use crate::sandbox::Sandbox;
 
 /// The API takes 256 KiB, and JSON needs six bytes for each escape character of colored output.
 const RESULT_JSON_BYTES: usize = 255 * 1024;
@@ -52,7 +55,9 @@ impl From<anyhow::Error> for Outcome {
     fn from(error: anyhow::Error) -> Self {
         let text = format!("{error:#}");
         let obstacle = error.downcast_ref::<Obstacle>();
-        if matches!(obstacle, Some(Obstacle::Temporary(_))) || error.is::<InUse>() {
+        if let Some(interruption) = error.downcast_ref::<Interruption>() {
+            Self::Interrupted(interruption.clone())
+        } else if matches!(obstacle, Some(Obstacle::Temporary(_))) || error.is::<InUse>() {
             Self::Deferred(text)
         } else if obstacle.is_some() || error.is::<TooLarge>() {
             Self::FailedPermanently(text)
@@ -66,6 +71,8 @@ impl From<anyhow::Error> for Outcome {
 pub struct Attempt<'a> {
     pub api: &'a Api,
     pub program: &'a Program,
+    pub sandbox: Option<&'a Sandbox>,
+    pub caches: Option<&'a Caches>,
     pub options: &'a Options,
     pub leases: &'a Leases,
     pub crashes: &'a Crashes,
@@ -260,7 +267,8 @@ impl Attempt<'_> {
                 return Ok(format!("requeued: {}", one_line(&reason)));
             }
             Outcome::Untrusted => {
-                let reason = "it has untrusted input, and --allow-untrusted is not set";
+                let reason = "it has untrusted input, and --allow-untrusted is not set. Start the \
+                    runner with --sandbox";
                 let body = json!({"error": reason, "for_now": true});
                 self.change(Method::POST, "decline", body).await?;
                 return Ok(format!("left to other agents: {reason}"));

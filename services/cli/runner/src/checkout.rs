@@ -6,6 +6,7 @@ mod repository;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use devart_repository_file::RepositoryFile;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -16,15 +17,13 @@ use crate::api::Api;
 use crate::leases::Lease;
 use crate::obstacle::Obstacle;
 pub use change::{BLOBS_FILE, Change, PATCH_FILE};
-pub use repository::{Repository, Stage, is_outage};
+pub use repository::{GitFailed, Remote, Repository, Stage};
 
-/// The folder of a checkout for `inputs/`, `outputs/` and the runner's other files.
-pub const OWN_FOLDER: &str = ".devart-task";
 pub const INSTRUCTIONS: &str = include_str!("checkout/instructions.txt");
 /// How long an attempt waits for the bridge to choose the commit.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(20);
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 pub struct Checkout {
     pub repository: String,
     pub commit: String,
@@ -35,6 +34,19 @@ pub struct Checkout {
     pub patch: Option<Patch>,
     pub max_files: usize,
     pub max_bytes: u64,
+    /// The default branch, and its head when the turn began.
+    pub base_ref: Option<String>,
+    pub base_commit: Option<String>,
+    /// These two are from that commit.
+    pub environment: Option<RepositoryFile>,
+    pub submodules: Option<Vec<Submodule>>,
+}
+
+#[derive(Deserialize)]
+pub struct Submodule {
+    pub path: String,
+    /// Why the git proxy does not serve it.
+    pub problem: Option<String>,
 }
 
 /// The unpublished change of an earlier turn.
@@ -46,6 +58,13 @@ pub struct Patch {
 }
 
 impl Checkout {
+    /// Whether it is the default branch's head. An older server does not say, and has no cache.
+    pub fn is_at_base(&self) -> bool {
+        self.base_commit
+            .as_ref()
+            .is_none_or(|it| *it == self.commit)
+    }
+
     /// Returns `None` if the task has no checkout.
     pub async fn of(api: &Api, lease: Lease, task: &Value) -> Result<Option<Self>> {
         let path = format!("/api/tasks/{}/checkout", lease.task_id);

@@ -21,6 +21,10 @@ const OWNER_FILE: &str = "owner";
 pub const WORKSPACE_OWNER: &str = "--workspace";
 /// Has the number of the last attempt that ran in a kept directory.
 const ATTEMPT_FILE: &str = "attempt";
+/// The folder of a checkout for `inputs/`, `outputs/` and the runner's other files.
+pub const OWN_FOLDER: &str = ".devart-task";
+/// The runner's own git repository in a task's directory.
+pub const REPOSITORY: &str = "git";
 
 /// A workspace's directory cannot be locked.
 #[derive(Debug)]
@@ -118,6 +122,9 @@ impl Directory {
                 fs::write(path.join(OWNER_FILE), owner)?;
             }
         }
+        for name in ["work", "state", "tmp"] {
+            fs::create_dir_all(path.join(name))?;
+        }
         Ok(Some(Self {
             path: path.to_owned(),
             is_resumed,
@@ -147,7 +154,7 @@ pub fn remove(task_id: Uuid) {
     }
 }
 
-fn remove_locked(path: &Path) {
+pub fn remove_locked(path: &Path) {
     if let Err(error) = empty(path).and_then(|()| fs::remove_dir(path)) {
         warn!("could not remove {}: {error}", path.display());
     }
@@ -181,8 +188,9 @@ fn lock(path: &Path) -> Result<Option<File>> {
     Ok(Some(lock))
 }
 
-fn empty(path: &Path) -> std::io::Result<()> {
-    Folder::open(path)?.empty()
+/// This can take minutes, so it must not occupy a thread that serves other tasks.
+pub fn empty(path: &Path) -> std::io::Result<()> {
+    tokio::task::block_in_place(|| Folder::open(path)?.empty())
 }
 
 impl Drop for Directory {

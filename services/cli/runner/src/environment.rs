@@ -27,7 +27,7 @@ const INHERITED: [&str; 15] = [
 
 /// Variables that are withheld, because they would let the command act as the agent or spend
 /// outside the budgets.
-const WITHHELD: [&str; 4] = [
+pub const WITHHELD: [&str; 4] = [
     "ANTHROPIC_API_KEY",
     "ANTHROPIC_AUTH_TOKEN",
     "DEVART_API_KEY",
@@ -42,6 +42,26 @@ pub fn inherited() -> Variables {
             name.starts_with("LC_") || INHERITED.iter().any(|it| it.eq_ignore_ascii_case(name))
         })
         .collect()
+}
+
+/// Those that every command inherits, and the given ones of `--env`.
+pub fn with(passed: &Variables) -> Variables {
+    inherited().into_iter().chain(passed.clone()).collect()
+}
+
+/// Whether a repository's script cannot set this variable for the commands that follow it.
+pub fn is_reserved(name: &str) -> bool {
+    let of_shell = ["HOME", "OLDPWD", "PWD", "SHELLOPTS", "SHLVL", "TMPDIR", "_"];
+    name.starts_with("DEVART_") || of_shell.contains(&name)
+}
+
+/// The values of the variables whose names suggest a credential. A short value could be any text.
+pub fn credentials(variables: &Variables) -> Vec<String> {
+    let signs = ["AUTH", "KEY", "PASS", "SECRET", "TOKEN"];
+    let found = variables.iter().filter(|(name, value)| {
+        value.len() >= 8 && signs.iter().any(|it| name.to_uppercase().contains(it))
+    });
+    found.map(|(_, value)| value.clone()).collect()
 }
 
 /// The variables of `--env`.

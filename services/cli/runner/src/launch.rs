@@ -2,20 +2,23 @@
 
 use std::fs::{self, File};
 use std::path::Path;
+use std::process::Command;
 
 use anyhow::Result;
 use devart_snapshot::Folder;
 use reqwest::Method;
 use serde_json::{Value, json};
-use tokio::process::Command;
 
+use crate::access::Access;
 use crate::api::{Api, gateway_root};
-use crate::checkout::{Checkout, OWN_FOLDER};
+use crate::checkout::Checkout;
+use crate::directory::OWN_FOLDER;
 use crate::environment::{self, Variables};
+use crate::executable;
 use crate::files;
 use crate::issue;
 use crate::leases::Lease;
-use crate::preset::Servers;
+use crate::preset::{LIMITS, Servers};
 use crate::program::Program;
 use crate::pull_request;
 use crate::workspace::Notes;
@@ -23,9 +26,7 @@ use crate::workspace::Notes;
 /// The variables whose values must not reach the log or the result.
 const TOKENS: [&str; 2] = ["DEVART_TASK_TOKEN", "DEVART_GATEWAY_KEY"];
 /// The variables with paths in the task's directory.
-const PATHS: [(&str, &str); 5] = [
-    ("PWD", "work"),
-    ("TMPDIR", "tmp"),
+const PATHS: [(&str, &str); 3] = [
     ("DEVART_STATE_DIR", "state"),
     ("DEVART_TASK_FILE", "task.json"),
     ("DEVART_PROMPT_FILE", "task.txt"),
@@ -40,8 +41,6 @@ pub struct Launch {
     pub command: Command,
     pub input: Option<File>,
     pub needs_reply: bool,
-    /// Whether it may change the runner's own git repository.
-    pub owns_repository: bool,
 }
 
 /// What `--setup` and the command have in common.
@@ -66,9 +65,6 @@ impl<'a> Launcher<'a> {
         notes: Option<&Notes>,
         checkout: Option<&'a Checkout>,
     ) -> Result<Self> {
-        for name in ["work", "state", "tmp"] {
-            fs::create_dir_all(directory.join(name))?;
-        }
         fs::write(directory.join("task.json"), task_json(task, notes))?;
         fs::write(directory.join("task.txt"), task_text("", task, checkout))?;
         let continues_session =
@@ -84,6 +80,8 @@ impl<'a> Launcher<'a> {
         if let Some(model) = &program.model {
             variables.insert("DEVART_MODEL".to_owned(), model.clone());
         }
+        let limits = program.passed.clone().into_iter();
+        variables.extend(limits.filter(|(name, _)| LIMITS.contains(&name.as_str())));
         let servers = servers(program, &variables, continues_session);
         variables.insert("DEVART_TOOLS".to_owned(), json!(servers).to_string());
         Ok(Self {
@@ -111,31 +109,35 @@ impl<'a> Launcher<'a> {
         values.cloned().collect()
     }
 
-    pub fn setup(&self, script: &str) -> Launch {
-        let mut command = Command::new("/bin/sh");
-        command
-            .args(["-ec", script])
-            .current_dir(self.directory.join("work"))
-            .env_clear()
-            .envs(environment::inherited())
-            .envs(&self.program.passed)
-            .envs(&self.variables);
-        Launch {
-            command,
-            input: None,
-            needs_reply: false,
-            owns_repository: false,
+    pub fn access(&self) -> Access {
+        let urls = ["DEVART_API_URL", "DEVART_GATEWAY_URL"].iter();
+        Access {
+            services: urls
+                .filter_map(|it| self.variables.get(*it).cloned())
+                .collect(),
+            has_fixed_home: self.checkout.is_some_and(|it| it.environment.is_some()),
+            ..Access::default()
         }
     }
 
+    pub fn setup(&self, script: &str) -> Command {
+        let mut command = Command::new("/bin/sh");
+        command
+            .args(["-ec", script])
+            .envs(environment::with(&self.program.passed))
+            .envs(&self.variables);
+        command
+    }
+
     /// Writes the command's files. This follows `--setup`, since git clones only into an empty
-    /// directory.
+    /// directory. `exported` are the variables as the repository's scripts have left them.
     pub async fn prepare(
         &self,
         api: &Api,
         lease: Lease,
         task: &Value,
         instructions: &str,
+        exported: Variables,
     ) -> Result<Launch> {
         let (program, preset) = (self.program, &self.program.preset);
         let [work, state, prompt_file] =
@@ -165,19 +167,43 @@ impl<'a> Launcher<'a> {
             true => None,
             false => Some(File::open(prompt_file)?),
         };
-        let mut command = command(
-            program,
-            &self.variables,
-            &self.servers,
-            self.continues_session,
-        );
-        command.current_dir(work);
         Ok(Launch {
-            command,
+            command: self.command(exported),
             input,
             needs_reply: review.is_some_and(|it| it.needs_reply),
-            owns_repository: false,
         })
+    }
+
+    fn command(&self, mut exported: Variables) -> Command {
+        let (program, preset) = (self.program, &self.program.preset);
+        let expand = |text: &String| preset.expand(text, &self.variables, &self.servers);
+        let own_path = environment::with(&program.passed).remove("PATH");
+        let mut command = executable::with_interpreter(&program.executable)
+            .filter(|_| exported.get("PATH") != own_path.as_ref())
+            .unwrap_or_else(|| Command::new(&program.executable));
+        // A program would prefer a test's dummy key to the task's token.
+        exported.retain(|name, _| !environment::WITHHELD.contains(&name.as_str()));
+        for (name, value) in &preset.env {
+            let passed = program.passed.get(name).cloned();
+            exported.insert(name.clone(), passed.unwrap_or_else(|| expand(value)));
+        }
+        command
+            .args(preset.command.iter().map(expand))
+            .args(preset.tool_arguments(&self.servers).iter().map(expand))
+            .args(&program.arguments)
+            .envs(exported)
+            .envs(
+                own_path
+                    .filter(|_| program.has_preset)
+                    .map(|it| ("DEVART_RUNNER_PATH", it)),
+            )
+            .envs(&self.variables);
+        if self.continues_session
+            && let Some(resume) = &preset.resume
+        {
+            command.args(resume.arguments.iter().map(expand));
+        }
+        command
     }
 }
 
@@ -209,30 +235,6 @@ fn servers(program: &Program, variables: &Variables, continues_session: bool) ->
     };
     let server = |name: &String| (name.clone(), format!("{root}/mcp/{name}{query}"));
     program.tools.iter().map(server).collect()
-}
-
-fn command(
-    program: &Program,
-    variables: &Variables,
-    servers: &Servers,
-    continues_session: bool,
-) -> Command {
-    let preset = &program.preset;
-    let expand = |text: &String| preset.expand(text, variables, servers);
-    let mut command = Command::new(&program.executable);
-    command
-        .args(preset.command.iter().map(expand))
-        .args(preset.tool_arguments(servers).iter().map(expand))
-        .args(&program.arguments)
-        .env_clear()
-        .envs(environment::inherited())
-        .envs(preset.env.iter().map(|(name, it)| (name, expand(it))))
-        .envs(&program.passed)
-        .envs(variables);
-    if continues_session && let Some(resume) = &preset.resume {
-        command.args(resume.arguments.iter().map(expand));
-    }
-    command
 }
 
 /// The addresses of the API and the gateway, with tokens that are limited to this task.

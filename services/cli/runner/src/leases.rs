@@ -8,11 +8,13 @@ use devart_common::warn;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use tokio::runtime;
 use tokio::sync::{RwLock, oneshot};
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
 use crate::api::{Api, Failure};
+use crate::obstacle::Interruption;
 
 /// The time between heartbeats, and so how long a command outlives a cancellation or a budget
 /// refusal.
@@ -65,14 +67,6 @@ impl Lease {
     }
 }
 
-/// Why a command must end early.
-pub enum Interruption {
-    /// The task was cancelled, timed out, waits for a budget or an approval, or was requeued.
-    LeaseLost,
-    /// The task goes back to the queue, for this reason.
-    Requeue(String),
-}
-
 /// The leases of the running attempts. An attempt that was interrupted has no sender.
 #[derive(Clone, Default)]
 pub struct Leases {
@@ -117,9 +111,22 @@ impl Leases {
         }
     }
 
-    /// Sends heartbeats for as long as it is polled. Calls `on_deactivated` if the agent is
-    /// deactivated.
-    pub async fn keep(self, api: Api, on_deactivated: impl Fn()) {
+    /// Sends heartbeats until the program exits, on a thread that no task's work can block. Calls
+    /// `on_deactivated` if the agent is deactivated.
+    pub fn start(
+        &self,
+        api: &Api,
+        on_deactivated: impl Fn() + Send + 'static,
+    ) -> anyhow::Result<()> {
+        let runtime = runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let (leases, api) = (self.clone(), api.reconnected()?);
+        std::thread::spawn(move || runtime.block_on(leases.keep(api, on_deactivated)));
+        Ok(())
+    }
+
+    async fn keep(self, api: Api, on_deactivated: impl Fn()) {
         let mut is_failing = false;
         loop {
             let outcome = self.beat(&api).await;

@@ -1,13 +1,17 @@
 //! `devart agent run`: a worker that starts a command for each task. It is a client of the HTTP
 //! API.
 
+mod access;
 mod api;
 mod attempt;
+mod cache;
+mod check;
 mod checkout;
 mod cleanup;
 mod crashes;
 mod directory;
 mod environment;
+mod executable;
 mod files;
 mod identity;
 mod issue;
@@ -23,6 +27,8 @@ mod program;
 mod pull_request;
 #[cfg_attr(not(target_os = "linux"), path = "sandbox/unsupported.rs")]
 mod sandbox;
+mod scripts;
+mod shell;
 mod worker;
 mod workspace;
 
@@ -30,6 +36,7 @@ use anyhow::Result;
 #[cfg(target_os = "linux")]
 use devart_sandbox::supervised as process;
 
+pub use check::{CheckOptions, check};
 pub use options::Options;
 #[cfg(target_os = "linux")]
 pub use process::supervise_if_asked;
@@ -44,9 +51,16 @@ pub async fn run(
 ) -> Result<()> {
     environment::hide_own()?;
     let mut program = program::Program::new(&options)?;
-    if options.sandbox.is_enabled {
-        program.confine(&options.sandbox).await?;
-    }
+    let sandbox = if options.sandbox.is_enabled {
+        let (variables, files) = (environment::with(&program.passed), program.files());
+        Some(
+            sandbox::Sandbox::new(&options.sandbox, &variables, &program.executable, &files)
+                .await?,
+        )
+    } else {
+        program.check_own_sandbox().await?;
+        None
+    };
     let api = identity::connect(
         api_url,
         project,
@@ -57,5 +71,5 @@ pub async fn run(
     .await?;
     program.choose_model(&api).await?;
     program.check_tools(&api).await?;
-    worker::run(api, program, options).await
+    worker::run(api, program, sandbox, options).await
 }

@@ -18,3 +18,23 @@ impl fmt::Display for Obstacle {
 }
 
 impl std::error::Error for Obstacle {}
+
+/// Why a command must end early.
+#[derive(Clone, Debug)]
+pub enum Interruption {
+    /// The task was cancelled, timed out, waits for a budget or an approval, or was requeued.
+    LeaseLost,
+    /// The task goes back to the queue, for this reason.
+    Requeue(String),
+}
+
+impl fmt::Display for Interruption {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self {
+            Self::LeaseLost => "the lease was lost",
+            Self::Requeue(reason) => reason,
+        })
+    }
+}
+
+impl std::error::Error for Interruption {}

@@ -41,6 +41,9 @@ pub struct Options {
     pub tools: Vec<String>,
     #[command(flatten)]
     pub sandbox: SandboxOptions,
+    /// Disk space for the package caches of repositories; 0 turns them off
+    #[arg(long, value_name = "GB", default_value_t = 10)]
+    pub cache_size: u32,
     /// Also run tasks with untrusted input, even without --sandbox
     #[arg(long)]
     pub allow_untrusted: bool,

@@ -3,12 +3,10 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
-use devart_common::warn;
+use devart_common::{say, warn};
 use reqwest::Method;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
-use tokio::process::Child;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
@@ -28,6 +26,35 @@ const RESULT_BYTES: usize = 128 * 1024;
 pub const ERROR_BYTES: usize = 2000;
 /// How long to wait for the remaining output to be read and logged.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// How long to wait for the end of a script's output, which its background processes keep open.
+const SCRIPT_DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Where output goes.
+#[derive(Clone)]
+pub enum Log {
+    Task(Api, Lease),
+    Terminal,
+}
+
+impl Log {
+    /// Adds a line of the runner's own.
+    pub async fn note(&self, note: &str) {
+        match self {
+            Self::Task(api, lease) => lease.log(api, note).await,
+            Self::Terminal => say!("devart: {note}"),
+        }
+    }
+
+    async fn append(self, mut lines: mpsc::UnboundedReceiver<String>) {
+        if let Self::Task(api, lease) = self {
+            return send(api, lease, lines).await;
+        }
+        while let Some(line) = lines.recv().await {
+            say!("{line}");
+        }
+    }
+}
 
 /// The ends of standard output and standard error.
 pub struct Printed {
@@ -51,25 +78,43 @@ pub struct Capture {
 }
 
 impl Capture {
-    pub fn start(child: &mut Child, api: &Api, lease: Lease, secrets: Vec<String>) -> Result<Self> {
+    pub fn start(
+        stdout: impl AsyncRead + Send + Unpin + 'static,
+        stderr: impl AsyncRead + Send + Unpin + 'static,
+        log: Log,
+        secrets: Vec<String>,
+    ) -> Self {
         let tails = [RESULT_BYTES, ERROR_BYTES].map(Tail::new);
-        let (log, lines) = mpsc::unbounded_channel();
-        let stdout = child.stdout.take().context("no standard output")?;
-        let stderr = child.stderr.take().context("no standard error")?;
+        let (sender, lines) = mpsc::unbounded_channel();
         let mut copying = JoinSet::new();
-        copying.spawn(read(stdout, tails[0].clone(), log.clone(), secrets.clone()));
-        copying.spawn(read(stderr, tails[1].clone(), log, secrets.clone()));
-        copying.spawn(send(api.clone(), lease, lines));
-        Ok(Self {
+        copying.spawn(read(
+            stdout,
+            tails[0].clone(),
+            sender.clone(),
+            secrets.clone(),
+        ));
+        copying.spawn(read(stderr, tails[1].clone(), sender, secrets.clone()));
+        copying.spawn(log.append(lines));
+        Self {
             tails,
             secrets,
             copying,
-        })
+        }
     }
 
-    pub async fn finish(self) -> Printed {
-        let _drained = tokio::time::timeout(DRAIN_TIMEOUT, self.copying.join_all()).await;
-        let [result, errors] = self.tails.map(|it| it.text(&self.secrets));
+    /// The output of a script that has exited. That of its background processes is still logged.
+    pub async fn so_far(&mut self) -> Printed {
+        self.drain(SCRIPT_DRAIN_TIMEOUT).await
+    }
+
+    pub async fn finish(mut self) -> Printed {
+        self.drain(DRAIN_TIMEOUT).await
+    }
+
+    async fn drain(&mut self, limit: Duration) -> Printed {
+        let copied = async { while self.copying.join_next().await.is_some() {} };
+        let _drained = tokio::time::timeout(limit, copied).await;
+        let [result, errors] = self.tails.each_ref().map(|it| it.text(&self.secrets));
         Printed { result, errors }
     }
 }

@@ -33,7 +33,7 @@ const PLACEHOLDERS: [&str; 8] = [
 ];
 
 /// Further placeholders, for the model's limits in tokens. An unknown limit is 0.
-const LIMITS: [&str; 2] = ["DEVART_MODEL_OUTPUT", "DEVART_MODEL_WINDOW"];
+pub const LIMITS: [&str; 2] = ["DEVART_MODEL_OUTPUT", "DEVART_MODEL_WINDOW"];
 
 /// The URLs of tool servers, by name.
 pub type Servers = BTreeMap<String, String>;
@@ -66,6 +66,8 @@ pub struct InSandbox {
     /// For a runner without `--sandbox`: the arguments with which the program tests, without a
     /// model call, that its own sandbox can start.
     pub check: Vec<String>,
+    /// An argument of the user that contains one of these turns that sandbox off.
+    pub disabled_by: Vec<String>,
 }
 
 /// Repeated for each server of `--tools`, with `${TOOL_SERVER}` and `${TOOL_URL}`.

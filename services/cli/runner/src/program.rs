@@ -1,20 +1,23 @@
 //! The command that runs for each task: the user's own, or a preset's.
 
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf, absolute};
+use std::process::Stdio;
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use devart_common::warn;
+use devart_common::{output::one_line, warn};
 use reqwest::Method;
 use serde_json::json;
+use tokio::process::Command;
+use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::environment::{self, Variables};
-use crate::launch::Launch;
-use crate::options::{Options, SandboxOptions};
-use crate::preset::Preset;
-use crate::process::Process;
-use crate::sandbox::Sandbox;
+use crate::executable::find;
+use crate::options::Options;
+use crate::preset::{Preset, Servers};
+
+const CHECK_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An executable with its arguments and environment.
 pub struct Program {
@@ -25,7 +28,8 @@ pub struct Program {
     pub passed: Variables,
     pub model: Option<String>,
     pub tools: Vec<String>,
-    sandbox: Option<Sandbox>,
+    /// Why it cannot run commands here, which a turn needs.
+    pub sandbox_problem: Option<String>,
 }
 
 impl Program {
@@ -38,6 +42,12 @@ impl Program {
                 options.tools.is_empty() || preset.tools.is_some(),
                 "--tools: the preset {name} does not support tool servers"
             );
+        }
+        if options.sandbox.is_enabled {
+            preset.command.append(&mut preset.sandbox.arguments);
+            for name in &preset.sandbox.needs {
+                find(name).context("--sandbox: the preset needs another program")?;
+            }
         }
         let mut arguments = options.command.clone();
         let executable = match preset.command.is_empty() {
@@ -56,25 +66,55 @@ impl Program {
                 .iter()
                 .map(|it| it.trim().to_owned())
                 .collect(),
-            sandbox: None,
+            sandbox_problem: None,
         })
     }
 
-    /// Makes every command start in a sandbox.
-    pub async fn confine(&mut self, options: &SandboxOptions) -> Result<()> {
-        let preset = &mut self.preset;
-        preset.command.append(&mut preset.sandbox.arguments);
-        self.sandbox = Some(Sandbox::new(options, self).await?);
-        Ok(())
+    /// The files that its arguments name.
+    pub fn files(&self) -> Vec<&Path> {
+        let arguments = self.preset.command.iter().chain(&self.arguments);
+        arguments.map(Path::new).filter(|it| it.is_file()).collect()
     }
 
-    /// Starts a command for the task in `directory`, with only its explicit variables and with both
-    /// outputs piped.
-    pub async fn start(&self, launch: Launch, directory: &Path) -> Result<Process> {
-        match &self.sandbox {
-            Some(sandbox) => sandbox.start(launch, directory).await,
-            None => Process::start(launch.command.as_std(), launch.input).await,
+    /// For a runner without a sandbox. If the program's own one cannot start, all of its commands
+    /// fail, and it still exits with 0.
+    pub async fn check_own_sandbox(&mut self) -> Result<()> {
+        let (preset, sandbox) = (&self.preset, &self.preset.sandbox);
+        let is_given = |text: &String| self.arguments.iter().any(|it| it.contains(text));
+        if sandbox.check.is_empty() || sandbox.disabled_by.iter().any(is_given) {
+            return Ok(());
         }
+        let state = tempfile::tempdir()?;
+        let variables = [(
+            "DEVART_STATE_DIR".to_owned(),
+            state.path().display().to_string(),
+        )]
+        .into();
+        let expand = |text: &String| preset.expand(text, &variables, &Servers::new());
+        let mut command = Command::new(&self.executable);
+        command
+            .args(sandbox.check.iter().map(expand))
+            .current_dir(&state)
+            .env_clear()
+            .envs(environment::inherited())
+            .envs(preset.env.iter().map(|(name, it)| (name, expand(it))))
+            .envs(&self.passed)
+            .stdin(Stdio::null())
+            .kill_on_drop(true);
+        let cause = match timeout(CHECK_TIMEOUT, command.output()).await {
+            Ok(Ok(output)) if output.status.success() => return Ok(()),
+            Ok(output) => String::from_utf8_lossy(&output?.stderr).into_owned(),
+            Err(elapsed) => elapsed.to_string(),
+        };
+        let problem = format!(
+            "the sandbox of {} cannot start on this runner ({}). Allow user namespaces, and use \
+             --sandbox; see docs/operations/runners.md",
+            self.name(),
+            one_line(cause.trim().lines().last().unwrap_or_default())
+        );
+        warn!("warning: turns of issues will be declined, because {problem}");
+        self.sandbox_problem = Some(problem);
+        Ok(())
     }
 
     /// The executable's name, as the first part of an agent's name.
@@ -108,6 +148,15 @@ impl Program {
         {
             // The user's own command may use the name for something else.
             warn!("--model: {error:#}");
+        }
+        if self.preset.uses("DEVART_MODEL_WINDOW")
+            && !self.passed.contains_key("DEVART_MODEL_WINDOW")
+        {
+            warn!(
+                "warning: {} needs the model's context window to compact a long session. Pass \
+                 --env DEVART_MODEL_WINDOW=TOKENS",
+                self.name()
+            );
         }
         Ok(())
     }
@@ -166,29 +215,6 @@ async fn gateway(api: &Api) -> Result<Api> {
     let address = api.get("/api/gateway").await?;
     let url = address["url"].as_str();
     api.gateway(url.context("no gateway is configured; set GATEWAY_URL for the API")?)
-}
-
-pub fn is_executable(path: &Path) -> bool {
-    let metadata = path.metadata();
-    metadata.is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
-}
-
-/// The absolute path of a program, which is looked up as a shell does.
-pub fn find(executable: &str) -> Result<PathBuf> {
-    if executable.contains('/') {
-        let path = absolute(executable)?;
-        ensure!(path.exists(), "{executable} does not exist");
-        ensure!(
-            is_executable(&path),
-            "{executable} is not executable; run `chmod +x` on it"
-        );
-        return Ok(path);
-    }
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    let mut paths = std::env::split_paths(&folders).map(|it| it.join(executable));
-    let path = paths.find(|it| is_executable(it));
-    let path = path.with_context(|| format!("{executable} is not installed, or not on PATH"))?;
-    Ok(absolute(path)?)
 }
 
 /// Makes an argument absolute if it names a file. The command runs in another directory, where

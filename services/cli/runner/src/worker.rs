@@ -15,17 +15,21 @@ use uuid::Uuid;
 
 use crate::api::Api;
 use crate::attempt::Attempt;
+use crate::cache::Caches;
 use crate::cleanup;
 use crate::crashes::Crashes;
 use crate::leases::{Lease, Leases};
 use crate::options::Options;
 use crate::program::Program;
+use crate::sandbox::Sandbox;
 
 const CLAIM_WAIT_SECONDS: u32 = 20;
 
 struct Worker {
     api: Api,
     program: Program,
+    sandbox: Option<Sandbox>,
+    caches: Option<Caches>,
     options: Options,
     leases: Leases,
     crashes: Crashes,
@@ -34,11 +38,20 @@ struct Worker {
 
 /// Runs the worker. The first signal lets running commands finish. The second ends them and
 /// requeues their tasks.
-pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
+pub async fn run(
+    api: Api,
+    program: Program,
+    sandbox: Option<Sandbox>,
+    options: Options,
+) -> Result<()> {
     let concurrency = options.concurrency;
     let worker = Arc::new(Worker {
+        caches: sandbox
+            .as_ref()
+            .and_then(|it| Caches::open(it, options.cache_size)),
         api,
         program,
+        sandbox,
         options,
         leases: Leases::new(concurrency),
         crashes: Crashes::default(),
@@ -47,11 +60,11 @@ pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
     let (drain, mut draining) = watch::channel(false);
     let mut background = JoinSet::new();
     background.spawn(handle_signals(worker.clone(), drain.clone())?);
-    background.spawn(worker.leases.clone().keep(worker.api.clone(), move || {
+    worker.leases.start(&worker.api, move || {
         if !drain.send_replace(true) {
             say!("The agent is deactivated. Exiting when the running tasks have finished.");
         }
-    }));
+    })?;
     if worker.options.resume && !worker.options.keep {
         let owner = worker.program.owner(&worker.api);
         background.spawn(cleanup::run(worker.api.clone(), owner));
@@ -104,6 +117,8 @@ async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
             let attempt = Attempt {
                 api: &worker.api,
                 program: &worker.program,
+                sandbox: worker.sandbox.as_ref(),
+                caches: worker.caches.as_ref(),
                 options: &worker.options,
                 leases: &worker.leases,
                 crashes: &worker.crashes,

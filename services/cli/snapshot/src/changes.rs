@@ -1,6 +1,6 @@
 //! How paths have changed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -99,6 +99,18 @@ impl Changes {
         for ((area, path), change) in &later.0 {
             self.add(*area, path.clone(), change.clone());
         }
+    }
+
+    /// Removes the changes of the working directory at and below these paths. Returns whether
+    /// there were any.
+    pub fn forget(&mut self, paths: &BTreeSet<PathBuf>) -> bool {
+        let count = self.0.len();
+        if !paths.is_empty() {
+            self.0.retain(|(area, path), _| {
+                *area != Area::Work || !path.ancestors().any(|it| paths.contains(it))
+            });
+        }
+        self.0.len() < count
     }
 
     pub fn is_empty(&self) -> bool {

@@ -57,7 +57,7 @@ pub fn head(root: &Folder, index: &Path) -> Option<String> {
     })
 }
 
-fn text(folder: &Folder, path: &Path) -> Option<String> {
+pub fn text(folder: &Folder, path: &Path) -> Option<String> {
     let (file, mut bytes) = (folder.read(path).ok()?, Vec::new());
     file.take(MAX_TEXT_BYTES).read_to_end(&mut bytes).ok()?;
     Some(String::from_utf8_lossy(&bytes).trim_end().to_owned())

@@ -4,6 +4,7 @@
 mod archive;
 mod changes;
 mod content;
+mod copy;
 mod export;
 mod folder;
 mod git;

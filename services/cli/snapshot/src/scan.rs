@@ -1,6 +1,7 @@
 //! Finds what has changed in a folder since the previous scan.
 
 mod checkout;
+mod generated;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ffi::{OsStr, OsString};
@@ -16,6 +17,7 @@ use crate::content::Hashing;
 use crate::folder::{Folder, kind};
 use crate::git::{self, Index};
 use crate::manifest;
+use generated::Generated;
 
 /// The names of folders with dependencies and caches.
 pub const DEFAULT_EXCLUDED: [&str; 5] = [
@@ -26,19 +28,34 @@ pub const DEFAULT_EXCLUDED: [&str; 5] = [
     ".pytest_cache",
 ];
 /// Bounds the stack and the number of open folders.
-const MAX_DEPTH: usize = 200;
+pub(crate) const MAX_DEPTH: usize = 200;
 
 /// The part of a folder that is scanned.
 pub enum Selection {
     /// In folders with these names, only what git tracks.
     Except(Vec<String>),
+    /// For a turn: in `excluded` folders, dependencies and large ignored folders, only what git
+    /// tracks. Folders with a `kept` name are scanned even if git ignores them.
+    Checkout {
+        excluded: Vec<String>,
+        kept: Vec<String>,
+    },
     /// These paths, with everything in them.
     Only(Vec<PathBuf>),
 }
 
 impl Selection {
     fn excludes(&self, name: &OsStr) -> bool {
-        matches!(self, Self::Except(names) if names.iter().any(|it| name == it.as_str()))
+        match self {
+            Self::Except(excluded) | Self::Checkout { excluded, .. } => {
+                excluded.iter().any(|it| name == it.as_str())
+            }
+            Self::Only(_) => false,
+        }
+    }
+
+    fn is_checkout(&self) -> bool {
+        matches!(self, Self::Checkout { .. })
     }
 }
 
@@ -67,6 +84,7 @@ impl Stamp {
 struct Node {
     state: Option<State>,
     stamp: Option<Stamp>,
+    is_generated: bool,
     children: BTreeMap<OsString, Node>,
 }
 
@@ -93,6 +111,9 @@ pub struct Scanner {
     indexes: HashMap<PathBuf, (Option<Stamp>, Option<Index>)>,
     repositories: Vec<PathBuf>,
     changes: Changes,
+    generated: Generated,
+    /// Paths that were scanned and are now left out. The caller removes their earlier changes.
+    pub forgotten: BTreeSet<PathBuf>,
     /// The excluded folders in which the last scan left something out, and git configurations
     /// with credentials.
     pub left_out: BTreeSet<PathBuf>,
@@ -111,6 +132,8 @@ impl Scanner {
             indexes: HashMap::new(),
             repositories: Vec::new(),
             changes: Changes::default(),
+            generated: Generated::default(),
+            forgotten: BTreeSet::new(),
             left_out: BTreeSet::new(),
         })
     }
@@ -178,9 +201,37 @@ impl Scanner {
             (place.repository, place.excluded) = (Some(path), None);
             self.enter_repository(path);
         }
+        if let (Selection::Checkout { kept, .. }, None) = (&self.selection, place.excluded) {
+            let generated = self.generated.find(place.folder, path, node, kept);
+            for (name, child) in &mut node.children {
+                let is_generated = generated.contains(name);
+                if is_generated && !child.is_generated {
+                    self.forget(place.repository, &path.join(name), child);
+                }
+                child.is_generated = is_generated;
+            }
+        }
         node.children
             .iter_mut()
             .try_for_each(|(name, child)| self.visit(place, name, child))
+    }
+
+    /// Stops scanning the untracked part of an entry, without recording a deletion.
+    fn forget(&mut self, repository: Option<&Path>, path: &Path, node: &mut Node) {
+        if self.is_tracked(repository, path) {
+            for (name, child) in &mut node.children {
+                self.forget(repository, &path.join(name), child);
+            }
+        } else if std::mem::take(node).state.is_some() {
+            self.forgotten.insert(path.to_owned());
+        }
+    }
+
+    fn is_tracked(&mut self, repository: Option<&Path>, path: &Path) -> bool {
+        repository.is_some_and(|repository| {
+            let inside = path.strip_prefix(repository).unwrap_or(path);
+            self.index(repository).is_none_or(|it| it.tracks(inside))
+        })
     }
 
     fn visit(&mut self, place: Place, name: &OsStr, node: &mut Node) -> Result<()> {
@@ -199,7 +250,8 @@ impl Scanner {
             self.set(path, node, None);
             return Ok(());
         }
-        let is_excluded = is_dir && self.selection.excludes(name) && !git::is_internal(path);
+        let is_excluded = node.is_generated
+            || (is_dir && self.selection.excludes(name) && !git::is_internal(path));
         let excluded = place.excluded.or(is_excluded.then_some(path));
         let place = Place {
             path,
@@ -237,15 +289,12 @@ impl Scanner {
                 || (self.is_first && name == "reftable");
             return !(is_skipped && git::is_internal(path));
         };
-        let is_tracked = place.repository.is_some_and(|repository| {
-            let inside = path.strip_prefix(repository).unwrap_or(path);
-            self.index(repository).is_none_or(|it| it.tracks(inside))
-        });
         let own_git = place
             .folder
             .child(name)
             .and_then(|it| it.stat(".git".as_ref()));
-        let is_selected = is_tracked || matches!(own_git, Ok(Some(_)));
+        let is_selected = self.is_tracked(place.repository, path)
+            || (matches!(own_git, Ok(Some(_))) && !self.selection.is_checkout());
         if !is_selected {
             self.left_out.insert(excluded.to_owned());
         }
@@ -282,7 +331,9 @@ impl Scanner {
     fn index(&mut self, repository: &Path) -> Option<&Index> {
         if !self.indexes.contains_key(repository) {
             let stamp = self.index_stamp(repository);
-            let wanted = |path: &Path| path.iter().any(|it| self.selection.excludes(it));
+            let wanted = |path: &Path| {
+                self.selection.is_checkout() || path.iter().any(|it| self.selection.excludes(it))
+            };
             let path = git::index_path(&self.root, &self.path, repository);
             let index = path.and_then(|it| Index::read(&self.root, &it, wanted));
             self.indexes.insert(repository.to_owned(), (stamp, index));

@@ -3,10 +3,10 @@
 //! It has no memory limit per process, because coding agents reserve far more than they use.
 
 mod network;
+mod owner;
+mod variables;
 mod view;
 
-use std::ffi::OsString;
-use std::os::unix::fs::{MetadataExt, fchown, lchown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
@@ -14,13 +14,14 @@ use std::{fs, io};
 use anyhow::{Context, Result};
 use devart_kit::sandbox::Egress;
 use nix::unistd::geteuid;
-use tokio::process::Child;
 
 use crate::bubblewrap::{self, ALWAYS, NOBODY, SHARED_MEMORY, own_memory};
 use crate::image::Image;
 use crate::inside::etc;
-use crate::{memory, proxy};
+use crate::memory;
 pub(crate) use network::Network;
+pub(crate) use owner::{share_folders, share_output};
+pub use variables::Variables;
 pub use view::View;
 
 /// Where the calling program is mounted.
@@ -32,8 +33,9 @@ pub struct Confinement {
     pub view: View,
     /// Folders that it can change, at the same paths. They are created if necessary.
     pub writable: Vec<PathBuf>,
-    /// One of those folders.
-    pub home: PathBuf,
+    /// Some of those folders, each with a second path in the sandbox.
+    pub aliases: Vec<(PathBuf, PathBuf)>,
+    pub variables: Variables,
     /// Up to three hosts with their ports, which it can reach wherever they are.
     pub services: Vec<(String, u16)>,
     pub egress: Egress,
@@ -43,16 +45,6 @@ pub struct Confinement {
 type Mount = (&'static str, PathBuf, PathBuf);
 
 impl Confinement {
-    /// The variables that replace the command's own.
-    pub(crate) fn environment(&self) -> Vec<(OsString, OsString)> {
-        let user = ["USER", "LOGNAME"].map(|name| (name, "nobody".to_owned()));
-        let node = ("NODE_USE_ENV_PROXY", "1".to_owned());
-        let texts = proxy::environment().chain(user).chain([node]);
-        let texts = texts.map(|(name, value)| (name.into(), value.into()));
-        let home = ("HOME".into(), self.home.clone().into());
-        texts.chain([home]).collect()
-    }
-
     /// Prepares the folders, and returns the command that runs this program in the sandbox.
     pub(crate) fn prepare(mut self) -> Result<Command> {
         let mut mounts = self.mounts()?;
@@ -60,14 +52,16 @@ impl Confinement {
         if geteuid().is_root() {
             become_nobody(&mut command, &mut mounts);
         }
+        let system = Image::Host.arguments()?;
+        let system = system.chunks(3).filter(|it| it[2] != "/etc/passwd");
         command
             .args(ALWAYS)
             .arg("--as-pid-1")
-            .args(Image::Host.arguments()?)
+            .args(system.flatten())
             .args(own_memory("/dev/shm", SHARED_MEMORY))
             .args(own_memory("/tmp", memory::most_for_files()));
-        for file in [etc::HOSTS, etc::GIT_IDENTITY] {
-            if !self.view.shows(&Path::new("/etc").join(file.0)) {
+        for file in [etc::HOSTS, etc::GIT_IDENTITY, etc::USERS] {
+            if !self.view.mounts(&Path::new("/etc").join(file.0)) {
                 command.args(etc::link(file));
             }
         }
@@ -96,10 +90,10 @@ impl Confinement {
             let preparing = || format!("preparing {} for the sandbox", folder.display());
             fs::create_dir_all(folder).with_context(preparing)?;
             let folder = self.view.resolve(folder).with_context(preparing)?;
-            if geteuid().is_root() {
-                give_to_nobody(&folder).with_context(preparing)?;
-            }
             mounts.push(("--bind", folder.clone(), folder));
+        }
+        for (folder, alias) in &self.aliases {
+            mounts.push(("--bind", folder.canonicalize()?, alias.clone()));
         }
         Ok(mounts)
     }
@@ -124,32 +118,4 @@ fn become_nobody(command: &mut Command, mounts: &mut [Mount]) {
     let id = NOBODY.to_string();
     command.args(["--", "setpriv", "--reuid", &id, "--regid", &id]);
     command.args(["--clear-groups", "--inh-caps=-all", "bwrap"]);
-}
-
-/// Changes the owner of a folder and its contents, without following links.
-fn give_to_nobody(folder: &Path) -> io::Result<()> {
-    let mut left = vec![folder.to_owned()];
-    while let Some(path) = left.pop() {
-        let metadata = path.symlink_metadata()?;
-        if metadata.uid() != NOBODY {
-            lchown(&path, Some(NOBODY), Some(NOBODY))?;
-        }
-        if metadata.is_dir() {
-            for entry in fs::read_dir(path)? {
-                left.push(entry?.path());
-            }
-        }
-    }
-    Ok(())
-}
-
-/// Lets the command open `/dev/stdout` and `/dev/stderr`, which only a pipe's owner may.
-pub(crate) fn share_outputs(child: &Child) -> io::Result<()> {
-    if let (Some(stdout), Some(stderr)) = (&child.stdout, &child.stderr)
-        && geteuid().is_root()
-    {
-        fchown(stdout, Some(NOBODY), None)?;
-        fchown(stderr, Some(NOBODY), None)?;
-    }
-    Ok(())
 }

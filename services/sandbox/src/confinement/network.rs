@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use devart_kit::sandbox::Egress;
 use tokio::task::JoinSet;
 
-use crate::proxy::{self, LOOPBACK};
+use crate::proxy::{self, LOOPBACK, Refused};
 use crate::wire::PROXY;
 
 pub struct Network {
@@ -42,11 +42,11 @@ impl Network {
     }
 
     /// Serves the listeners of those addresses, until the result is dropped.
-    pub fn serve(self, mut listeners: Vec<OwnedFd>) -> io::Result<JoinSet<()>> {
+    pub fn serve(self, mut listeners: Vec<OwnedFd>, refused: Refused) -> io::Result<JoinSet<()>> {
         let mut serving = JoinSet::new();
         if let Some(listener) = listeners.pop() {
             let listener = proxy::adopt(listener)?;
-            serving.spawn(proxy::serve(listener, self.egress, self.services));
+            serving.spawn(proxy::serve(listener, self.egress, self.services, refused));
         }
         for (listener, service) in listeners.into_iter().zip(self.forwarded) {
             serving.spawn(proxy::forward(proxy::adopt(listener)?, service));

@@ -26,6 +26,11 @@ impl View {
         image::host_has(path) || path.ancestors().any(|it| self.paths.contains(it))
     }
 
+    /// Whether one of the paths to mount contains this one.
+    pub(super) fn mounts(&self, path: &Path) -> bool {
+        self.paths().any(|it| path.starts_with(it))
+    }
+
     /// Returns the real path, and adds the links on the way there.
     pub(super) fn resolve(&mut self, path: &Path) -> Option<PathBuf> {
         // This fails for a cycle of links.

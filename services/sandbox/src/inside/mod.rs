@@ -41,7 +41,7 @@ pub const TEMPORARY: &str = "/work/.tmp";
 pub fn main(limits: &str) -> anyhow::Result<()> {
     let limits: Limits = serde_json::from_str(limits).context("reading the limits")?;
     limits.hold().context("setting limits")?;
-    seccomp::install().context("filtering system calls")?;
+    seccomp::install(&seccomp::BYPASSING_LIMITS).context("filtering system calls")?;
     fs::create_dir(TEMPORARY).context("making a folder for temporary files")?;
     etc::write(&[etc::HOSTS]).context("writing /etc/hosts")?;
     // Prevent other processes in the sandbox from accessing this one's descriptors.

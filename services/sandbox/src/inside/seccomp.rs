@@ -31,23 +31,28 @@ const SECOND_ARGUMENT: u32 = 24;
 /// The PID of bubblewrap's process in a sandbox. Its `/proc` directory is hidden (`bubblewrap`).
 const BUBBLEWRAP: u32 = 1;
 
-const REFUSED: [c_long; 16] = [
+const REFUSED: [c_long; 12] = [
     libc::SYS_add_key,
     libc::SYS_bpf,
     libc::SYS_io_uring_enter,
     libc::SYS_io_uring_register,
     libc::SYS_io_uring_setup,
     libc::SYS_keyctl,
-    libc::SYS_memfd_create,
-    libc::SYS_msgget,
     libc::SYS_perf_event_open,
     libc::SYS_pidfd_getfd,
     libc::SYS_process_vm_readv,
     libc::SYS_process_vm_writev,
     libc::SYS_request_key,
+    libc::SYS_userfaultfd,
+];
+
+/// Calls that bypass limits of memory and CPU. Postgres, .NET and Chromium need them, so a sandbox
+/// without such limits allows them.
+pub const BYPASSING_LIMITS: [c_long; 4] = [
+    libc::SYS_memfd_create,
+    libc::SYS_msgget,
     libc::SYS_sched_setaffinity,
     libc::SYS_shmget,
-    libc::SYS_userfaultfd,
 ];
 
 /// The socket families that a network namespace confines.
@@ -57,8 +62,8 @@ const FAMILIES: [i32; 4] = [AF_UNIX, AF_INET, AF_INET6, AF_NETLINK];
 ///
 /// # Errors
 /// When the kernel does not support seccomp filters.
-pub fn install() -> io::Result<()> {
-    let mut program = program();
+pub fn install(also_refused: &[c_long]) -> io::Result<()> {
+    let mut program = program(also_refused);
     let program = sock_fprog {
         len: program.len() as u16,
         filter: program.as_mut_ptr(),
@@ -78,7 +83,7 @@ pub fn install() -> io::Result<()> {
     }
 }
 
-fn program() -> Vec<sock_filter> {
+fn program(also_refused: &[c_long]) -> Vec<sock_filter> {
     let no_such_call = answer(SECCOMP_RET_ERRNO | libc::ENOSYS as u32);
     let mut program = vec![
         load(CALLERS_ARCHITECTURE),
@@ -88,7 +93,7 @@ fn program() -> Vec<sock_filter> {
         skip_unless(BPF_JGE, SECOND_NUMBERS, 1),
         no_such_call,
     ];
-    for call in REFUSED {
+    for &call in REFUSED.iter().chain(also_refused) {
         program.extend([skip_unless(BPF_JEQ, call as u32, 1), no_such_call]);
     }
     // Allow ptrace for debuggers, except on bubblewrap's process.

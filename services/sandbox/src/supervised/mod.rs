@@ -6,10 +6,12 @@
 mod supervisor;
 mod tree;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::PathBuf;
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
@@ -17,11 +19,13 @@ use anyhow::{Context, Result, bail};
 use rustix::process::Signal;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
-use tokio::process::Child;
+use tokio::net::unix::pipe;
+use tokio::process::{Child, ChildStderr, ChildStdout};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::confinement::{self, Confinement, Network};
+use crate::confinement::{self, Confinement, Network, Variables};
+use crate::proxy::Refused;
 use crate::sandbox::{control, hear, last_words, no_bubblewrap};
 use crate::wire::{self, READY, RUN};
 pub use supervisor::supervise_if_asked;
@@ -37,47 +41,44 @@ const GRACE: Duration = Duration::from_secs(5);
 /// A running command. All of its processes are killed when this is dropped, or this program dies.
 pub struct Process {
     /// The supervisor or its sandbox, whose piped outputs are the command's.
-    pub child: Child,
+    child: Child,
     control: UnixStream,
     tree: Tree,
+    /// `None` while a script or the command runs.
     status: Option<ExitStatus>,
     proxies: JoinSet<()>,
+    refused: Refused,
+    /// `None` without a sandbox.
+    variables: Option<Variables>,
+    writable: Vec<PathBuf>,
 }
 
 impl Process {
-    /// Starts the program of `command` with its arguments, directory and explicit variables.
+    /// Starts a supervisor, which waits for scripts and then for a command.
     ///
     /// # Errors
     /// When it cannot be started.
-    pub async fn start(command: &Command, input: Option<File>) -> Result<Self> {
+    pub async fn open() -> Result<Self> {
         // This path works even after an upgrade has replaced the program.
         let mut supervisor = Command::new("/proc/self/exe");
         supervisor.arg0("supervisor").arg(ARGUMENT).env_clear();
         let (child, control) = spawn(supervisor)?;
-        let (mut process, _) = Self::greet(child, control).await?;
-        process.run(&Order::of(command), input).await?;
-        Ok(process)
+        Ok(Self::greet(child, control).await?.0)
     }
 
     /// The same, in a new sandbox.
     ///
     /// # Errors
-    /// When the sandbox or the command cannot be started.
-    pub async fn start_in(
-        sandbox: Confinement,
-        command: &Command,
-        input: Option<File>,
-    ) -> Result<Self> {
+    /// When the sandbox cannot be started.
+    pub async fn open_in(sandbox: Confinement) -> Result<Self> {
         let network = Network::new(&sandbox.services, sandbox.egress.clone())?;
-        let mut order = Order::of(command);
-        order.environment.extend(sandbox.environment());
+        let (variables, writable) = (sandbox.variables.clone(), sandbox.writable.clone());
         let mut supervisor = tokio::task::spawn_blocking(move || sandbox.prepare()).await??;
         supervisor.arg(ARGUMENT).args(network.addresses());
         let (child, control) = spawn(supervisor).map_err(no_bubblewrap)?;
-        confinement::share_outputs(&child)?;
         let (mut process, listeners) = Self::greet(child, control).await?;
-        process.proxies = network.serve(listeners)?;
-        process.run(&order, input).await?;
+        process.proxies = network.serve(listeners, process.refused.clone())?;
+        (process.variables, process.writable) = (Some(variables), writable);
         Ok(process)
     }
 
@@ -90,21 +91,73 @@ impl Process {
             tree: tree.context("the command's supervisor is not in /proc")?,
             child,
             control,
-            status: None,
+            status: Some(ExitStatus::default()),
             proxies: JoinSet::new(),
+            refused: Refused::default(),
+            variables: None,
+            writable: Vec::new(),
         };
         Ok((process, listeners))
     }
 
-    async fn run(&mut self, order: &Order, input: Option<File>) -> io::Result<()> {
-        let input: Vec<_> = input.iter().map(AsFd::as_fd).collect();
-        wire::say(&self.control, RUN, &input)?;
-        self.control.write_all(&serde_json::to_vec(order)?).await?;
+    /// Starts a script after the previous one has exited, and returns both of its outputs as one.
+    ///
+    /// # Errors
+    /// When it cannot be started.
+    pub async fn start_script(&mut self, command: &Command) -> Result<pipe::Receiver> {
+        let (reader, writer) = io::pipe()?;
+        self.share(&writer)?;
+        self.send(Order::of(command, true), Some(writer.into()))
+            .await?;
+        Ok(pipe::Receiver::from_owned_fd(reader.into())?)
+    }
+
+    /// Starts the program of `command` with its arguments, directory and explicit variables.
+    /// Nothing can follow it.
+    ///
+    /// # Errors
+    /// When it cannot be started.
+    pub async fn start(
+        &mut self,
+        command: &Command,
+        input: Option<File>,
+    ) -> Result<(ChildStdout, ChildStderr)> {
+        let outputs = self.child.stdout.take().zip(self.child.stderr.take());
+        let outputs = outputs.context("a command has already been started")?;
+        self.share(&outputs.0)?;
+        self.share(&outputs.1)?;
+        self.send(Order::of(command, false), input.map(Into::into))
+            .await?;
+        Ok(outputs)
+    }
+
+    fn share(&self, pipe: impl AsFd) -> io::Result<()> {
+        match self.variables {
+            Some(_) => confinement::share_output(pipe),
+            None => Ok(()),
+        }
+    }
+
+    async fn send(&mut self, mut order: Order, file: Option<OwnedFd>) -> io::Result<()> {
+        if let Some(variables) = &self.variables {
+            variables.apply(&mut order.environment);
+            let folders = self.writable.clone();
+            tokio::task::spawn_blocking(move || confinement::share_folders(&folders)).await??;
+        }
+        self.status = None;
+        let files: Vec<_> = file.iter().map(AsFd::as_fd).collect();
+        wire::say(&self.control, RUN, &files)?;
+        self.control.write_all(&serde_json::to_vec(&order)?).await?;
         self.control.write_u8(b'\n').await?;
         match self.control.read_i32_le().await? {
             0 => Ok(()),
             number => Err(io::Error::from_raw_os_error(number)),
         }
+    }
+
+    /// The hosts and ports that the proxy has refused since the last call.
+    pub fn refused_hosts(&self) -> BTreeSet<String> {
+        self.refused.send_replace(BTreeSet::new())
     }
 
     /// The command's processes.

@@ -2,13 +2,14 @@
 //! sandbox it is process 1, which the command can neither signal nor trace.
 //!
 //! After [`READY`] it receives the command's input and an [`Order`] on one line. It replies with an
-//! error number or 0, and later with the wait status.
+//! error number or 0, and later with the wait status. Scripts can precede the command: each comes
+//! with its output instead of an input, and its background processes go on running.
 
 use std::ffi::OsString;
 use std::fs;
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::net::TcpListener;
-use std::os::fd::{AsFd, BorrowedFd};
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio, exit};
@@ -43,10 +44,13 @@ pub struct Order {
     arguments: Vec<OsString>,
     directory: OsString,
     pub environment: Vec<(OsString, OsString)>,
+    /// Absent if an upgrade has replaced the program of a runner that is still running.
+    #[serde(default)]
+    is_script: bool,
 }
 
 impl Order {
-    pub fn of(command: &Command) -> Self {
+    pub fn of(command: &Command, is_script: bool) -> Self {
         let variables = command.get_envs();
         let variables = variables.filter_map(|(name, value)| Some((name.into(), value?.into())));
         Self {
@@ -54,10 +58,16 @@ impl Order {
             arguments: command.get_args().map(Into::into).collect(),
             directory: command.get_current_dir().unwrap_or(".".as_ref()).into(),
             environment: variables.collect(),
+            is_script,
         }
     }
 
-    fn spawn(self, input: Stdio) -> io::Result<Pid> {
+    fn home(&self) -> &str {
+        let home = self.environment.iter().rfind(|it| it.0 == "HOME");
+        home.and_then(|it| it.1.to_str()).unwrap_or("/")
+    }
+
+    fn spawn(self, file: Option<OwnedFd>) -> io::Result<Pid> {
         let mut command = Command::new(self.program);
         let prepare = || {
             SigSet::empty().thread_set_mask()?;
@@ -71,7 +81,13 @@ impl Order {
             .env_clear()
             .envs(self.environment)
             .process_group(0)
-            .stdin(input);
+            .stdin(Stdio::null());
+        if let Some(file) = file {
+            match self.is_script {
+                true => command.stdout(file.try_clone()?).stderr(file),
+                false => command.stdin(file),
+            };
+        }
         command.spawn().map(|child| Pid::from_child(&child))
     }
 }
@@ -96,21 +112,33 @@ fn supervise(addresses: Vec<String>) -> Result<()> {
     }
     let mut runner = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
     greet(&runner, &addresses)?;
-    let (order, input) = receive(&runner)?;
-    let watched = runner.try_clone()?;
-    Builder::new().spawn(move || kill_all_without(watched))?;
-    match order.spawn(input) {
-        Ok(command) => reap_all(command, runner),
-        Err(error) => reply(&mut runner, error.raw_os_error().unwrap_or(libc::EINVAL)),
+    let (mut order, mut file) = receive(&runner)?;
+    if !addresses.is_empty() {
+        etc::write_users(order.home()).context("writing /etc/passwd")?;
     }
-    Ok(())
+    let watched = runner.try_clone()?;
+    Builder::new().spawn(move || kill_all_without(&watched))?;
+    loop {
+        let is_script = order.is_script;
+        match order.spawn(file) {
+            Ok(command) => reap(command, &mut runner, is_script),
+            Err(error) => {
+                reply(&mut runner, error.raw_os_error().unwrap_or(libc::EINVAL));
+                kill_all();
+            }
+        }
+        if !is_script {
+            return Ok(());
+        }
+        (order, file) = receive(&runner).unwrap_or_else(|_| kill_all());
+    }
 }
 
 fn prepare_sandbox() -> Result<()> {
     // Make these processes the OOM killer's first choice.
     fs::write("/proc/self/oom_score_adj", "1000").context("setting the OOM score")?;
     withhold_descriptors().context("closing inherited files")?;
-    seccomp::install().context("filtering system calls")?;
+    seccomp::install(&[]).context("filtering system calls")?;
     etc::write(&[etc::HOSTS, etc::GIT_IDENTITY]).context("writing /etc")?;
     Ok(set_dumpable_behavior(DumpableBehavior::NotDumpable)?)
 }
@@ -134,20 +162,22 @@ fn greet(runner: &UnixStream, addresses: &[String]) -> Result<()> {
     Ok(wire::say(runner, READY, &listeners)?)
 }
 
-fn receive(runner: &UnixStream) -> Result<(Order, Stdio)> {
-    let (_, mut input) = wire::hear(runner)?.context("the runner has disconnected")?;
+fn receive(runner: &UnixStream) -> Result<(Order, Option<OwnedFd>)> {
+    let (_, mut files) = wire::hear(runner)?.context("the runner has disconnected")?;
     let mut line = String::new();
     BufReader::new(runner).read_line(&mut line)?;
-    let input = input.pop().map_or_else(Stdio::null, Stdio::from);
-    Ok((serde_json::from_str(&line)?, input))
+    Ok((serde_json::from_str(&line)?, files.pop()))
 }
 
-/// Returns when no descendant is left.
-fn reap_all(command: Pid, mut runner: UnixStream) {
-    reply(&mut runner, 0);
+/// Returns when no descendant is left, or when the command has exited if it is a script.
+fn reap(command: Pid, runner: &mut UnixStream, is_script: bool) {
+    reply(runner, 0);
     while let Ok(Some((process, status))) = wait(WaitOptions::empty()) {
         if process == command {
-            reply(&mut runner, status.as_raw());
+            reply(runner, status.as_raw());
+            if is_script {
+                return;
+            }
         }
     }
 }
@@ -157,9 +187,18 @@ fn reply(runner: &mut UnixStream, number: i32) {
     let _ = runner.write_all(&number.to_le_bytes());
 }
 
-fn kill_all_without(mut runner: UnixStream) {
-    // The runner sends nothing more, so this returns when it disconnects.
-    let _ = runner.read(&mut [0]);
+fn kill_all_without(runner: &UnixStream) {
+    let mut hangup = libc::pollfd {
+        fd: runner.as_raw_fd(),
+        events: libc::POLLRDHUP,
+        revents: 0,
+    };
+    // SAFETY: the pointer is to one valid entry. All signals are blocked, so none interrupts it.
+    unsafe { libc::poll(&raw mut hangup, 1, -1) };
+    kill_all();
+}
+
+fn kill_all() -> ! {
     // When process 1 exits, the kernel kills the others.
     if !getpid().is_init() {
         for _ in 0..LOOKS {
@@ -167,7 +206,11 @@ fn kill_all_without(mut runner: UnixStream) {
             if let Some(tree) = Tree::below(std::process::id()) {
                 tree.signal(&[Signal::KILL]);
             }
-            sleep(LOOK);
+            match wait(WaitOptions::NOHANG) {
+                Ok(Some(_)) => (),
+                Ok(None) => sleep(LOOK),
+                Err(_) => break,
+            }
         }
     }
     exit(1);

@@ -1,20 +1,20 @@
-//! Checks out the task's repository, around `--setup`.
+//! Checks out the task's repository and its submodules.
 
-use anyhow::Result;
-use devart_snapshot::Folder;
+use anyhow::{Error, Result};
 use reqwest::Method;
-use tokio::sync::oneshot::Receiver;
 
 use super::{Attempt, Outcome};
-use crate::checkout::{INSTRUCTIONS, OWN_FOLDER, Repository, Stage, is_outage};
-use crate::leases::Interruption;
+use crate::checkout::{GitFailed, INSTRUCTIONS, Remote, Repository, Stage};
+use crate::launch::Launcher;
+use crate::shell::Shell;
 
 impl Attempt<'_> {
     /// Returns what the prompt must say about the checkout.
     pub(super) async fn check_out(
         &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
         repository: &Repository<'_>,
-        interrupted: &mut Receiver<Interruption>,
     ) -> Result<String, Outcome> {
         let checkout = repository.checkout;
         if let Some(patch) = &checkout.patch
@@ -22,61 +22,78 @@ impl Attempt<'_> {
         {
             repository.write("earlier.patch", &content)?;
         }
-        self.git(repository, Stage::Fetch, interrupted).await?;
+        let remote = self.remote(launcher, "git");
+        if let Err(error) = repository.run(shell, Stage::Fetch(&remote)).await {
+            return Err(self.failed_fetch(&remote, error).await);
+        }
         self.log(&format!(
             "checked out {} at {}",
             checkout.repository, checkout.commit
         ))
         .await;
-        if !checkout.is_turn && self.program.has_preset {
-            self.git(repository, Stage::HideConfiguration, interrupted)
-                .await?;
-        }
-        self.set_up(repository.launcher, interrupted).await?;
         if !checkout.is_turn {
+            if self.program.has_preset {
+                repository.run(shell, Stage::HideConfiguration).await?;
+            }
             return Ok(about_review(repository)?);
         }
         let mut text = format!("\n{INSTRUCTIONS}");
-        if checkout.patch.is_some() {
-            let note = about_patch(repository)?;
-            self.log(&note).await;
-            text += &format!("\n{note}\n");
+        if let Some(base) = checkout
+            .base_ref
+            .as_ref()
+            .filter(|_| !checkout.is_at_base())
+        {
+            text += &format!(
+                "\n`git diff {base}` shows the pull request's whole change. Do not merge or rebase, \
+                 because the other commits would be proposed as your change.\n"
+            );
         }
-        self.git(repository, Stage::Begin, interrupted).await?;
+        Ok(text + &self.fetch_submodules(shell, launcher, repository).await?)
+    }
+
+    /// Lists the missing ones. Much work is possible without them, so only an outage ends the attempt.
+    async fn fetch_submodules(
+        &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
+        repository: &Repository<'_>,
+    ) -> Result<String, Outcome> {
+        let mut text = String::new();
+        for (number, submodule) in repository.checkout.submodules.iter().flatten().enumerate() {
+            let (path, mut problem) = (&submodule.path, submodule.problem.clone());
+            let remote = self.remote(launcher, &format!("git/submodules/{number}"));
+            if problem.is_none()
+                && let Err(error) = repository.run(shell, Stage::Submodule(&remote, path)).await
+            {
+                match self.failed_fetch(&remote, error).await {
+                    Outcome::Failed(error) => problem = Some(error),
+                    outcome => return Err(outcome),
+                }
+            }
+            if let Some(problem) = problem {
+                let note = format!("The submodule {path:?} is not checked out: {problem}");
+                self.log(&note).await;
+                text += &format!("\n{note}\n");
+            }
+        }
         Ok(text)
     }
 
-    pub(super) async fn git(
-        &self,
-        repository: &Repository<'_>,
-        stage: Stage,
-        interrupted: &mut Receiver<Interruption>,
-    ) -> Result<(), Outcome> {
-        let (launcher, launch) = (repository.launcher, repository.launch(stage));
-        let (ended, printed) = self.supervise(launcher, launch, None, interrupted).await?;
-        let cause = match ended {
-            Ok(status) if status.success() => return Ok(()),
-            Ok(_) => printed.errors,
-            Err(Outcome::Failed(cause)) => cause,
-            Err(outcome) => return Err(outcome),
-        };
-        let name = &repository.checkout.repository;
-        Err(match stage {
-            Stage::Fetch => {
-                self.failed_fetch(format!("cannot fetch {name}: {cause}"))
-                    .await
-            }
-            // Such as a nested repository without a commit, which a retry would create again.
-            Stage::Collect if cause.contains("adding files failed") => self.refuse(&cause),
-            _ => Outcome::Failed(format!("git cannot read the checkout of {name}: {cause}")),
-        })
+    fn remote(&self, launcher: &Launcher<'_>, route: &str) -> Remote {
+        Remote {
+            url: format!("{}/api/tasks/{}/{route}", self.api.url, self.lease.task_id),
+            token: Some(launcher.variable("DEVART_TASK_TOKEN").to_owned()),
+        }
     }
 
     /// git does not print the API's explanation, so the runner requests it.
-    async fn failed_fetch(&self, mut error: String) -> Outcome {
-        let id = self.lease.task_id;
-        let path = format!("/api/tasks/{id}/git/info/refs?service=git-upload-pack");
-        let mut is_temporary = is_outage(&error);
+    async fn failed_fetch(&self, remote: &Remote, error: Error) -> Outcome {
+        let Some(mut is_temporary) = error.downcast_ref().map(GitFailed::is_outage) else {
+            return error.into();
+        };
+        let mut error = format!("{error:#}");
+        let route = remote.url.trim_start_matches(&self.api.url);
+        let path = format!("{route}/info/refs?service=git-upload-pack");
         if let Err(failure) = self
             .api
             .response(self.api.request(Method::GET, &path))
@@ -102,28 +119,4 @@ fn about_review(repository: &Repository) -> Result<String> {
             the directory. The commit and the diff still have them.\n";
     }
     Ok(text)
-}
-
-/// Says what became of the earlier turn's change. A patch that does not apply is given to the command.
-fn about_patch(repository: &Repository) -> Result<String> {
-    let conflicts = repository.text("conflicts")?;
-    let state = if !repository.has("earlier.patch") {
-        "is no longer stored. Make it again, and say so in your last message.".to_owned()
-    } else if !repository.has("carried") {
-        let path = format!("{OWN_FOLDER}/earlier.patch");
-        let patch = repository.read("earlier.patch")?.unwrap_or_default();
-        Folder::open(&repository.launcher.directory.join("work"))?.write(&path, patch)?;
-        format!("does not apply to this commit. Read it in {path}, and make it again.")
-    } else if conflicts.is_empty() {
-        "is in the working tree (`git diff HEAD`), and is proposed with yours. Dependencies that it \
-         adds are not installed."
-            .to_owned()
-    } else {
-        format!(
-            "is in the working tree, but conflicts with newer commits. Resolve the conflicts in \
-             these files. One without conflict markers is binary, or one side has deleted or \
-             moved it:\n{conflicts}"
-        )
-    };
-    Ok(format!("The unpublished change of an earlier turn {state}"))
 }

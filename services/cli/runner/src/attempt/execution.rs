@@ -1,26 +1,17 @@
-//! Prepares the task's directory, and runs `--setup` and the command in it.
+//! The stages of an attempt: check out, set up, run, and propose.
 
-use std::future::pending;
-use std::process::ExitStatus;
-use std::time::Duration;
-
-use anyhow::{Context, Result};
+use anyhow::Result;
 use devart_common::say;
 use tokio::sync::oneshot::Receiver;
-use tokio::time::sleep;
 
 use super::{Attempt, Outcome};
-use crate::checkout::{Checkout, Repository, Stage};
-use crate::crashes;
+use crate::checkout::{Checkout, Repository};
 use crate::directory::Directory;
-use crate::launch::{Launch, Launcher};
-use crate::leases::Interruption;
-use crate::output::{Capture, Printed};
-use crate::process::Process;
-use crate::workspace::{Saved, Saver};
-
-/// A command's exit status, or why it was ended early.
-type Ended = Result<ExitStatus, Outcome>;
+use crate::launch::Launcher;
+use crate::obstacle::Interruption;
+use crate::output::Log;
+use crate::shell::Shell;
+use crate::workspace::Saved;
 
 impl Attempt<'_> {
     /// The error is the outcome of an attempt that ended early.
@@ -35,8 +26,11 @@ impl Attempt<'_> {
         };
         let checkout = checkout.as_ref();
         let is_turn = checkout.is_some_and(|it| it.is_turn);
+        if is_turn && let Some(problem) = &program.sandbox_problem {
+            return Err(Outcome::Deferred(problem.clone()));
+        }
         let saved = match self.options.workspace.is_enabled || is_turn {
-            true => Some(Saved::open(api, lease, &program.preset).await?),
+            true => Some(Saved::open(api, lease, &program.preset, is_turn).await?),
             false => None,
         };
         // A checkout needs an empty directory.
@@ -56,32 +50,65 @@ impl Attempt<'_> {
         if resumes {
             self.resume(&directory, launcher.continues_session).await?;
         }
-        let repository = checkout
-            .map(|it| Repository::create(it, &launcher))
-            .transpose()?;
-        let mut instructions = String::new();
-        match &repository {
-            Some(repository) => instructions = self.check_out(repository, interrupted).await?,
-            None => self.set_up(&launcher, interrupted).await?,
-        }
+        let shell = &mut Shell {
+            sandbox: self.sandbox,
+            directory: &directory.path,
+            timeout: self.options.timeout,
+            log: Log::Task(api.clone(), lease),
+            secrets: launcher.secrets(),
+            interrupted,
+        };
+        let repository = checkout.map(|it| Repository::create(it, &directory.path));
+        self.run_stages(shell, &launcher, repository.transpose()?.as_ref(), saved)
+            .await
+    }
+
+    async fn run_stages(
+        &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
+        repository: Option<&Repository<'_>>,
+        saved: Option<Saved>,
+    ) -> Result<Outcome, Outcome> {
+        let turn = repository.filter(|it| it.checkout.is_turn);
+        let mut instructions = match repository {
+            Some(repository) => self.check_out(shell, launcher, repository).await?,
+            None => String::new(),
+        };
+        let ready = match turn {
+            Some(repository) => self.set_up_turn(shell, launcher, repository).await?,
+            None => self.set_up(shell, launcher).await?,
+        };
+        instructions += &ready.instructions;
         let launch = launcher
-            .prepare(api, lease, &self.task, &instructions)
+            .prepare(
+                self.api,
+                self.lease,
+                &self.task,
+                &instructions,
+                ready.variables,
+            )
             .await?;
-        let needs_reply = launch.needs_reply;
         let saver = match saved {
             Some(saved) => Some(saved.restore(&self.options.workspace).await?),
             None => None,
         };
-        let (ended, printed) = self
-            .supervise(&launcher, launch, saver, interrupted)
+        let ended = shell
+            .run_last(ready.group, launch.command, launch.input, saver)
             .await?;
+        let status = ended.status.map_err(Outcome::Failed)?;
         let outcome = self
-            .conclude(ended?, printed, &launcher, needs_reply, interrupted)
+            .conclude(
+                status,
+                ended.printed,
+                launcher,
+                launch.needs_reply,
+                shell.interrupted,
+            )
             .await?;
-        match (outcome, &repository) {
-            (Outcome::Completed(result), Some(repository)) if is_turn => {
-                self.git(repository, Stage::Collect, interrupted).await?;
-                Ok(self.propose(repository, result).await?)
+        match (outcome, turn) {
+            (Outcome::Completed(result), Some(repository)) => {
+                Ok(self.propose(shell, repository, result).await?)
             }
             (outcome, _) => Ok(outcome),
         }
@@ -120,80 +147,5 @@ impl Attempt<'_> {
             }
         }
         directory.set_last_attempt(attempt)
-    }
-
-    pub(super) async fn set_up(
-        &self,
-        launcher: &Launcher<'_>,
-        interrupted: &mut Receiver<Interruption>,
-    ) -> Result<(), Outcome> {
-        let Some(script) = &self.options.setup else {
-            return Ok(());
-        };
-        let (ended, printed) = self
-            .supervise(launcher, launcher.setup(script), None, interrupted)
-            .await?;
-        let cause = match ended {
-            Ok(status) if status.success() => return Ok(()),
-            Ok(status) if crashes::signal(status).is_some() => {
-                let printed = format!("in --setup\n{}", printed.ends());
-                return Err(self.diagnose(status, String::new(), &printed).await);
-            }
-            Ok(status) => status.to_string(),
-            Err(Outcome::Failed(cause)) => cause,
-            Err(outcome) => return Err(outcome),
-        };
-        let error = format!("--setup failed ({cause})\n{}", printed.ends());
-        Err(Outcome::Failed(error.trim_end().to_owned()))
-    }
-
-    pub(super) async fn supervise(
-        &self,
-        launcher: &Launcher<'_>,
-        launch: Launch,
-        mut saver: Option<Saver>,
-        interrupted: &mut Receiver<Interruption>,
-    ) -> Result<(Ended, Printed)> {
-        let starting = format!(
-            "starting {}",
-            launch.command.as_std().get_program().display()
-        );
-        let started = self.program.start(launch, launcher.directory).await;
-        let mut process = started.context(starting)?;
-        let capture = Capture::start(&mut process.child, self.api, self.lease, launcher.secrets())?;
-        let mut ended = self.wait(&mut process, saver.as_mut(), interrupted).await?;
-        process.end().await;
-        // A task whose files were not saved is not done.
-        if let Some(saver) = &mut saver
-            && let Err(error) = saver.finish().await
-            && ended.as_ref().is_ok_and(ExitStatus::success)
-        {
-            ended = Err(error.into());
-        }
-        Ok((ended, capture.finish().await))
-    }
-
-    async fn wait(
-        &self,
-        process: &mut Process,
-        saver: Option<&mut Saver>,
-        interrupted: &mut Receiver<Interruption>,
-    ) -> Result<Ended> {
-        let processes = process.tree();
-        let saving = async {
-            match saver {
-                Some(saver) => saver.keep(processes).await,
-                None => pending().await,
-            }
-        };
-        let limit = self.options.timeout.unwrap_or(u32::MAX);
-        Ok(tokio::select! {
-            status = process.wait() => Ok(status?),
-            Ok(interruption) = interrupted => Err(Outcome::Interrupted(interruption)),
-            error = saving => Err(error.into()),
-            () = sleep(Duration::from_secs(limit.into())) => {
-                Err(Outcome::Failed(format!("the command did not finish within {limit} seconds")))
-            }
-        })
     }
 }

@@ -4,16 +4,27 @@ use anyhow::{Context, Result};
 use serde_json::json;
 
 use super::{Attempt, Outcome};
-use crate::checkout::{BLOBS_FILE, Change, PATCH_FILE, Repository};
+use crate::checkout::{BLOBS_FILE, Change, GitFailed, PATCH_FILE, Repository, Stage};
 use crate::files;
+use crate::shell::Shell;
 
 impl Attempt<'_> {
     /// Uploads the change. `result` is the command's output.
     pub(super) async fn propose(
         &self,
+        shell: &mut Shell<'_>,
         repository: &Repository<'_>,
         result: String,
     ) -> Result<Outcome> {
+        if let Err(error) = repository.run(shell, Stage::Collect).await {
+            return match error.downcast_ref() {
+                // Such as a nested repository without a commit, which a retry would create again.
+                Some(GitFailed(cause)) if cause.contains("adding files failed") => {
+                    Ok(self.refuse(cause))
+                }
+                _ => Err(error),
+            };
+        }
         let (checkout, change) = (repository.checkout, Change::read(repository)?);
         let stranded = repository.text("stranded")?;
         if let Some(path) = repository.text("submodules")?.lines().next() {
@@ -26,7 +37,7 @@ impl Attempt<'_> {
             self.log("git sees no change, so nothing is proposed").await;
             return Ok(Outcome::Completed(result));
         }
-        let secrets = repository.launcher.secrets();
+        let secrets = &shell.secrets;
         if let Some(path) = change.find(|text| secrets.iter().any(|it| text.contains(it))) {
             return Ok(self.refuse(&format!("{path:?} contains a token of the task")));
         }
@@ -58,7 +69,7 @@ impl Attempt<'_> {
         stored.with_context(|| format!("uploading {name}"))
     }
 
-    pub(super) fn refuse(&self, cause: &str) -> Outcome {
+    fn refuse(&self, cause: &str) -> Outcome {
         let id = self.lease.task_id;
         Outcome::FailedPermanently(format!(
             "the change cannot be proposed: {cause}. `devart task download {id}` gets its files"

@@ -1,17 +1,20 @@
 //! The runner's own git repository: how `git.sh` is started, and the files that it leaves there.
 
+use std::fmt;
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use anyhow::{Context, Result};
 use devart_snapshot::Folder;
 use reqwest::Url;
-use tokio::process::Command;
 
-use super::{Checkout, OWN_FOLDER};
+use super::Checkout;
+use crate::access::Access;
+use crate::directory::{OWN_FOLDER, REPOSITORY};
 use crate::environment;
 use crate::files::MAX_BYTES;
-use crate::launch::{Launch, Launcher};
+use crate::shell::Shell;
 
 /// Names the earlier turn's side in conflict markers.
 pub const CONFLICT_LABEL: &str = "the unpublished change of an earlier turn";
@@ -47,55 +50,118 @@ const OUTAGE_SIGNS: [&str; 12] = [
 ];
 
 /// The stages of `git.sh`.
-#[derive(Clone, Copy, PartialEq)]
-pub enum Stage {
-    Fetch,
+#[derive(Clone, Copy)]
+pub enum Stage<'a> {
+    Fetch(&'a Remote),
+    /// Checks out the submodule at this path.
+    Submodule(&'a Remote, &'a str),
     HideConfiguration,
+    Carry,
+    Reset,
+    Inspect,
     Begin,
     Collect,
 }
 
+/// The API's git proxy with a task's token, or a folder.
+pub struct Remote {
+    pub url: String,
+    pub token: Option<String>,
+}
+
+/// The errors that a stage has printed.
+#[derive(Debug)]
+pub struct GitFailed(pub String);
+
 pub struct Repository<'a> {
     pub checkout: &'a Checkout,
-    pub launcher: &'a Launcher<'a>,
     path: PathBuf,
 }
 
 impl<'a> Repository<'a> {
-    pub fn create(checkout: &'a Checkout, launcher: &'a Launcher<'a>) -> Result<Self> {
-        let path = Self::path_in(launcher.directory);
+    pub fn create(checkout: &'a Checkout, directory: &Path) -> Result<Self> {
+        let path = directory.join(REPOSITORY);
         std::fs::create_dir(&path).with_context(|| format!("creating {}", path.display()))?;
-        Ok(Self {
-            checkout,
-            launcher,
-            path,
+        Ok(Self { checkout, path })
+    }
+
+    /// The error has a [`GitFailed`] if git has run.
+    pub async fn run(&self, shell: &mut Shell<'_>, stage: Stage<'_>) -> Result<()> {
+        let (arguments, remote) = match stage {
+            Stage::Fetch(remote) => (vec!["fetch"], Some(remote)),
+            Stage::Submodule(remote, path) => (vec!["submodule", path], Some(remote)),
+            Stage::HideConfiguration => (vec!["hide_configuration"], None),
+            Stage::Carry => (vec!["carry"], None),
+            Stage::Reset => (vec!["reset"], None),
+            Stage::Inspect => (vec!["inspect"], None),
+            Stage::Begin => (vec!["begin"], None),
+            Stage::Collect => (vec!["collect"], None),
+        };
+        let access = Access {
+            services: remote.iter().map(|it| it.url.clone()).collect(),
+            owns_repository: true,
+            ..Access::default()
+        };
+        let ended = shell.run(&access, self.command(&arguments, remote)).await?;
+        let cause = match ended.status {
+            Ok(status) if status.success() => return Ok(()),
+            Ok(_) => ended.printed.errors,
+            Err(timeout) => timeout,
+        };
+        let name = &self.checkout.repository;
+        Err(GitFailed(cause)).context(match stage {
+            Stage::Fetch(_) => format!("cannot fetch {name}"),
+            Stage::Submodule(_, path) => format!("cannot fetch the submodule {path:?}"),
+            _ => format!("git cannot read the checkout of {name}"),
         })
     }
 
-    /// Its place in a task's directory.
-    pub fn path_in(directory: &Path) -> PathBuf {
-        directory.join("git")
+    /// The tracked files that scripts have changed or deleted.
+    pub async fn altered_paths(&self, shell: &mut Shell<'_>) -> Result<Vec<String>> {
+        self.run(shell, Stage::Inspect).await?;
+        self.listed_as_altered()
     }
 
-    pub fn launch(&self, stage: Stage) -> Launch {
-        let name = match stage {
-            Stage::Fetch => "fetch",
-            Stage::HideConfiguration => "hide_configuration",
-            Stage::Begin => "begin",
-            Stage::Collect => "collect",
+    /// Ends the scripts' part, and returns the files that they have made or changed. A file to which
+    /// they wrote a secret is not proposed merely because `git commit --all` has staged it.
+    pub async fn begin(&self, shell: &mut Shell<'_>, secrets: &[String]) -> Result<Vec<String>> {
+        self.run(shell, Stage::Begin).await?;
+        let (work, altered) = (
+            Folder::open(&shell.directory.join("work"))?,
+            self.text("altered")?,
+        );
+        let is_harmless = |line: &&str| {
+            let file = work.read(line.rsplit('\t').next().unwrap_or_default());
+            let text = file.and_then(|it| std::io::read_to_string(it.take(MAX_BYTES)));
+            !text.is_ok_and(|text| secrets.iter().any(|it| text.contains(it)))
         };
+        let harmless = Vec::from_iter(altered.lines().filter(is_harmless));
+        self.write("altered", harmless.join("\n").as_bytes())?;
+        let mut paths = self.listed_as_altered()?;
+        paths.extend(self.text("made")?.lines().map(str::to_owned));
+        Ok(paths)
+    }
+
+    fn listed_as_altered(&self) -> Result<Vec<String>> {
+        let path = |line: &str| Some(line.split_once('\t')?.1.to_owned());
+        Ok(self.text("altered")?.lines().filter_map(path).collect())
+    }
+
+    fn command(&self, arguments: &[&str], remote: Option<&Remote>) -> Command {
         let checkout = self.checkout;
         let mut command = Command::new("/bin/sh");
         command
-            .args(["-ec", include_str!("git.sh"), "checkout", name])
-            .current_dir(self.launcher.directory.join("work"))
-            .env_clear()
+            .args(["-ec", include_str!("git.sh"), "checkout"])
+            .args(arguments)
             .envs(environment::inherited())
             .env("GIT_DIR", &self.path)
             .env("COMMIT", &checkout.commit)
             .env("BRANCH", checkout.branch.as_deref().unwrap_or("review"))
             .env("CONFLICT_LABEL", CONFLICT_LABEL)
             .env("OWN_FOLDER", OWN_FOLDER);
+        if let (Some(name), Some(commit)) = (&checkout.base_ref, &checkout.base_commit) {
+            command.envs([("BASE", name), ("BASE_COMMIT", commit)]);
+        }
         if let Some(patch) = checkout
             .patch
             .as_ref()
@@ -104,43 +170,16 @@ impl<'a> Repository<'a> {
             command.env("PATCH_PARENT", &patch.parent);
         }
         let mut settings = Vec::from(SETTINGS.map(|(key, value)| (key, value.to_owned())));
-        if stage == Stage::Fetch {
-            settings.extend(self.connect(&mut command));
+        if let Some(remote) = remote {
+            command.env("REMOTE", &remote.url);
+            settings.extend(remote.settings());
         }
         command.env("GIT_CONFIG_COUNT", settings.len().to_string());
         for (number, (key, value)) in settings.into_iter().enumerate() {
             command.env(format!("GIT_CONFIG_KEY_{number}"), key);
             command.env(format!("GIT_CONFIG_VALUE_{number}"), value);
         }
-        Launch {
-            command,
-            input: None,
-            needs_reply: false,
-            owns_repository: true,
-        }
-    }
-
-    /// Lets the command reach the API's git proxy, and returns git's settings for it.
-    fn connect(&self, command: &mut Command) -> Vec<(&'static str, String)> {
-        let [url, id, token] = ["DEVART_API_URL", "DEVART_TASK_ID", "DEVART_TASK_TOKEN"]
-            .map(|it| self.launcher.variable(it));
-        command.env("DEVART_API_URL", url);
-        command.env("REMOTE", format!("{url}/api/tasks/{id}/git"));
-        let mut settings = vec![("http.extraHeader", format!("Authorization: Bearer {token}"))];
-        for (key, name) in [
-            ("http.sslCAInfo", "SSL_CERT_FILE"),
-            ("http.sslCAPath", "SSL_CERT_DIR"),
-        ] {
-            let path = std::env::var(name)
-                .ok()
-                .and_then(|it| std::path::absolute(it).ok());
-            settings.extend(path.map(|it| (key, it.display().to_string())));
-        }
-        let is_local = |it: Url| matches!(it.host_str(), Some("localhost" | "127.0.0.1" | "[::1]"));
-        if Url::parse(url).is_ok_and(is_local) {
-            settings.push(("http.proxy", String::new()));
-        }
-        settings
+        command
     }
 
     pub fn has(&self, name: &str) -> bool {
@@ -168,7 +207,38 @@ impl<'a> Repository<'a> {
     }
 }
 
-/// Whether a fetch that printed these errors may succeed later.
-pub fn is_outage(errors: &str) -> bool {
-    OUTAGE_SIGNS.iter().any(|it| errors.contains(it))
+impl Remote {
+    fn settings(&self) -> Vec<(&'static str, String)> {
+        let header = |token| ("http.extraHeader", format!("Authorization: Bearer {token}"));
+        let mut settings = Vec::from_iter(self.token.as_ref().map(header));
+        for (key, name) in [
+            ("http.sslCAInfo", "SSL_CERT_FILE"),
+            ("http.sslCAPath", "SSL_CERT_DIR"),
+        ] {
+            let path = std::env::var(name)
+                .ok()
+                .and_then(|it| std::path::absolute(it).ok());
+            settings.extend(path.map(|it| (key, it.display().to_string())));
+        }
+        let is_local = |it: Url| matches!(it.host_str(), Some("localhost" | "127.0.0.1" | "[::1]"));
+        if Url::parse(&self.url).is_ok_and(is_local) {
+            settings.push(("http.proxy", String::new()));
+        }
+        settings
+    }
 }
+
+impl GitFailed {
+    /// Whether a fetch may succeed later.
+    pub fn is_outage(&self) -> bool {
+        OUTAGE_SIGNS.iter().any(|it| self.0.contains(it))
+    }
+}
+
+impl fmt::Display for GitFailed {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for GitFailed {}

@@ -1,55 +1,67 @@
 //! `--sandbox`: decides what the command can see and reach. `devart_sandbox` enforces it.
 
 mod programs;
+mod toolchains;
 
+use std::ffi::OsString;
 use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use devart_kit::sandbox::Egress;
-use devart_sandbox::confinement::{Confinement, View};
+use devart_sandbox::confinement::{self, Confinement, View};
 use reqwest::Url;
 
-use crate::checkout::Repository;
-use crate::launch::Launch;
+use crate::access::{Access, TMPDIR};
+use crate::directory::REPOSITORY;
+use crate::environment::Variables;
 use crate::options::SandboxOptions;
 use crate::process::Process;
-use crate::program::{self, Program};
 
 /// What the command can change and read in its task's directory.
 const WRITABLE: [&str; 4] = ["work", "state", "tmp", "home"];
 const READABLE: [&str; 2] = ["task.json", "task.txt"];
-/// The variables with the URLs that every command can reach.
-const SERVICES: [&str; 2] = ["DEVART_API_URL", "DEVART_GATEWAY_URL"];
+const FIXED_HOME: &str = "/devart/home";
+const APPARMOR_SETTING: &str = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
 
 /// What the sandboxes of all tasks have in common.
 pub struct Sandbox {
     view: View,
+    /// The variables with which toolchains find their files.
+    defaults: Vec<(OsString, OsString)>,
     egress: Egress,
 }
 
 impl Sandbox {
-    /// Fails if the program cannot run in a sandbox on this machine.
-    pub async fn new(options: &SandboxOptions, program: &Program) -> Result<Self> {
-        for name in &program.preset.sandbox.needs {
-            program::find(name).context("--sandbox: the preset needs another program")?;
-        }
+    /// Fails if the executable cannot run in a sandbox on this machine. `files` are those that its
+    /// arguments name.
+    pub async fn new(
+        options: &SandboxOptions,
+        variables: &Variables,
+        executable: &Path,
+        files: &[&Path],
+    ) -> Result<Self> {
+        let roots = toolchains::roots(variables);
+        let view = programs::view(variables, &roots, executable, files, &options.mounts)?;
         let sandbox = Self {
-            view: programs::view(program, &options.mounts)?,
+            defaults: roots
+                .into_iter()
+                .map(|it| (it.variable.into(), it.path.into()))
+                .collect(),
+            view,
             egress: Egress::read(&options.egress).context("--egress")?,
         };
-        sandbox.check(&program.executable).await?;
+        sandbox.check(executable).await?;
         Ok(sandbox)
     }
 
     async fn check(&self, executable: &Path) -> Result<()> {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", r#"test -x "$0""#]).arg(executable);
-        let started = Process::start_in(self.confinement(), &command, None).await;
-        let mut process = started.context(
-            "--sandbox needs bubblewrap 0.8 and user namespaces (in a container that forbids \
-             them, omit it and let the container isolate the runner)",
-        )?;
+        let mut process = Process::open_in(self.confinement())
+            .await
+            .with_context(requirements)?;
+        process.start(&command, None).await?;
         ensure!(
             process.wait().await?.success(),
             "--sandbox: the user nobody may not run {}; run `chmod a+rx` on it and its folder",
@@ -58,42 +70,65 @@ impl Sandbox {
         Ok(())
     }
 
-    /// Starts a command in a new sandbox, with the files of a task's directory.
-    pub async fn start(&self, launch: Launch, directory: &Path) -> Result<Process> {
-        let command = launch.command.as_std();
+    /// Whether every command can read this real path.
+    pub fn shows(&self, path: &Path) -> bool {
+        self.view.shows(path)
+    }
+
+    /// Starts a new sandbox with the files of a task's directory.
+    pub async fn open(&self, directory: &Path, access: &Access) -> Result<Process> {
         let mut confinement = Confinement {
             writable: WRITABLE.map(|it| directory.join(it)).into(),
-            home: directory.join("home"),
-            services: SERVICES.iter().filter_map(|it| host(command, it)).collect(),
+            aliases: vec![(directory.join("tmp"), TMPDIR.into())],
+            services: access.services.iter().filter_map(|it| host(it)).collect(),
             ..self.confinement()
         };
+        let home = directory.join("home");
+        if access.has_fixed_home {
+            confinement.aliases.push((home, FIXED_HOME.into()));
+            confinement.variables.home = FIXED_HOME.into();
+        } else {
+            confinement.variables.home = home;
+        }
         for name in READABLE {
             confinement.view.show(&directory.join(name));
         }
-        let repository = Repository::path_in(directory);
-        if launch.owns_repository {
+        let repository = directory.join(REPOSITORY);
+        if access.owns_repository {
             confinement.writable.push(repository);
         } else if repository.exists() {
             confinement.view.show(&repository.join("objects"));
         }
-        Process::start_in(confinement, command, launch.input).await
+        Process::open_in(confinement).await
     }
 
     fn confinement(&self) -> Confinement {
         Confinement {
             view: self.view.clone(),
             writable: Vec::new(),
-            home: "/tmp".into(),
+            aliases: Vec::new(),
+            variables: confinement::Variables {
+                home: "/tmp".into(),
+                defaults: self.defaults.clone(),
+            },
             services: Vec::new(),
             egress: self.egress.clone(),
         }
     }
 }
 
-/// The host and port of the URL in one of a command's variables.
-fn host(command: &Command, variable: &str) -> Option<(String, u16)> {
-    let (_, url) = command.get_envs().find(|(name, _)| *name == variable)?;
-    let url = Url::parse(url?.to_str()?).ok()?;
+fn requirements() -> String {
+    let cause = match std::fs::read_to_string(APPARMOR_SETTING) {
+        Ok(setting) if setting.trim() == "1" => "which AppArmor restricts on this machine",
+        _ => "which containers forbid by default",
+    };
+    format!(
+        "--sandbox needs bubblewrap 0.8 and user namespaces, {cause} (see docs/operations/runners.md)"
+    )
+}
+
+fn host(url: &str) -> Option<(String, u16)> {
+    let url = Url::parse(url).ok()?;
     let host = url.host_str()?.trim_matches(['[', ']']);
     Some((host.to_owned(), url.port_or_known_default()?))
 }

@@ -7,13 +7,15 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 use devart_sandbox::confinement::View;
 
-use crate::environment;
-use crate::program::{Program, is_executable};
+use super::toolchains::{self, Root};
+use crate::environment::Variables;
+use crate::executable::is_executable;
 
-/// What belongs to an installation, beside its `bin`.
-const BESIDE_BIN: [&str; 5] = ["include", "lib", "lib64", "libexec", "pyvenv.cfg"];
 /// Public files that the system's programs link to. Maven's `settings.xml` can hold passwords.
-const SETTINGS: [&str; 3] = [
+const SETTINGS: [&str; 6] = [
+    "/etc/chromium.d",
+    "/etc/dotnet",
+    "/etc/fonts",
     "/etc/maven/logging",
     "/etc/maven/m2.conf",
     "/etc/os-release",
@@ -26,17 +28,25 @@ const CERTIFICATES: [&str; 4] = [
 ];
 
 /// The programs on `PATH`, the command with the files that it names, and the paths of `--mount`.
-pub fn view(program: &Program, mounts: &[PathBuf]) -> Result<View> {
-    let mut variables = environment::inherited();
-    variables.extend(program.passed.clone());
+pub fn view(
+    variables: &Variables,
+    roots: &[Root],
+    executable: &Path,
+    files: &[&Path],
+    mounts: &[PathBuf],
+) -> Result<View> {
     let mut search = Search::new();
     let folders = variables.get("PATH").into_iter().flat_map(env::split_paths);
     folders.for_each(|it| search.add_folder(&it));
-    search.add_program(&program.executable);
-    let arguments = program.preset.command.iter().chain(&program.arguments);
-    let files = arguments.filter(|it| Path::new(it).is_file());
-    for path in files.chain(CERTIFICATES.iter().filter_map(|it| variables.get(*it))) {
-        search.add(path.as_ref());
+    for root in roots {
+        root.parts
+            .iter()
+            .for_each(|it| search.add_folder(&root.path.join(it)));
+    }
+    search.add_program(executable);
+    let certificates = CERTIFICATES.iter().filter_map(|it| variables.get(*it));
+    for path in certificates.map(Path::new).chain(files.iter().copied()) {
+        search.add(path);
     }
     for path in settings() {
         search.add(&path);
@@ -112,8 +122,8 @@ impl Search {
         };
         self.searched.push(folder.clone());
         if folder.ends_with("bin") {
-            for name in BESIDE_BIN {
-                self.add(&folder.with_file_name(name));
+            for path in toolchains::beside(&folder) {
+                self.add(&path);
             }
         } else if let Some(manager) = folder.parent().filter(|_| folder.ends_with("shims")) {
             self.add(manager);

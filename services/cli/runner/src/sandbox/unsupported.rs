@@ -4,19 +4,23 @@ use std::path::Path;
 
 use anyhow::{Result, bail};
 
-use crate::launch::Launch;
+use crate::access::Access;
+use crate::environment::Variables;
 use crate::options::SandboxOptions;
 use crate::process::Process;
-use crate::program::Program;
 
 pub enum Sandbox {}
 
 impl Sandbox {
-    pub async fn new(_: &SandboxOptions, _: &Program) -> Result<Self> {
+    pub async fn new(_: &SandboxOptions, _: &Variables, _: &Path, _: &[&Path]) -> Result<Self> {
         bail!("--sandbox needs Linux; run the runner in a container instead")
     }
 
-    pub async fn start(&self, _: Launch, _: &Path) -> Result<Process> {
+    pub fn shows(&self, _: &Path) -> bool {
+        match *self {}
+    }
+
+    pub async fn open(&self, _: &Path, _: &Access) -> Result<Process> {
         match *self {}
     }
 }

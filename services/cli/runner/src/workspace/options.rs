@@ -6,6 +6,8 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use devart_snapshot::{DEFAULT_EXCLUDED, Selection};
 
+use crate::directory::OWN_FOLDER;
+
 #[derive(Args)]
 #[group(skip)]
 pub struct Options {
@@ -24,7 +26,13 @@ pub struct Options {
 }
 
 impl Options {
-    pub fn selection(&self) -> Selection {
+    pub fn selection(&self, is_turn: bool) -> Selection {
+        if is_turn {
+            return Selection::Checkout {
+                excluded: self.exclude.clone(),
+                kept: [&self.include[..], &[OWN_FOLDER.to_owned()]].concat(),
+            };
+        }
         let defaults = DEFAULT_EXCLUDED.map(str::to_owned).into_iter();
         let defaults = defaults.filter(|it| !self.include.contains(it));
         Selection::Except(defaults.chain(self.exclude.clone()).collect())

@@ -20,6 +20,7 @@ use crate::pull_request::DIFF_FILE;
 const OTHER_SETUP: &str = "cannot restore the workspace. --setup must make the same files and \
     commits in every attempt, so check out a commit instead of a branch, and give new commits a \
     fixed GIT_AUTHOR_DATE and GIT_COMMITTER_DATE. To start over, create a new task";
+const OWN_FILES: [&str; 2] = ["inputs", DIFF_FILE];
 
 pub struct Saved {
     store: Store,
@@ -30,10 +31,12 @@ pub struct Saved {
     session_paths: Vec<PathBuf>,
     /// Without a session the command starts from the top, and makes its edits again.
     has_session: bool,
+    /// A turn's commit is fixed, so its scripts may make other files in each attempt, or fail.
+    is_turn: bool,
 }
 
 impl Saved {
-    pub async fn open(api: &Api, lease: Lease, preset: &Preset) -> Result<Self> {
+    pub async fn open(api: &Api, lease: Lease, preset: &Preset, is_turn: bool) -> Result<Self> {
         let store = Store {
             api: api.clone(),
             lease,
@@ -60,6 +63,7 @@ impl Saved {
             notes,
             session_paths,
             has_session,
+            is_turn,
         })
     }
 
@@ -76,10 +80,10 @@ impl Saved {
     /// Takes the directory as the baseline, and then applies the saved changes if there is a session.
     pub async fn restore(mut self, options: &Options) -> Result<Saver> {
         let mut tracker = block_in_place(|| self.baseline(options))?;
-        let checkout = block_in_place(|| tracker.work.checkout(&["inputs", DIFF_FILE]));
+        let checkout = block_in_place(|| tracker.work.checkout(&OWN_FILES, !self.is_turn));
         if self.has_session {
             block_in_place(|| {
-                self.check(&tracker, &checkout).context(OTHER_SETUP)?;
+                self.check(&mut tracker, &checkout).context(OTHER_SETUP)?;
                 restore(&self.archives, &tracker.work)?;
                 restore(&self.archives, &tracker.session)?;
                 tracker.scan()?;
@@ -99,7 +103,11 @@ impl Saved {
     }
 
     fn baseline(&self, options: &Options) -> Result<Tracker> {
-        let mut work = Scanner::new(Area::Work, &self.path().join("work"), options.selection())?;
+        let mut work = Scanner::new(
+            Area::Work,
+            &self.path().join("work"),
+            options.selection(self.is_turn),
+        )?;
         work.scan()?;
         let session = Selection::Only(self.session_paths.clone());
         let count = self.opened.changes.len();
@@ -117,8 +125,15 @@ impl Saved {
         })
     }
 
-    fn check(&self, tracker: &Tracker, checkout: &str) -> Result<()> {
-        tracker.work.check(&self.archives.changes)?;
+    fn check(&self, tracker: &mut Tracker, checkout: &str) -> Result<()> {
+        if !self.is_turn {
+            tracker.work.check(&self.archives.changes)?;
+        } else if self.notes.heads.len() > 1
+            && tracker.work.checkout(&OWN_FILES, true) == self.notes.checkout
+        {
+            // 0.9.0 also counted the nested repositories of a turn.
+            return Ok(());
+        }
         // With the saved index and refs, the difference would look like the agent's own work.
         ensure!(
             checkout == self.notes.checkout,
@@ -132,7 +147,7 @@ impl Saved {
         let heads = tracker.work.heads();
         for (repository, commit) in &self.notes.heads {
             ensure!(
-                heads.get(repository) == Some(commit),
+                heads.get(repository) == Some(commit) || (self.is_turn && !repository.is_empty()),
                 "the command's branch in ./{repository} is no longer at {commit}"
             );
         }

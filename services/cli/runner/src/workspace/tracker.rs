@@ -47,6 +47,9 @@ impl Tracker {
             self.changes.append(&found);
             latest.append(&found);
         }
+        // Only a full save can take back what earlier ones have stored.
+        let forgotten = std::mem::take(&mut self.work.forgotten);
+        self.is_in_sync &= !self.changes.forget(&forgotten);
         Ok(latest)
     }
 

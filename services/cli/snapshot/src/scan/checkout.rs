@@ -11,15 +11,21 @@ use crate::git;
 impl Scanner {
     /// A digest of what the repositories have checked out. Their other files, such as those of a
     /// build, may vary. If git tracks nothing, all files count except these top-level names.
-    pub fn checkout(&mut self, ignored: &[&str]) -> String {
+    pub fn checkout(&mut self, ignored: &[&str], counts_nested: bool) -> String {
         let (mut hasher, mut tracked) = (Sha256::new(), 0);
         for repository in self.repositories.clone() {
-            if let Some(index) = self.index(&repository) {
+            if (counts_nested || repository.as_os_str().is_empty())
+                && let Some(index) = self.index(&repository)
+            {
                 hasher.update(index.digest.clone().finalize());
                 tracked += index.entries;
             }
         }
-        self.heads().values().for_each(|it| hasher.update(it));
+        let heads = self
+            .heads()
+            .into_iter()
+            .filter(|it| counts_nested || it.0.is_empty());
+        heads.for_each(|it| hasher.update(it.1));
         if tracked == 0 {
             hash(&self.tree, ignored, &mut hasher);
         }

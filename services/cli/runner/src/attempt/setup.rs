@@ -1,0 +1,160 @@
+//! Prepares the directory for the command, with `--setup` or the repository's own scripts.
+
+use std::path::Path;
+
+use anyhow::Result;
+use devart_snapshot::Folder;
+use serde_json::json;
+
+use super::{Attempt, Outcome};
+use crate::checkout::{Repository, Stage};
+use crate::crashes;
+use crate::directory::OWN_FOLDER;
+use crate::environment::{self, Variables};
+use crate::launch::Launcher;
+use crate::scripts::Scripts;
+use crate::shell::{Group, Shell};
+
+/// What the command starts with.
+pub struct Ready {
+    /// The repository's services are running in it.
+    pub group: Group,
+    pub variables: Variables,
+    pub instructions: String,
+}
+
+impl Attempt<'_> {
+    pub(super) async fn set_up(
+        &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
+    ) -> Result<Ready, Outcome> {
+        if let Some(error) = self.run_setup_option(shell, launcher).await? {
+            return Err(Outcome::Failed(error));
+        }
+        Ok(Ready {
+            group: shell.open(&launcher.access()).await?,
+            variables: environment::with(&self.program.passed),
+            instructions: String::new(),
+        })
+    }
+
+    pub(super) async fn set_up_turn(
+        &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
+        repository: &Repository<'_>,
+    ) -> Result<Ready, Outcome> {
+        let checkout = repository.checkout;
+        let file = checkout.environment.clone().unwrap_or_default();
+        let has_patch = checkout.patch.is_some();
+        let is_clean = checkout.is_at_base() && !has_patch && !launcher.continues_session;
+        let variables = environment::with(&self.program.passed);
+        let inputs = json!([
+            self.api.fingerprint(),
+            checkout.repository,
+            file.setup,
+            variables
+        ]);
+        let mut scripts = Scripts::new(&file, repository, is_clean, variables);
+        if file.setup.is_none() && self.options.setup.is_some() {
+            let error = self.run_setup_option(shell, launcher).await?;
+            scripts.conclude(shell, "--setup", error).await?;
+        }
+        // Without a sandbox, scripts must not run the unapproved code of a patch, which could read
+        // the runner's key.
+        let is_confined = self.sandbox.is_some();
+        if has_patch && is_confined {
+            repository.run(shell, Stage::Carry).await?;
+        }
+        scripts
+            .set_up(shell, self.caches.map(|it| it.of(&inputs)))
+            .await?;
+        let group = scripts.start_services(shell, &launcher.access()).await?;
+        if has_patch && !is_confined {
+            repository.run(shell, Stage::Carry).await?;
+        }
+        let secrets = [
+            launcher.secrets(),
+            environment::credentials(&scripts.variables),
+        ]
+        .concat();
+        let paths = repository.begin(shell, &secrets).await?;
+        let mut instructions = scripts.prompt() + &about_generated(&paths);
+        if has_patch {
+            let note = about_patch(
+                repository,
+                shell.directory,
+                is_confined && file.setup.is_some(),
+            )?;
+            self.log(&note).await;
+            instructions += &format!("\n{note}\n");
+        }
+        Ok(Ready {
+            group,
+            variables: scripts.variables,
+            instructions,
+        })
+    }
+
+    /// Runs `--setup`, and returns its error.
+    async fn run_setup_option(
+        &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
+    ) -> Result<Option<String>, Outcome> {
+        let Some(script) = &self.options.setup else {
+            return Ok(None);
+        };
+        let ended = shell
+            .run(&launcher.access(), launcher.setup(script))
+            .await?;
+        if let Ok(status) = ended.status
+            && crashes::signal(status).is_some()
+        {
+            let printed = format!("in --setup\n{}", ended.printed.ends());
+            return Err(self.diagnose(status, String::new(), &printed).await);
+        }
+        Ok(ended.error("--setup"))
+    }
+}
+
+/// Only the agent knows whether a lock file or generated code belongs to its change.
+fn about_generated(paths: &[String]) -> String {
+    if paths.is_empty() {
+        return String::new();
+    }
+    format!(
+        "\nThe setup made or changed these files ({} in all), so they are left out. Use `git add \
+         --force` for those that belong to your change, such as a lock file or generated code, but \
+         not for local settings: {}\n",
+        paths.len(),
+        paths[..paths.len().min(30)].join(", ")
+    )
+}
+
+/// Says what became of the earlier turn's change. A patch that does not apply is given to the command.
+fn about_patch(repository: &Repository, directory: &Path, precedes_setup: bool) -> Result<String> {
+    let conflicts = repository.text("conflicts")?;
+    let state = if !repository.has("earlier.patch") {
+        "is no longer stored. Make it again, and say so in your last message.".to_owned()
+    } else if !repository.has("carried") {
+        let path = format!("{OWN_FOLDER}/earlier.patch");
+        let patch = repository.read("earlier.patch")?.unwrap_or_default();
+        Folder::open(&directory.join("work"))?.write(&path, patch)?;
+        format!("does not apply to this commit. Read it in {path}, and make it again.")
+    } else if conflicts.is_empty() && precedes_setup {
+        "is in the working tree (`git diff HEAD`), and is proposed with yours.".to_owned()
+    } else if conflicts.is_empty() {
+        "is in the working tree (`git diff HEAD`), and is proposed with yours. Dependencies that it \
+         adds are not installed."
+            .to_owned()
+    } else {
+        format!(
+            "is in the working tree, but conflicts with newer commits. Resolve the conflicts in \
+             these files. One without conflict markers is binary, or one side has deleted or \
+             moved it:\n{conflicts}"
+        )
+    };
+    Ok(format!("The unpublished change of an earlier turn {state}"))
+}

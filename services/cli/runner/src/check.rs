@@ -1,0 +1,206 @@
+//! `devart agent check`: runs a clone's `.github/devart.yml` as a runner would, without a server.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+use devart_common::say;
+use devart_repository_file::{PATH, RepositoryFile};
+use tokio::sync::oneshot;
+use uuid::Uuid;
+
+use crate::access::Access;
+use crate::checkout::{Checkout, Remote, Repository, Stage};
+use crate::directory::Directory;
+use crate::environment::{self, Variables};
+use crate::executable;
+use crate::obstacle::Interruption;
+use crate::options::SandboxOptions;
+use crate::output::Log;
+use crate::sandbox::Sandbox;
+use crate::scripts::Scripts;
+use crate::shell::Shell;
+
+/// The arguments of `devart agent check`.
+#[derive(Args)]
+pub struct CheckOptions {
+    /// A host and port, or a network, that the sandbox can reach; may be repeated
+    #[arg(long, value_name = "HOST:PORT")]
+    egress: Vec<String>,
+    /// A file or folder that the sandbox can read; may be repeated
+    #[arg(long = "mount", value_name = "PATH")]
+    mounts: Vec<PathBuf>,
+    /// Pass a variable to the scripts, as NAME or NAME=VALUE; may be repeated
+    #[arg(long = "env", value_name = "NAME")]
+    variables: Vec<String>,
+    /// Fail a script that runs longer than this; by default, 30 minutes
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
+    timeout: Option<u32>,
+    /// Keep the copy of the clone after the scripts end
+    #[arg(long)]
+    keep: bool,
+}
+
+/// Runs `setup`, `services` and `verify` on a copy of the current clone. Stops at the first failure.
+pub async fn check(options: CheckOptions) -> Result<()> {
+    let clone = output(Command::new("git").args(["rev-parse", "--show-toplevel"]));
+    let clone = PathBuf::from(clone.context("run this command in a clone of the repository")?);
+    let content = std::fs::read(clone.join(PATH));
+    let missing = || format!("cannot read {PATH}; docs/guides/repositories.md has examples");
+    let file = RepositoryFile::parse(&content.with_context(missing)?)?;
+    let mut variables = without_own_environment(&clone);
+    variables.extend(environment::passed(&options.variables)?);
+    let confinement = SandboxOptions {
+        is_enabled: true,
+        egress: options.egress,
+        mounts: options.mounts,
+    };
+    let sandbox = Sandbox::new(&confinement, &variables, &executable::find("bash")?, &[]).await?;
+    let directory = Directory::create(Uuid::new_v4(), options.keep, None).await?;
+    if options.keep {
+        say!("devart: the files are in {}", directory.path.display());
+    }
+    let shell = &mut Shell {
+        // The clone is copied without the sandbox, which cannot see it.
+        sandbox: None,
+        directory: &directory.path,
+        timeout: None,
+        log: Log::Terminal,
+        secrets: Vec::new(),
+        interrupted: &mut on_ctrl_c(),
+    };
+    let checkout = working_tree(&clone, &directory.path.join("index"))?;
+    let repository = Repository::create(&checkout, &directory.path)?;
+    copy(&clone, &repository, shell).await?;
+    shell.sandbox = Some(&sandbox);
+    // This gives the copy to the sandbox's user.
+    repository.run(shell, Stage::Carry).await?;
+    shell.timeout = options.timeout;
+    run(
+        &file,
+        Scripts::new(&file, &repository, true, variables),
+        shell,
+    )
+    .await?;
+    match file.verify.is_empty() {
+        true => say!("{PATH} works, but it has no verify command, so no test ran."),
+        false => say!("{PATH} works, and every verify command passed."),
+    }
+    Ok(())
+}
+
+async fn run(file: &RepositoryFile, mut scripts: Scripts<'_>, shell: &mut Shell<'_>) -> Result<()> {
+    scripts.set_up(shell, None).await?;
+    let access = Access {
+        has_fixed_home: true,
+        ..Access::default()
+    };
+    let mut group = scripts.start_services(shell, &access).await?;
+    let verified = async {
+        for check in &file.verify {
+            scripts.verify(shell, &mut group, check).await?;
+        }
+        Ok(())
+    };
+    let verified = verified.await;
+    group.end().await;
+    verified
+}
+
+/// A runner has neither the user's activated virtual environment nor programs within the clone.
+fn without_own_environment(clone: &Path) -> Variables {
+    let mut variables = environment::inherited();
+    let own = variables.remove("VIRTUAL_ENV").filter(|it| !it.is_empty());
+    let is_own = |it: &Path| it.starts_with(clone) || own.iter().any(|own| it.starts_with(own));
+    if let Some(path) = variables.get_mut("PATH") {
+        *path = Vec::from_iter(path.split(':').filter(|it| !is_own(it.as_ref()))).join(":");
+    }
+    variables
+}
+
+/// Commits what `git add --all` would, without changing the clone's index or branches.
+fn working_tree(clone: &Path, index: &Path) -> Result<Checkout> {
+    let own_index = git(clone, &["rev-parse", "--git-path", "index"])?;
+    let head = git(clone, &["rev-parse", "HEAD"]).context("the clone has no commit")?;
+    std::fs::copy(clone.join(own_index), index).context("reading git's index")?;
+    let run = |arguments: &[&str]| {
+        let identity = [
+            "-c",
+            "user.name=devart",
+            "-c",
+            "user.email=agent@devart.invalid",
+        ];
+        output(
+            Command::new("git")
+                .current_dir(clone)
+                .env("GIT_INDEX_FILE", index)
+                .args(identity)
+                .args(arguments),
+        )
+    };
+    // Reading the tree again drops the timestamps, which are not reliable in a copy of an index.
+    run(&["read-tree", &run(&["write-tree"])?])?;
+    run(&["add", "--all"])?;
+    let tree = run(&["write-tree"])?;
+    let commit = match tree == run(&["rev-parse", "HEAD^{tree}"])? {
+        true => head.clone(),
+        false => run(&[
+            "commit-tree",
+            "-p",
+            &head,
+            "-m",
+            "Uncommitted changes",
+            &tree,
+        ])?,
+    };
+    let default_branch = run(&["symbolic-ref", "refs/remotes/origin/HEAD"]);
+    let base = default_branch.or_else(|_| run(&["branch", "--show-current"]))?;
+    Ok(Checkout {
+        repository: clone.display().to_string(),
+        commit,
+        branch: Some("devart/check".to_owned()),
+        base_ref: Some(base.trim_start_matches("refs/remotes/origin/").to_owned()),
+        base_commit: Some(head).filter(|_| !base.is_empty()),
+        ..Checkout::default()
+    })
+}
+
+async fn copy(clone: &Path, repository: &Repository<'_>, shell: &mut Shell<'_>) -> Result<()> {
+    let remote = |path: &Path| Remote {
+        url: path.display().to_string(),
+        token: None,
+    };
+    let fetched = repository.run(shell, Stage::Fetch(&remote(clone))).await;
+    fetched.context("copying the clone, which must not have been made with --filter")?;
+    let entries = git(clone, &["ls-tree", "-rdz", &repository.checkout.commit])?;
+    let submodules = entries
+        .split('\0')
+        .filter_map(|it| it.strip_prefix("160000 ")?.split_once('\t'));
+    for (_, path) in submodules.filter(|it| clone.join(it.1).join(".git").exists()) {
+        repository
+            .run(shell, Stage::Submodule(&remote(&clone.join(path)), path))
+            .await?;
+    }
+    Ok(())
+}
+
+fn git(clone: &Path, arguments: &[&str]) -> Result<String> {
+    output(Command::new("git").current_dir(clone).args(arguments))
+}
+
+fn output(git: &mut Command) -> Result<String> {
+    let output = git.output().context("starting git")?;
+    let errors = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{}", errors.trim_end());
+    Ok(String::from_utf8(output.stdout)?.trim_end().to_owned())
+}
+
+fn on_ctrl_c() -> oneshot::Receiver<Interruption> {
+    let (sender, receiver) = oneshot::channel();
+    tokio::spawn(async {
+        let _received = tokio::signal::ctrl_c().await;
+        sender.send(Interruption::Requeue("interrupted".to_owned()))
+    });
+    receiver
+}

@@ -1,0 +1,264 @@
+//! Runs the scripts of a repository's `.github/devart.yml` in its checkout.
+
+use std::io::Read;
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::{Result, ensure};
+use devart_repository_file::{Check, PATH, RepositoryFile};
+use devart_snapshot::Folder;
+use tokio::task::block_in_place;
+
+use crate::access::Access;
+use crate::cache::Cache;
+use crate::checkout::{Repository, Stage};
+use crate::environment::{self, Variables};
+use crate::shell::{Ended, Group, Shell};
+use crate::{directory, executable};
+
+/// Runs the script `$2`, and writes its variables to the file `$1` before each command. So they are
+/// known even if it is killed, calls `exec`, or has an exit trap of its own.
+/// The trap's argument preserves `$_`. It is one line, so that errors have the script's line numbers.
+const WRAPPER: &str = concat!(
+    r#"devart_file=$1; devart_save() { /usr/bin/env -0 >|"$devart_file" || :; }; "#,
+    r#"trap '{ devart_save "$_"; } 2>/dev/null' DEBUG EXIT; eval "set --; $2"; exit"#,
+);
+/// That file, in the state directory.
+const EXPORTS: &str = ".devart-exports";
+const MAX_EXPORTS_BYTES: u64 = 2 << 20;
+
+pub struct Scripts<'a> {
+    file: &'a RepositoryFile,
+    repository: &'a Repository<'a>,
+    /// Whether the checkout has only the default branch's code. Otherwise a failure may be the
+    /// agent's own, and only the agent can repair it.
+    is_clean: bool,
+    /// The runner's variables, as the scripts have changed them.
+    pub variables: Variables,
+    failures: Vec<String>,
+}
+
+impl<'a> Scripts<'a> {
+    pub fn new(
+        file: &'a RepositoryFile,
+        repository: &'a Repository<'a>,
+        is_clean: bool,
+        variables: Variables,
+    ) -> Self {
+        Self {
+            file,
+            repository,
+            is_clean,
+            variables,
+            failures: Vec::new(),
+        }
+    }
+
+    /// Runs `setup`. Only a clean checkout updates the cache, so it has nothing of an agent's.
+    pub async fn set_up(&mut self, shell: &mut Shell<'_>, cache: Option<Cache<'_>>) -> Result<()> {
+        let Some(script) = &self.file.setup else {
+            return Ok(());
+        };
+        let (home, variables) = (shell.directory.join("home"), self.variables.clone());
+        let restored = cache
+            .as_ref()
+            .map(|it| block_in_place(|| it.restore(&home)));
+        if let Some(Err(error)) = &restored {
+            shell
+                .log
+                .note(&format!("the cache was not used: {error:#}"))
+                .await;
+            directory::empty(&home)?;
+        }
+        let mut error = self.run_setup(shell, script).await?;
+        if error.is_some() && matches!(restored, Some(Ok(true))) {
+            shell
+                .log
+                .note("setup failed with the cache; trying again without it")
+                .await;
+            for name in ["home", "tmp"] {
+                directory::empty(&shell.directory.join(name))?;
+            }
+            self.repository.run(shell, Stage::Reset).await?;
+            self.variables = variables;
+            error = self.run_setup(shell, script).await?;
+        }
+        self.conclude(shell, &title("setup"), error).await?;
+        if let Some(cache) = cache.filter(|_| self.is_clean)
+            && let Err(error) = block_in_place(|| cache.save(&home))
+        {
+            shell
+                .log
+                .note(&format!("the cache was not saved: {error:#}"))
+                .await;
+        }
+        Ok(())
+    }
+
+    async fn run_setup(&mut self, shell: &mut Shell<'_>, script: &str) -> Result<Option<String>> {
+        let access = Access {
+            has_fixed_home: true,
+            ..Access::default()
+        };
+        let mut group = shell.open(&access).await?;
+        let ended = self.run(shell, &mut group, "setup", script).await;
+        group.end().await;
+        self.take_exports(shell.directory);
+        Ok(ended?.error(&title("setup")))
+    }
+
+    /// Runs `services`, and returns the group in which its processes go on running.
+    pub async fn start_services(
+        &mut self,
+        shell: &mut Shell<'_>,
+        access: &Access,
+    ) -> Result<Group> {
+        let mut group = shell.open(access).await?;
+        let Some(script) = &self.file.services else {
+            return Ok(group);
+        };
+        directory::empty(&shell.directory.join("tmp"))?;
+        let ended = self.run(shell, &mut group, "services", script).await?;
+        self.take_exports(shell.directory);
+        let mut error = ended.error(&title("services"));
+        if ended.status.is_err() {
+            group.end().await;
+            group = shell.open(access).await?;
+            error =
+                error.map(|it| it + "\nThe script must exit, so start servers in the background.");
+        }
+        if let Err(error) = self.conclude(shell, &title("services"), error).await {
+            group.end().await;
+            return Err(error);
+        }
+        Ok(group)
+    }
+
+    /// Runs a command of `verify` beside the services. Fails if it does not pass.
+    pub async fn verify(
+        &self,
+        shell: &mut Shell<'_>,
+        group: &mut Group,
+        check: &Check,
+    ) -> Result<()> {
+        let name = format!("verify.{}", check.name);
+        let ended = self.run(shell, group, &name, &check.command).await?;
+        match ended.error(&title(&name)) {
+            Some(error) => Err(anyhow::Error::msg(error)),
+            None => self.require_unchanged(shell, &title(&name)).await,
+        }
+    }
+
+    /// Fails in a clean checkout, and otherwise keeps the error for the agent.
+    async fn fail(&mut self, shell: &Shell<'_>, error: String) -> Result<()> {
+        ensure!(!self.is_clean, error);
+        let summary = error.lines().next().unwrap_or_default();
+        shell
+            .log
+            .note(&format!("{summary}; the agent gets the error"))
+            .await;
+        self.failures.push(error);
+        Ok(())
+    }
+
+    /// Checks how a script has ended.
+    pub async fn conclude(
+        &mut self,
+        shell: &mut Shell<'_>,
+        name: &str,
+        error: Option<String>,
+    ) -> Result<()> {
+        match error {
+            Some(error) => self.fail(shell, error).await,
+            None if self.is_clean && !self.file.verify.is_empty() => {
+                self.require_unchanged(shell, name).await
+            }
+            None => Ok(()),
+        }
+    }
+
+    async fn require_unchanged(&self, shell: &mut Shell<'_>, name: &str) -> Result<()> {
+        let paths = self.repository.altered_paths(shell).await?;
+        ensure!(
+            paths.is_empty(),
+            "{name} failed (it changed tracked files)\nverify would not test the committed code. Commit \
+             these files as the script leaves them, or use a command that keeps them, such as \
+             `npm ci`: {}",
+            paths[..paths.len().min(20)].join(", ")
+        );
+        Ok(())
+    }
+
+    async fn run(
+        &self,
+        shell: &mut Shell<'_>,
+        group: &mut Group,
+        name: &str,
+        script: &str,
+    ) -> Result<Ended> {
+        shell.log.note(&format!("running {}", title(name))).await;
+        let mut command = Command::new(executable::find("bash")?);
+        command
+            .args(["-eo", "pipefail", "-c", WRAPPER, name])
+            .arg(shell.directory.join("state").join(EXPORTS))
+            .arg(script)
+            .envs(&self.variables);
+        shell.run_script(group, command).await
+    }
+
+    fn take_exports(&mut self, directory: &Path) {
+        let (state, mut bytes) = (directory.join("state"), Vec::new());
+        let file = Folder::open(&state).and_then(|it| it.read(EXPORTS));
+        // The script may have been killed while it wrote the file.
+        if let Ok(1..) = file.and_then(|it| it.take(MAX_EXPORTS_BYTES).read_to_end(&mut bytes)) {
+            let entries = bytes.split(|it| *it == 0);
+            let pairs = entries.filter_map(|it| str::from_utf8(it).ok()?.split_once('='));
+            let pairs = pairs.filter(|(name, _)| !environment::is_reserved(name));
+            self.variables
+                .retain(|name, _| environment::is_reserved(name));
+            self.variables
+                .extend(pairs.map(|(name, it)| (name.to_owned(), it.to_owned())));
+        }
+        let _removed = std::fs::remove_file(state.join(EXPORTS));
+    }
+
+    /// What the agent must know about the scripts and their failures.
+    pub fn prompt(&self) -> String {
+        let (file, mut text) = (self.file, String::new());
+        for (name, script) in [("setup", &file.setup), ("services", &file.services)] {
+            if let Some(script) = script {
+                text += &format!(
+                    "\nThe script {} has already run, and your commands have its variables:\n\n{}",
+                    title(name),
+                    indented(script)
+                );
+            }
+        }
+        if !file.verify.is_empty() {
+            text += &format!(
+                "\nYour change must pass the commands of {}:\n\n",
+                title("verify")
+            );
+            for Check { name, command } in &file.verify {
+                text += &indented(&format!("# {name}\n{command}"));
+            }
+        }
+        for error in &self.failures {
+            text += &format!(
+                "\nA script failed, perhaps because of an earlier change for this issue. Fix the \
+                 cause, and run the rest of the script yourself. The files that it then makes \
+                 count as yours, so remove local settings and credentials when you are done:\n\n{}",
+                indented(error)
+            );
+        }
+        text
+    }
+}
+
+fn title(name: &str) -> String {
+    format!("{name} in {PATH}")
+}
+
+fn indented(text: &str) -> String {
+    text.lines().map(|line| format!("    {line}\n")).collect()
+}
