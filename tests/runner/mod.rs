@@ -1,5 +1,6 @@
 //! `devart agent run`, against the real API and gateway.
 
+mod check;
 mod files;
 mod interruptions;
 pub mod issues;

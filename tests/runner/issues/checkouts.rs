@@ -1,9 +1,10 @@
 //! What a command finds in its directory and its prompt, and which of its files are proposed.
 
 use anyhow::Result;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{ISOLATION, REPOSITORY, Team, assert_has};
+use crate::runner::workspace::saves;
 
 #[tokio::test]
 async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
@@ -38,7 +39,7 @@ async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
     let id = team.task(1).await;
     team.publish(id).await?;
     let changed =
-        "code\ninputs/new\nmy [env]/b\nnode_modules/new\nrun.bat\ntracked.log\nwanted.log";
+        "code\ninputs/new\nlock\nmy [env]/b\nnode_modules/new\nrun.bat\ntracked.log\nwanted.log";
     assert_eq!(team.git("diff --name-only main BRANCH")?, changed);
     assert_eq!(team.git("show BRANCH:code BRANCH:run.bat")?, "fixed\na\nb");
     let files = team.as_user(&format!("task files {id}")).await?;
@@ -47,6 +48,134 @@ async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
         "{files}"
     );
     team.world.logs(id, "from --setup: new.log").await;
+    Ok(())
+}
+
+/// The SDKs pass the same table. Each command is killed, so its files must also have been saved.
+#[tokio::test]
+async fn the_shared_cases_are_proposed_after_a_restore() -> Result<()> {
+    let team = Team::start().await?;
+    let cases: Vec<Value> = serde_json::from_str(include_str!("cases.json"))?;
+    let mut files = json!({});
+    for (number, case) in cases.iter().enumerate() {
+        for (name, content) in case["files"].as_object().into_iter().flatten() {
+            files[format!("case{number}/{name}")] = content.clone();
+        }
+        for script in ["setup", "agent"] {
+            files[format!("case{number}.{script}")] = case[script].clone();
+        }
+    }
+    team.push("main", files).await?;
+    let enter = "cd $(grep -oE 'case[0-9]+' $DEVART_PROMPT_FILE)";
+    let script = format!(
+        "[ ! -e $DEVART_STATE_DIR/session ] || exit 0
+         {enter}; . $PWD.agent; touch $DEVART_STATE_DIR/session; kill -KILL $$"
+    );
+    let _runner = team.run(&["--setup", &format!("{enter}; . $PWD.setup")], &script)?;
+    let mut tasks = Vec::new();
+    for number in 0..i32::try_from(cases.len())? {
+        team.label(&format!("case{number}")).await?;
+        tasks.push(team.task(number + 1).await);
+    }
+    for (id, case) in tasks.into_iter().zip(&cases) {
+        team.approval(id).await?;
+        let query = "select substring(f ->> 'path' from '/(.*)')
+            from devart_private.proposals, jsonb_array_elements(files) f where task_id = $1";
+        let query = sqlx::query_scalar(query).bind(id);
+        let mut paths: Vec<String> = query.fetch_all(&team.world.db.owner).await?;
+        paths.sort();
+        assert_eq!(json!(paths), case["proposed"], "{}", case["name"]);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_large_ignored_folder_is_not_saved_and_the_continued_agent_is_told() -> Result<()> {
+    let team = Team::start().await?;
+    team.push(
+        "main",
+        json!({".gitignore": "build/\nout/*\n!out/own\nnotes/\n"}),
+    )
+    .await?;
+    let script = r#"
+        if [ -e $DEVART_STATE_DIR/session ]; then
+            grep 'are lost' >seen; find build out notes -type f | sort >>seen; exit
+        fi
+        mkdir out notes; touch notes/a build/forced out/own; git add -f build/forced; touch build/early
+        until [ -e $HOME/grow ]; do sleep 0.05; done
+        truncate -s 3M build/a build/b out/a out/b
+        touch $DEVART_STATE_DIR/session; kill -KILL $$"#;
+    let setup = "--setup=mkdir build; touch build/setup";
+    let _runner = team
+        .world
+        .run(&["--allow-untrusted", "--save-interval=0.1", setup], script)?;
+    team.label("It crashes.").await?;
+    let id = team.task(1).await;
+    saves(&team.world, id, "build/early").await;
+    team.world.folder.write("grow", "")?;
+    team.publish(id).await?;
+    let seen = team.git("show BRANCH:seen")?;
+    let expected = ": build, out/a, out/b\nbuild/forced\nbuild/setup\nnotes/a\nout/own";
+    assert!(seen.ends_with(expected), "{seen}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_checkout_has_tags_the_base_branch_and_public_submodules() -> Result<()> {
+    let team = Team::start().await?;
+    let (mut files, mut modules) = (json!({}), String::new());
+    for name in ["private", "lost", "data"] {
+        let repository = format!("acme/{name}");
+        files[name] = team
+            .github
+            .submodule(&repository, name != "private", json!({"a": name}))?;
+        modules += &format!("[submodule \"{name}\"]\npath = {name}\nurl = ../{name}\n");
+    }
+    files["lost"] = json!({"commit": "1".repeat(40)});
+    files[".gitmodules"] = json!(modules);
+    team.act(json!({"action": "push", "files": files, "tag": "v1.0"}))
+        .await?;
+    let script = "[ ! -e seen ] || exec git diff --name-only main
+        ! grep -q Fixture $DEVART_PROMPT_FILE || touch data/new
+        { git describe; cat data/a; grep -v '^$'; } >seen";
+    let _runner = team.run(&[], script)?;
+    team.label("It crashes.").await?;
+    team.publish(team.task(1).await).await?;
+    let parts = [
+        "v1.0\ndata",
+        "--submodule acme/private",
+        "\"lost\" is not checked out",
+    ];
+    assert_has(&team.git("show BRANCH:seen")?, &parts);
+
+    team.act(json!({"action": "push", "files": {"later": ""}, "tag": "v2.0"}))
+        .await?;
+    team.act(json!({"action": "comment", "number": 1, "body": "/devart More"}))
+        .await?;
+    let task = team.reaches(team.task(2).await, "DONE").await;
+    assert_eq!(task.result, Some(json!("seen")));
+
+    team.label("Fixture").await?;
+    let task = team.reaches(team.task(3).await, "FAILED").await;
+    assert_has(
+        &task.last_error.unwrap_or_default(),
+        &["submodule \"data/new\""],
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_prompt_lists_the_files_of_setup_and_its_credential_is_not_proposed() -> Result<()> {
+    let team = Team::start().await?;
+    team.push("main", json!({".npmrc": "", "lock": ""})).await?;
+    let setup = "--setup=echo $NPM_TOKEN >.npmrc; echo 2 >lock; touch generated";
+    let script = "grep -q 'settings: lock, generated$'; git commit -qam All";
+    let _runner = team.run(&["--env=NPM_TOKEN=not-for-github", setup], script)?;
+    team.label("It crashes.").await?;
+    let id = team.task(1).await;
+    team.publish(id).await?;
+    assert_eq!(team.git("diff --name-only main BRANCH")?, "lock");
+    team.world.logs(id, "staged it: .npmrc").await;
     Ok(())
 }
 

@@ -2,6 +2,7 @@
 
 mod checkouts;
 mod crashes;
+mod environments;
 mod turns;
 
 use anyhow::{Context, Result};

@@ -35,7 +35,7 @@ const CLONE: [&str; 3] = [
 ];
 
 /// Runs a script in a folder, and returns its output.
-fn shell(folder: &str, script: &str) -> Result<String> {
+pub fn shell(folder: &str, script: &str) -> Result<String> {
     let output = Command::new("sh")
         .args(["-c", &format!("{SHELL}{script}")])
         .current_dir(folder)

@@ -193,7 +193,7 @@ fn a_checkout_is_its_commit_or_else_its_files() -> Result<()> {
             anyhow::Ok(
                 prepared(&format!("n={n}; {setup}"))?
                     .1
-                    .checkout(&["inputs"]),
+                    .checkout(&["inputs"], true),
             )
         };
         assert_eq!(checkout(1)? == checkout(2)?, is_same, "{setup}");
