@@ -61,6 +61,7 @@ nav:
   - Connect other systems:
       - guides/github.md
       - guides/issues.md
+      - guides/repositories.md
       - guides/slack.md
       - guides/telegram.md
       - guides/webhooks.md
