@@ -8008,6 +8008,66 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0975_github_grants.sql', '5133f77a2d13fdeb1cb8b64022964b0798105df454a62b851f499c7be5123fc7');
 commit;
 
+-- ---- sql/incremental/0980_repeats_by_code.sql ----
+
+begin;
+-- The guard against `once` calls that code repeats with new arguments.
+
+set local role devart_owner;
+
+alter table devart_private.replay_attempts
+    -- The calls that were told to ask again, by the key of their step (replay/delayed_calls.sql).
+    add column delayed_calls jsonb,
+    -- When the attempt last replayed a step or a wait. Recorded only once it has delayed a call.
+    add column step_replayed_at timestamptz,
+    -- The tools about whose possible repeats the attempt has sent an alert.
+    add column alerted_tools text[];
+
+-- An upgrade must not stop a loop that runs unattended. A new database has no settings yet, and
+-- gets the default.
+insert into devart.system_settings (key, value, description)
+select 'repeats_by_code', '"alert"', '' where exists (select from devart.system_settings);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0980_repeats_by_code.sql', 'd0137eda3084e0d6e0fef2ede8b1e05a745b212fddb856cebfd5f7d17f927c67');
+commit;
+
+-- ---- sql/incremental/0990_repository_environments.sql ----
+
+begin;
+-- What a turn takes from its repository's default branch, and the private submodules of a work rule.
+
+set local role devart_owner;
+
+alter table devart.github_rules add column submodules text[] not null default '{}';
+
+-- The bridge sets these with commit_id. A bridge of 0.9.0 leaves them null.
+alter table devart_private.issue_turns
+    -- The head of the default branch, from which the other two are read.
+    add column base_commit text,
+    -- The parsed .github/devart.yml, if there is one.
+    add column environment jsonb,
+    -- The entries of .gitmodules: path, url, and either repository and is_public, or problem.
+    add column submodules jsonb;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0990_repository_environments.sql', '78b2721f6b125e1e7f4065bc9119501869e3fcba6761db5db5baff0bc3d10a58');
+commit;
+
+-- ---- sql/incremental/0991_decline_reasons.sql ----
+
+begin;
+-- Why agents decline a task, and the turns whose comment says that they wait for an agent.
+
+set local role devart_owner;
+
+-- The attempt that the agent last declined, and the first line of its reason.
+alter table devart_private.declined_tasks add column attempt int, add column reason text;
+
+alter table devart_private.issue_turns add column is_declined boolean;
+create index issue_turns_declined_idx on devart_private.issue_turns (task_id) where is_declined;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0991_decline_reasons.sql', '7ae0628b3e239b62f568ef7a54fa5e694a27d44a6c7776800435faa02ae18a1f');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -9879,6 +9939,10 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'With conversation, the model calls that led to an effect or an approval request are replayed '
      'even if their requests have changed. With exact, only identical requests are replayed.',
      '{"type": "string", "enum": ["conversation", "exact"]}'),
+    ('repeats_by_code', '"ask"',
+     'What happens when code calls a once tool with new arguments while an earlier attempt''s call '
+     'of it has not been replayed. With ask, a user decides. With alert, it runs with an alert.',
+     '{"type": "string", "enum": ["ask", "alert"]}'),
     ('retention_days_model_bodies', '30',
      'Requests and responses of model calls are deleted after this many days. The calls themselves '
      'are kept for retention_days_tasks.',
@@ -15301,6 +15365,15 @@ begin
 end
 $$;
 
+-- Returns whether a task is queued because its last attempt was declined.
+create or replace function devart_private.is_declined(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status in ('TODO', 'SCHEDULED') and exists (
+        select from devart_private.declined_tasks d
+        where d.task_id = p_task.id and d.attempt = p_task.attempt)
+$$;
+
 -- Drop the old overload without for_now, which would make calls ambiguous.
 drop function if exists devart.decline_task(uuid, uuid, text);
 
@@ -15332,7 +15405,13 @@ begin
             decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
         return;
     end if;
-    -- The agent's error text is not stored, because it may contain untrusted input.
+    -- The reason may contain untrusted input, so it stays out of last_error, which agents read.
+    -- offer_later sets the backoff.
+    insert into devart_private.declined_tasks (task_id, agent_id, until, attempt, reason)
+    values (v_task.id, v_task.agent_id, to_timestamp(0), v_task.attempt,
+        left(substring(decline_task.error from '[^[:space:][:cntrl:]][^[:cntrl:]]*'), 500))
+    on conflict on constraint declined_tasks_pkey
+        do update set attempt = excluded.attempt, reason = excluded.reason;
     perform devart_private.offer_later(decline_task.task_id, format(
         case when decline_task.for_now then '%s cannot continue it at the moment'
             else '%s has no handler for it' end,
@@ -17354,7 +17433,7 @@ create or replace trigger tasks_after_edit_steps
     execute function devart_private.tasks_after_edit_steps();
 
 -- Records a replay that policies need to know of (replay/reached_calls.sql): of a step with tool
--- calls, or of the wait that ended the previous attempt.
+-- calls, or of the wait that ended the previous attempt. Any replay prolongs wait_for_replays.
 create or replace function devart_private.note_replayed_step(
     p_task_id uuid, p_key text, p_attempt int
 )
@@ -17370,6 +17449,8 @@ begin
             else p_key = any (c.nested_in) or c.created_at between s.started_at and s.finished_at
         end)
     on conflict do nothing;
+    update devart_private.replay_attempts a set step_replayed_at = clock_timestamp()
+    where a.task_id = p_task_id and a.attempt = p_attempt and a.delayed_calls is not null;
 end
 $$;
 reset role;
@@ -18250,6 +18331,9 @@ set search_path = pg_catalog, pg_temp as $$
             when s.deferred_until > now() then format(
                 'Its service %s is rate-limited until %s.', s.name,
                 devart_private.minute(s.deferred_until))
+            when devart_private.is_declined(p_task) then format(
+                'Every agent that could claim it has declined it. It will be offered again at %s.',
+                devart_private.minute(p_task.run_at))
             when p_task.retry_count > 0 then format(
                 'The last attempt failed. Next retry at %s.', devart_private.minute(p_task.run_at))
             else format('Scheduled to start at %s.', devart_private.minute(p_task.run_at)) end)
@@ -18401,6 +18485,8 @@ begin
         v_why := v_why || jsonb_build_object(
             'why', concat_ws(' ', v_why ->> 'why', devart_private.explain_verdict(v_task.id)));
     end if;
+    v_why := v_why || jsonb_build_object(
+        'why', concat_ws(' ', v_why ->> 'why', devart_private.why_declined(v_task)));
     v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
                     else devart_private.stops_of_task(v_task) end;
     if v_stops <> '[]' then
@@ -18680,6 +18766,34 @@ set search_path = pg_catalog, pg_temp as $$
            coalesce(m.spent, 0), coalesce(m.held, 0)
     from children c join money m on m.child = c.id
     order by c.id
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/steps/why_declined.sql ----
+
+begin;
+-- The part of devart.why that says why agents have declined a task (tasks/declined_tasks.sql).
+
+-- The reasons of the last three agents, if the task has no other agent to wait for; otherwise null.
+-- A reason may contain untrusted input, so agents do not get it.
+create or replace function devart_private.why_declined(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select string_agg(
+        format('Agent %s declined it: %s.', r.name, rtrim(r.reason, '.')), ' '
+        order by r.attempt desc)
+    from (
+        select a.name, d.reason, d.attempt
+        from devart_private.declined_tasks d join devart.agents a on a.id = d.agent_id
+        where d.task_id = p_task.id and d.reason <> '' order by d.attempt desc limit 3
+    ) r
+    where devart_private.is_declined(p_task) and devart_private.sees_project(p_task.project_id)
+      and (p_task.status = 'SCHEDULED' or not exists (
+          select from devart_private.able_agents(p_task) a
+          where not a.is_paused and not exists (
+              select from devart_private.declined_tasks d
+              where d.task_id = p_task.id and d.agent_id = a.id)))
 $$;
 reset role;
 commit;
@@ -38666,10 +38780,28 @@ begin
 end
 $$;
 
+-- A decision, or null for none, as an Answer of pg_devart/core/src/tool_call/facts.rs.
+-- p_last_effect_at is null if the tool has not run.
+create or replace function devart_private.answer_facts(
+    p_answer devart.approvals, p_last_effect_at timestamptz
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return jsonb_build_object(
+        'id', p_answer.id, 'is_approved', p_answer.status is not distinct from 'APPROVED',
+        'is_consumed', p_answer.consumed_at is not null,
+        'objections', p_answer.detail -> 'policies',
+        'chose_earlier_run', p_answer.detail -> 'repeats' is not null
+            and p_answer.decision is not distinct from 'reject',
+        'is_overtaken', p_last_effect_at is not null and p_last_effect_at > p_answer.decided_at);
+end
+$$;
+
 -- The decision that still applies to the call's request of a kind: approval, confirmation or
--- policies. The kind grant approves the call by a standing grant, if there is one.
+-- policies.
 create or replace function devart_private.answer_about_call(p_call devart.tool_calls, p_kind text)
-returns jsonb language plpgsql
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_request devart.approvals := devart_private.tool_approval_request(p_call, p_kind);
@@ -38680,8 +38812,7 @@ begin
         -- A rejection stands even if the quorum has been raised since.
         v_request.quorum := 1;
     end if;
-    v_answer := case p_kind when 'grant' then devart_private.answer_by_grant(v_request)
-        else devart_private.answer_to(v_request) end;
+    v_answer := devart_private.answer_to(v_request);
     if v_answer.id is null and p_kind = 'approval' then
         -- A rejection that the conversation builds on still applies after a manual retry and in a
         -- fork.
@@ -38694,14 +38825,9 @@ begin
     end if;
     if v_answer.id is null
        or p_kind = 'policies' and v_answer.status = 'APPROVED' and v_answer.quorum < v_quorum then
-        return '{}';
+        return devart_private.answer_facts(null, null);
     end if;
-    return jsonb_build_object(
-        'id', v_answer.id, 'is_approved', v_answer.status = 'APPROVED',
-        'is_consumed', v_answer.consumed_at is not null,
-        'objections', v_answer.detail -> 'policies',
-        'chose_earlier_run', v_answer.detail ? 'repeats' and v_answer.decision = 'reject',
-        'is_overtaken', devart_private.last_effect_at(p_call) > v_answer.decided_at);
+    return devart_private.answer_facts(v_answer, devart_private.last_effect_at(p_call));
 end
 $$;
 reset role;
@@ -38711,7 +38837,8 @@ commit;
 
 begin;
 -- Loads the facts that pg_devart/core/src/tool_call/ needs to decide about a call. facts.rs there
--- describes their members. The caller has locked the call's task, if it has one.
+-- describes their members. Every flag must be true or false. These functions write nothing. The
+-- caller has locked the call's task, if it has one.
 
 drop function if exists
     devart_private.decide_tool_call(devart.tool_calls, boolean, boolean),
@@ -38726,7 +38853,7 @@ drop function if exists
 
 -- The fact record, apart from a previous identical call of the same attempt.
 create or replace function devart_private.record_of_call(p_call devart.tool_calls)
-returns jsonb language plpgsql
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
@@ -38762,14 +38889,13 @@ begin
     v_run := devart_private.last_tool_run(p_call);
     if v_run.id is null then
         return v_record;
-    elsif v_run.outcome = 'running' and v_run.server is null and v_run.attempt < p_call.attempt then
-        update devart.tool_calls c set outcome = 'unknown' where c.id = v_run.id;
     end if;
     v_record['run'] := jsonb_build_object(
         'id', v_run.id, 'outcome', v_run.outcome,
         'is_once', 'once' in (v_step.effect, v_run.effect),
         'is_of_server', v_run.server is not null, 'was_approved', v_run.approval_id is not null,
-        'is_of_earlier_attempt', v_run.attempt < p_call.attempt);
+        'is_of_earlier_attempt', v_run.attempt < p_call.attempt,
+        'is_stale_read', false, 'is_stale_error', false);
     if v_run.outcome <> 'failed' and (v_run.server is null or v_run.effect <> 'pure') then
         return v_record;
     end if;
@@ -38803,7 +38929,8 @@ declare
         'has_record', p_call.attempt > 1 or devart_private.related_tasks(p_call.task_id) <> '{}');
 begin
     if p_call.effect <> 'once' then
-        return v_task;
+        return v_task
+            || '{"is_untrusted": false, "may_have_used_tool": false, "is_restored": false}';
     end if;
     return v_task || jsonb_build_object(
         'is_untrusted', devart_private.has_untrusted_input(p_call.task_id),
@@ -38817,12 +38944,11 @@ begin
 end
 $$;
 
--- The fact policies. A request that is about to pass its deadline in place expires here, so that
--- the call is not told to wait elsewhere.
+-- The fact policies.
 create or replace function devart_private.policy_state_of_call(
     p_call devart.tool_calls, p_had_objections boolean
 )
-returns jsonb language plpgsql
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_state jsonb := jsonb_build_object('cannot_wait', p_call.task_id is null
@@ -38837,12 +38963,9 @@ begin
         end if;
     end if;
     if not p_had_objections then
-        return v_state;
+        return v_state || jsonb_build_object('answer', devart_private.answer_facts(null, null));
     end if;
     v_key := devart_private.tool_step_key(p_call) || ':policy';
-    update devart.approvals a set status = 'EXPIRED', decided_at = now(), decision = 'expire'
-    where a.subject_id = p_call.task_id and a.key = v_key and a.status = 'PENDING'
-      and a.detail ? 'waits_until' and a.expires_at <= clock_timestamp() + interval '1 second';
     return v_state || jsonb_build_object(
         'answer', devart_private.answer_about_call(p_call, 'policies'),
         'rejected', (
@@ -38851,151 +38974,6 @@ begin
             where a.subject_id = p_call.task_id and a.key = v_key and p_call.attempt > 1
               and a.decision in ('approve', 'reject', 'revise')
             order by a.id desc limit 1));
-end
-$$;
-
--- Identifies a call within its task, and returns the first facts about it. A function tool has its
--- attempt_occurrence. A server's call follows the previous identical one, of any attempt if the
--- agent continues a session. A call that was not sent, or whose outcome is unknown, is skipped.
-create or replace function devart_private.identify_tool_call(
-    inout tool_call devart.tool_calls, p_options jsonb, p_steps text[], out record jsonb
-)
-language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_is_resumed constant boolean := p_options @> '{"resumed": true}';
-    v_previous devart.tool_calls;
-    v_changes jsonb;
-begin
-    tool_call.digest := devart_private.tool_digest(tool_call);
-    tool_call.asked_by := devart_private.asking_response(tool_call);
-    if tool_call.effect = 'once' then
-        perform devart_private.inherit_effects(tool_call.task_id);
-    end if;
-    if tool_call.server is not null then
-        select c.* into v_previous from devart.tool_calls c
-        where c.task_id = tool_call.task_id and c.digest = tool_call.digest
-          and (v_is_resumed or c.attempt = tool_call.attempt)
-          and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
-        order by case when v_is_resumed then c.occurrence else c.attempt_occurrence end
-            desc nulls last, c.created_at desc limit 1;
-        tool_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
-        tool_call.attempt_occurrence := case when not v_is_resumed
-            then coalesce(v_previous.attempt_occurrence, v_previous.occurrence, 0) + 1 end;
-    end if;
-    if not v_is_resumed then
-        if v_previous.id is null then
-            tool_call.occurrence := devart_private.occurrence_in_task(
-                tool_call, tool_call.attempt_occurrence, p_steps);
-        end if;
-        select p.occurrence, p.changed into tool_call.occurrence, v_changes
-        from devart_private.place_tool_call(
-            tool_call, p_options -> 'context', p_options -> 'files', p_steps) p;
-    end if;
-    record := case
-        when v_changes is not null then jsonb_build_object('changes', v_changes)
-        when v_previous.outcome = 'running' then jsonb_build_object('running_id', v_previous.id)
-        when v_previous.abandoned
-            or (p_options ->> 'awaited_id')::uuid in (v_previous.id, v_previous.replay_of)
-        then jsonb_build_object('abandoned_id', (devart_private.last_tool_run(v_previous)).id)
-        else devart_private.record_of_call(tool_call) end;
-end
-$$;
-
--- Decides about a call, for write_tool_decision. verdicts are those of its policies, whose counts
--- stay locked only if the call is to run: one that waits or is denied may lock other tasks.
--- instead_of is a recorded call with other files. A patient call then gets no decision.
--- p_options has needs_approval, replay, and:
---   for a function tool  replayed_steps, context, files and approver, as for begin_tool_call
---   for a server's tool  resumed and awaited_id, as for begin_server_call
-create or replace function devart_private.decide_tool_call(
-    inout tool_call devart.tool_calls, p_options jsonb,
-    out decision jsonb, out verdicts jsonb, out is_under_policy boolean, out instead_of uuid
-)
-language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_policies constant jsonb := devart_private.policies_for(tool_call);
-    v_steps text[];
-    v_identified record;
-    -- Denials and rejections outlast their policies.
-    v_had_objections boolean := false;
-    v_facts jsonb := '{}';
-    v_name text;
-    v_fact jsonb;
-begin
-    if p_options ? 'replayed_steps' then
-        v_steps := array(select jsonb_array_elements_text(p_options -> 'replayed_steps'));
-    end if;
-    if tool_call.attempt > 1 then
-        perform devart_private.void_unrestored_approvals(tool_call);
-    end if;
-    if tool_call.task_id is not null then
-        v_identified := devart_private.identify_tool_call(tool_call, p_options, v_steps);
-        tool_call := v_identified.tool_call;
-        if p_options -> 'files' ? 'digest' and tool_call.occurrence is not null then
-            instead_of :=
-                devart_private.call_with_other_files(tool_call, p_options -> 'files', v_steps);
-            if instead_of is not null and p_options @> '{"files": {"patient": true}}' then
-                return;
-            end if;
-            perform devart_private.void_approvals_of_call(instead_of);
-        end if;
-        v_facts['record'] := v_identified.record;
-        v_had_objections := exists (
-            select from devart.tool_calls c
-            where c.task_id = tool_call.task_id and c.digest = tool_call.digest
-              and c.policies is not null);
-    end if;
-    is_under_policy := v_policies <> '[]' or v_had_objections;
-    v_facts['call'] := jsonb_build_object(
-        'has_task', tool_call.task_id is not null, 'is_once', tool_call.effect = 'once',
-        'needs_approval', p_options -> 'needs_approval',
-        'needs_confirmation', p_options ? 'approver',
-        'runs_each_attempt', p_options @> '{"replay": false}', 'is_under_policy', is_under_policy);
-    loop
-        decision := devart_private.judge_tool_call(jsonb_strip_nulls(v_facts));
-        v_name := decision ->> 'fact';
-        exit when v_name is null or v_name = 'objections';
-        case v_name
-        when 'task' then
-            v_fact := devart_private.task_of_call(tool_call);
-        when 'approval', 'grant', 'confirmation' then
-            v_fact := devart_private.answer_about_call(tool_call, v_name);
-        when 'suspects' then
-            v_fact := devart_private.suspects_of_call(tool_call, p_options);
-        when 'second_run' then
-            select jsonb_build_object(
-                'is_allowed', devart_private.step_is_allowed(tool_call.task_id, k),
-                'note', devart_private.note_on_step(tool_call.task_id, k))
-            into v_fact from devart_private.tool_step_key(tool_call) k;
-        when 'policies' then
-            if v_policies @> '[{"reads": {"facts": ["untrusted"]}}]' then
-                tool_call.had_untrusted_input := tool_call.task_id is not null
-                    and devart_private.has_untrusted_input(tool_call.task_id);
-            end if;
-            verdicts := devart_private.policy_verdicts(
-                tool_call, v_policies, clock_timestamp(), p_steps => v_steps);
-            v_fact := devart_private.policy_state_of_call(tool_call, v_had_objections)
-                || jsonb_build_object(
-                    'is_premature', verdicts @> '[{"action": "deny", "is_premature": true}]');
-        end case;
-        v_facts[v_name] := v_fact;
-    end loop;
-    if v_name is not null then
-        begin
-            verdicts := devart_private.lock_counts(tool_call.project_id, verdicts);
-            v_facts[v_name] := devart_private.objections_among(verdicts);
-            decision := devart_private.judge_tool_call(jsonb_strip_nulls(v_facts));
-            if decision ->> 'verdict' <> 'run' then
-                raise sqlstate 'DVPOL';
-            end if;
-        exception when sqlstate 'DVPOL' then
-            -- The locks are released, and the variables keep their values.
-            null;
-        end;
-    end if;
-    decision := jsonb_strip_nulls(decision);
 end
 $$;
 reset role;
@@ -39103,6 +39081,9 @@ begin
     when 'replay' then
         return devart_private.write_replay(p_call, p_decision, p_verdicts);
     when 'run' then
+        if p_call.effect = 'once' and p_call.task_id is not null then
+            perform devart_private.alert_repeat_by_code(p_call, p_options);
+        end if;
         return devart_private.write_run(p_call, p_decision, p_verdicts);
     when 'deny' then
         return devart_private.write_refusal(p_call, p_decision);
@@ -39312,13 +39293,15 @@ $$;
 -- full_arguments: the arguments with their defaults, which policies and approvers see.
 -- files: the digest of the workspaces' files; a hash of each that has changed since the previous
 --   call; the unrecorded changes to a plain sandbox; and whether the call is patient.
+-- identified_by: the arguments that identify the effect, with dots for nested fields.
 -- denied says that a policy has just denied the call, and by_code that no model will read a new or
 -- replayed denial. The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error
 --   rejected  it must not run; error says why
 --   busy      it needs a user, but other steps are running: call again when they have finished
---   pending   only with wait: approval_id is not decided yet, so call again soon
+--   pending   only with wait: call again soon. approval_id is not decided yet or, if it is null,
+--             parallel calls may still be replayed
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
 --   other_files  only if patient: it was recorded with other files, so let parallel calls go first
 -- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
@@ -39335,13 +39318,16 @@ drop function if exists devart.begin_tool_call(
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
     text);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
+    text, text, jsonb);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
     replayed_steps text[] default null, approver text default null, context jsonb default null,
     untrusted boolean default false, question text default null, full_arguments text default null,
-    files jsonb default null
+    files jsonb default null, identified_by text[] default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
@@ -39389,6 +39375,11 @@ begin
             'replay', 'cannot be false for a tool that needs approval or has the effect once');
     elsif cardinality(nested_in) > 100 then
         perform devart_private.refuse_argument('nested_in', 'must have at most 100 elements');
+    elsif cardinality(identified_by) > 20 or array_ndims(identified_by) > 1 or exists (
+        select from unnest(identified_by) n where coalesce(char_length(n), 0) not between 1 and 200
+    ) then
+        perform devart_private.refuse_argument(
+            'identified_by', 'must be a list of at most 20 names of 1 to 200 characters');
     end if;
     perform devart_private.check_context(context);
     files := jsonb_strip_nulls(files);
@@ -39412,13 +39403,15 @@ begin
     v_options := jsonb_strip_nulls(jsonb_build_object(
         'needs_approval', approval and approver is null, 'approver', approver, 'replay', replay,
         'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context, 'wait', wait,
-        'question', question, 'files', files));
+        'question', question, 'files', files, 'identified_by', identified_by));
     v_decided := devart_private.decide_tool_call(v_call, v_options);
     v_call := v_decided.tool_call;
     v_decision := v_decided.decision;
-    if v_decision is null then
-        return query select 'other_files', null::uuid, null, null, null::uuid, null, occurrence,
-            false, false, false;
+    if v_decision is null
+       or (case when wait is not null then devart_private.wait_for_replays(v_call, v_decision) end)
+    then
+        return query select case when v_decision is null then 'other_files' else 'pending' end,
+            null::uuid, null, null, null::uuid, null, occurrence, false, false, false;
         return;
     end if;
     v_options['instead_of'] := to_jsonb(v_decided.instead_of);
@@ -39554,6 +39547,267 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/tools/tool_call_judgment.sql ----
+
+begin;
+-- Obtains the decision about a tool call. It first brings the task's approvals and record up to
+-- date, and then loads the facts (tool_call_facts.sql) that the decision asks for.
+
+-- Expires a request of policies that is about to pass its deadline in place, so that the call is
+-- not told to wait elsewhere.
+create or replace function devart_private.expire_policy_request(p_call devart.tool_calls)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now(), decision = 'expire'
+    where a.subject_id = p_call.task_id and a.status = 'PENDING'
+      and a.key = devart_private.tool_step_key(p_call) || ':policy'
+      and a.detail ? 'waits_until' and a.expires_at <= clock_timestamp() + interval '1 second';
+end
+$$;
+
+-- Decides with the objections of policies, and keeps their counts locked only if the call is to
+-- run: one that waits or is denied may lock other tasks.
+create or replace function devart_private.judge_with_counts(
+    p_project_id uuid, p_facts jsonb, inout verdicts jsonb, out decision jsonb
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    verdicts := devart_private.lock_counts(p_project_id, verdicts);
+    p_facts['objections'] := devart_private.objections_among(verdicts);
+    decision := devart_private.judge_tool_facts(jsonb_strip_nulls(p_facts));
+    if decision ->> 'verdict' <> 'run' then
+        raise sqlstate 'DVPOL';
+    end if;
+exception when sqlstate 'DVPOL' then
+    -- The locks are released, and the variables keep their values.
+    null;
+end
+$$;
+
+-- Identifies a call within its task, and returns the first facts about it. A function tool has its
+-- attempt_occurrence. A server's call follows the previous identical one, of any attempt if the
+-- agent continues a session. A call that was not sent, or whose outcome is unknown, is skipped.
+create or replace function devart_private.identify_tool_call(
+    inout tool_call devart.tool_calls, p_options jsonb, p_steps text[], out record jsonb
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_resumed constant boolean := p_options @> '{"resumed": true}';
+    v_previous devart.tool_calls;
+    v_changes jsonb;
+begin
+    tool_call.digest := devart_private.tool_digest(tool_call);
+    tool_call.asked_by := devart_private.asking_response(tool_call);
+    if tool_call.effect = 'once' then
+        perform devart_private.inherit_effects(tool_call.task_id);
+    end if;
+    if tool_call.server is not null then
+        select c.* into v_previous from devart.tool_calls c
+        where c.task_id = tool_call.task_id and c.digest = tool_call.digest
+          and (v_is_resumed or c.attempt = tool_call.attempt)
+          and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
+        order by case when v_is_resumed then c.occurrence else c.attempt_occurrence end
+            desc nulls last, c.created_at desc limit 1;
+        tool_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
+        tool_call.attempt_occurrence := case when not v_is_resumed
+            then coalesce(v_previous.attempt_occurrence, v_previous.occurrence, 0) + 1 end;
+    end if;
+    if not v_is_resumed then
+        if v_previous.id is null then
+            tool_call.occurrence := devart_private.occurrence_in_task(
+                tool_call, tool_call.attempt_occurrence, p_steps);
+        end if;
+        select p.occurrence, p.changed into tool_call.occurrence, v_changes
+        from devart_private.place_tool_call(
+            tool_call, p_options -> 'context', p_options -> 'files', p_steps) p;
+    end if;
+    record := '{"is_step_done": false, "is_step_untried": false}' || case
+        when v_changes is not null then jsonb_build_object('changes', v_changes)
+        when v_previous.outcome = 'running' then jsonb_build_object('running_id', v_previous.id)
+        when v_previous.abandoned
+            or (p_options ->> 'awaited_id')::uuid in (v_previous.id, v_previous.replay_of)
+        then jsonb_build_object('abandoned_id', (devart_private.last_tool_run(v_previous)).id)
+        else devart_private.record_of_call(tool_call) end;
+    if record -> 'run' @> '{"outcome": "running", "is_of_server": false,
+                           "is_of_earlier_attempt": true}' then
+        update devart.tool_calls c set outcome = 'unknown'
+        where c.id = (record #>> '{run,id}')::uuid;
+    end if;
+end
+$$;
+
+-- Decides about a call, for write_tool_decision. verdicts are those of its policies.
+-- instead_of is a recorded call with other files. A patient call then gets no decision.
+-- p_options has needs_approval, replay, identified_by, and:
+--   for a function tool  replayed_steps, context, files and approver, as for begin_tool_call
+--   for a server's tool  resumed and awaited_id, as for begin_server_call
+create or replace function devart_private.decide_tool_call(
+    inout tool_call devart.tool_calls, p_options jsonb,
+    out decision jsonb, out verdicts jsonb, out is_under_policy boolean, out instead_of uuid
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_policies constant jsonb := devart_private.policies_for(tool_call);
+    v_steps text[];
+    v_identified record;
+    -- Denials and rejections outlast their policies.
+    v_had_objections boolean := false;
+    v_facts jsonb := '{}';
+    v_name text;
+    v_fact jsonb;
+    v_uncounted jsonb;
+begin
+    if p_options ? 'replayed_steps' then
+        v_steps := array(select jsonb_array_elements_text(p_options -> 'replayed_steps'));
+    end if;
+    if tool_call.attempt > 1 then
+        perform devart_private.void_unrestored_approvals(tool_call);
+    end if;
+    if tool_call.task_id is not null then
+        v_identified := devart_private.identify_tool_call(tool_call, p_options, v_steps);
+        tool_call := v_identified.tool_call;
+        if p_options -> 'files' ? 'digest' and tool_call.occurrence is not null then
+            instead_of :=
+                devart_private.call_with_other_files(tool_call, p_options -> 'files', v_steps);
+            if instead_of is not null and p_options @> '{"files": {"patient": true}}' then
+                return;
+            end if;
+            perform devart_private.void_approvals_of_call(instead_of);
+        end if;
+        v_facts['record'] := v_identified.record;
+        v_had_objections := exists (
+            select from devart.tool_calls c
+            where c.task_id = tool_call.task_id and c.digest = tool_call.digest
+              and c.policies is not null);
+    end if;
+    if v_had_objections then
+        perform devart_private.expire_policy_request(tool_call);
+    end if;
+    is_under_policy := v_policies <> '[]' or v_had_objections;
+    v_facts['call'] := jsonb_build_object(
+        'has_task', tool_call.task_id is not null, 'is_once', tool_call.effect = 'once',
+        'needs_approval', p_options -> 'needs_approval',
+        'needs_confirmation', p_options ? 'approver',
+        'runs_each_attempt', p_options @> '{"replay": false}', 'is_under_policy', is_under_policy);
+    loop
+        decision := devart_private.judge_tool_facts(jsonb_strip_nulls(v_facts));
+        if decision ->> 'fact' = 'objections' then
+            select j.verdicts, j.decision into verdicts, decision
+            from devart_private.judge_with_counts(tool_call.project_id, v_facts, v_uncounted) j;
+        end if;
+        -- A standing grant is used only if the call lacks nothing else.
+        if decision @> '{"verdict": "ask", "kind": "approval"}' then
+            v_facts['grant'] := devart_private.answer_facts(devart_private.answer_by_grant(
+                devart_private.tool_approval_request(tool_call, 'approval')), null);
+            continue when v_facts #>> '{grant,id}' is not null;
+        end if;
+        v_name := decision ->> 'fact';
+        exit when v_name is null;
+        case v_name
+        when 'task' then
+            v_fact := devart_private.task_of_call(tool_call);
+        when 'grant' then
+            v_fact := devart_private.answer_facts(null, null);
+        when 'approval', 'confirmation' then
+            v_fact := devart_private.answer_about_call(tool_call, v_name);
+        when 'suspects' then
+            v_fact := devart_private.suspects_of_call(tool_call, p_options);
+        when 'second_run' then
+            select jsonb_build_object(
+                'is_allowed', devart_private.step_is_allowed(tool_call.task_id, k),
+                'note', devart_private.note_on_step(tool_call.task_id, k))
+            into v_fact from devart_private.tool_step_key(tool_call) k;
+        when 'policies' then
+            if v_policies @> '[{"reads": {"facts": ["untrusted"]}}]' then
+                tool_call.had_untrusted_input := tool_call.task_id is not null
+                    and devart_private.has_untrusted_input(tool_call.task_id);
+            end if;
+            verdicts := devart_private.policy_verdicts(
+                tool_call, v_policies, clock_timestamp(), p_steps => v_steps);
+            v_uncounted := verdicts;
+            v_fact := devart_private.policy_state_of_call(tool_call, v_had_objections)
+                || jsonb_build_object('is_premature',
+                    verdicts @> '[{"action": "deny", "is_premature": true}]' is true);
+        end case;
+        v_facts[v_name] := v_fact;
+    end loop;
+    decision := jsonb_strip_nulls(decision);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tools/enclosing_steps.sql ----
+
+begin;
+-- A call to a tool server that needs a user waits for the running steps and function tools. One
+-- that encloses the call, as around a sub-agent, would never finish, and MCP does not say which one
+-- does.
+
+-- Whether a blocked call should stop waiting for a running step. p_tool is the step's tool call, if
+-- any, and p_state is as for begin_server_call.
+create or replace function devart_private.may_interrupt(
+    p_call devart.tool_calls, p_since timestamptz, p_state jsonb, p_step devart.task_steps,
+    p_tool devart.tool_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request constant devart.model_calls := devart_private.requesting_call(p_call);
+begin
+    return case
+        -- It runs beside the call: it started later, or one response asked for both.
+        when p_step.started_at > p_since or v_request.id is not null
+            and p_tool.asked_by = p_call.asked_by and p_tool.tool <> p_call.tool then false
+        when p_state @> '{"timed_out": true}' then true
+        when p_step.effect = 'once' then false
+        when p_state @> '{"abandoned": true}' then true
+        -- The call's conversation began during the step. Some clients give up after five seconds
+        -- without saying so.
+        else p_since < clock_timestamp() - interval '3 seconds' and v_request.id is not null
+            and (devart_private.turn_start(v_request)).created_at > p_step.started_at end;
+end
+$$;
+
+-- Lets the task be suspended for a blocked call, if all running steps may be interrupted. Returns
+-- whether it did. The next attempt treats those steps as it would after a crash.
+create or replace function devart_private.interrupt_enclosing_steps(
+    p_call devart.tool_calls, p_state jsonb
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_since constant timestamptz := devart_private.delay_call(p_call);
+    v_calls uuid[];
+    v_steps text[];
+begin
+    select array_agg(c.id), array_agg(s.key) filter (where c.id is null) into v_calls, v_steps
+    from devart.task_steps s
+    left join devart.tool_calls c on c.task_id = s.task_id and c.attempt = s.attempt
+        and c.outcome = 'running' and devart_private.tool_step_key(c) = s.key
+    where s.task_id = p_call.task_id and s.attempt = p_call.attempt and s.status = 'RUNNING'
+      and s.hold_id is null and c.yielded is not true
+    having bool_and(devart_private.may_interrupt(p_call, v_since, p_state, s, c));
+    if not found then
+        return false;
+    end if;
+    update devart.tool_calls c set yielded = true where c.id = any (v_calls);
+    update devart.task_steps s
+    set status = 'FAILED', finished_at = clock_timestamp(), error = format(
+        'The step was interrupted, because a call of %s needed a user.',
+        devart_private.tool_name(p_call))
+    where s.task_id = p_call.task_id and s.key = any (v_steps);
+    perform devart_private.commit_calls(p_call.task_id);
+    return true;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/tools/server_call_begin.sql ----
 
 begin;
@@ -39561,10 +39815,11 @@ begin;
 
 -- Reserves the price of the call and starts it. Over budget, its task waits as for a model call.
 drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8),
-    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean);
+    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean),
+    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, jsonb, uuid, float8, boolean);
 create or replace function devart_private.pay_for_tool_call(
     p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb, p_service_id uuid,
-    p_hold_seconds float8, p_may_wait boolean
+    p_hold_seconds float8, p_may_wait boolean, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -39573,7 +39828,7 @@ declare
 begin
     if (v_hold ->> 'admitted')::boolean then
         p_call.id := v_hold ->> 'call_id';
-        return devart_private.write_tool_decision(p_call, p_decision, p_verdicts);
+        return devart_private.write_tool_decision(p_call, p_decision, p_verdicts, p_options);
     elsif v_hold ? 'rate_limit' then
         perform devart_private.note_rate_limited(
             p_call.task_id, p_call.attempt, p_call.digest, v_hold);
@@ -39621,7 +39876,8 @@ $$;
 
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
--- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running). For a
+-- failed to open one), may_wait, awaited_id (the call_id of an earlier verdict running),
+-- identified_by, abandoned (the client has left) and timed_out (the gateway waits no longer). For a
 -- server with OAuth it also has account, public_url, url_digest and the session's grant_id.
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
@@ -39646,6 +39902,8 @@ declare
     v_decided record;
     v_decision jsonb;
     v_connect jsonb;
+    v_options jsonb;
+    v_written jsonb;
     v_unknown constant text := format('the server %s has no such tool.', p_server);
     v_problem text;
 begin
@@ -39699,14 +39957,21 @@ begin
     if p_task_id is not null and p_state ->> 'url_digest' is not null then
         perform devart_private.void_approvals_of_other_urls(v_call, p_state ->> 'url_digest');
     end if;
-    v_decided := devart_private.decide_tool_call(v_call, jsonb_build_object(
+    v_options := jsonb_strip_nulls(jsonb_build_object(
         'needs_approval', v_tool.action = 'ask', 'replay', v_tool.replay,
-        'resumed', p_state -> 'resumed', 'awaited_id', p_state -> 'awaited_id'));
+        'resumed', p_state -> 'resumed', 'awaited_id', p_state -> 'awaited_id',
+        'identified_by', p_state -> 'identified_by'));
+    v_decided := devart_private.decide_tool_call(v_call, v_options);
     v_call := v_decided.tool_call;
     v_decision := v_decided.decision;
     if p_state ->> 'account' is not null and v_decision ->> 'verdict' in ('run', 'ask')
        and not v_decision ? 'changes' then
         v_connect := devart_private.connect_for_call(v_call, p_state);
+        if v_connect ->> 'verdict' = 'busy' then
+            if devart_private.interrupt_enclosing_steps(v_call, p_state) then
+                v_connect := devart_private.connect_for_call(v_call, p_state);
+            end if;
+        end if;
         if v_connect ->> 'verdict' <> 'connect' or v_decision ->> 'verdict' = 'run'
            and v_connect -> 'grant_id' is distinct from p_state -> 'grant_id' then
             return v_connect;
@@ -39723,10 +39988,19 @@ begin
         v_call.connection_id := v_connect ->> 'connection_id';
     end if;
     if v_decision ->> 'verdict' = 'ask' then
-        return devart_private.as_devart(
-            'select devart_private.write_tool_decision(
-                 jsonb_populate_record(null::devart.tool_calls, $1 -> 0), $1 -> 1, null)',
-            jsonb_build_array(v_call, v_decision));
+        if devart_private.wait_for_replays(v_call, v_decision)
+           and not p_state @> '{"timed_out": true}' and not p_state @> '{"abandoned": true}' then
+            return '{"verdict": "busy"}';
+        end if;
+        loop
+            v_written := devart_private.as_devart(
+                'select devart_private.write_tool_decision(
+                     jsonb_populate_record(null::devart.tool_calls, $1 -> 0), $1 -> 1, null)',
+                jsonb_build_array(v_call, v_decision));
+            exit when v_written ->> 'verdict' <> 'busy';
+            exit when not devart_private.interrupt_enclosing_steps(v_call, p_state);
+        end loop;
+        return v_written;
     elsif v_decision ->> 'verdict' <> 'run' then
         return devart_private.write_tool_decision(v_call, v_decision, v_decided.verdicts);
     elsif not p_state @> '{"connected": true}' then
@@ -39734,7 +40008,7 @@ begin
     end if;
     return devart_private.pay_for_tool_call(
         v_call, v_decision, v_decided.verdicts, v_tool.id, (p_state ->> 'hold_seconds')::float8,
-        p_state @> '{"may_wait": true}');
+        p_state @> '{"may_wait": true}', v_options);
 end
 $$;
 reset role;
@@ -41628,7 +41902,8 @@ begin;
 -- - claimed: call_id was replayed for a changed request, and then its own request arrived
 -- - field: a field of a tool's context differs from that of call_id
 -- - message: call_id was requested after a different user message
--- - unmade: the handler returned without making the call that approval_id approved
+-- - unmade: the handler returned without making the call that approval_id approved, or without a
+--   call that still waited to ask for approval
 
 -- Whether a user has accepted the difference with this key. A field, message or prompt can differ
 -- again in a new way, so the answer does not count while it would lend an approval that its user
@@ -41735,7 +42010,8 @@ end
 $$;
 
 -- Returns, as differences, the approved tool calls that this attempt omitted after replaying a
--- changed request. A call that only followed a restarted turn is exempt.
+-- changed request, or after their client may have timed out. A call that only followed a restarted
+-- turn is exempt.
 create or replace function devart_private.unmade_calls(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -41752,10 +42028,14 @@ set search_path = pg_catalog, pg_temp as $$
             and q.detail -> 'changed'
                 @> jsonb_build_array(jsonb_build_object('approval_id', a.id))))
       and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
-      and exists (
+      and (exists (
           select from devart.model_calls m
           where m.task_id = p_task.id and m.attempt = p_task.attempt
-            and m.request_changes is not null)
+            and m.request_changes is not null
+      ) or w.server is not null and exists (
+          select from devart_private.replay_attempts r
+          where r.task_id = p_task.id and r.attempt = w.attempt
+            and r.delayed_calls ? devart_private.tool_step_key(w)))
       -- Exclude a call that was made again, or replaced by a reworded one that needed its own
       -- decision.
       and not exists (
@@ -41774,11 +42054,15 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_task devart.tasks;
 begin
-    if not exists (select from devart.approvals a where a.subject_id = p_task_id) then
+    if not exists (select from devart.approvals a where a.subject_id = p_task_id) and not exists (
+        select from devart_private.replay_attempts r
+        where r.task_id = p_task_id and r.delayed_calls is not null
+    ) then
         return false;
     end if;
     select t.* into v_task from devart.tasks t where t.id = p_task_id;
     return devart_private.unmade_calls(v_task) is not null
+        or devart_private.dropped_calls(v_task) is not null
         or (devart_private.open_change_request(v_task)).id is not null;
 end
 $$;
@@ -41825,7 +42109,9 @@ begin
     perform devart_private.commit_calls(p_task_id);
     update devart_private.replay_attempts a set result = p_result
     where a.task_id = p_task_id and a.attempt = v_task.attempt;
-    perform devart_private.ask_about_changes(p_task_id, devart_private.unmade_calls(v_task), false);
+    perform devart_private.ask_about_changes(p_task_id,
+        coalesce(devart_private.unmade_calls(v_task), '[]')
+            || coalesce(devart_private.dropped_calls(v_task), '[]'), false);
     return true;
 end
 $$;
@@ -42143,13 +42429,70 @@ begin
 end
 $$;
 
--- The keys of the steps and tool calls that this attempt has replayed.
+-- The keys of the steps and tool calls that this attempt has replayed. p_steps are those that the
+-- client names, at most the last 1,000.
 create or replace function devart_private.replayed_keys(p_call devart.tool_calls, p_steps text[])
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_steps || array(
+        select r.key from devart_private.replayed_steps r
+        where r.task_id = p_call.task_id and r.attempt = p_call.attempt
+        union all
         select devart_private.tool_step_key(c) from devart.tool_calls c
         where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.replay_of is not null)
+$$;
+
+-- The model call by which a tool call's attempt received the response that names its tool.
+create or replace function devart_private.requesting_call(p_call devart.tool_calls)
+returns devart.model_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select m from devart.model_calls m
+        where m.task_id = p_call.task_id and m.attempt = p_call.attempt
+          and coalesce(m.replay_of, m.id) = p_call.asked_by
+          and devart_private.times_called(m.turn, p_call.server, p_call.tool) > 0
+        order by m.created_at limit 1);
+end
+$$;
+
+-- The earlier calls of this tool inside the steps and tools that this attempt has replayed. A
+-- server's call does not name its steps. It counts as inside one that ran throughout the call and
+-- the model call that requested it.
+create or replace function devart_private.calls_inside_replays(
+    p_call devart.tool_calls, p_steps text[]
+)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- A run whose result a user chose for another call counts too, also through a copy of it.
+    v_keys constant text[] := devart_private.replayed_keys(p_call, p_steps) || array(
+        select devart_private.tool_step_key(r)
+        from devart.tool_calls c join devart.tool_calls o on o.id = c.replay_of
+        join devart.tool_calls r on r.id = coalesce(o.replay_of, o.id)
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and r.task_id = c.task_id
+          and r.digest <> c.digest);
+begin
+    if p_call.server is null then
+        return query
+        select c.id from devart.tool_calls c, unnest(c.nested_in) n
+        where c.task_id = p_call.task_id and c.tool = p_call.tool
+          and n in (select unnest(v_keys));
+        return;
+    end if;
+    return query
+    with enclosed as materialized (
+        select c as call, s.started_at
+        from devart.task_steps s join devart.tool_calls c using (task_id, attempt)
+        where s.task_id = p_call.task_id and s.effect <> 'wait'
+          and s.key in (select unnest(v_keys))
+          -- A server's tool encloses nothing.
+          and not (s.key ^@ 'tool:' and s.hold_id is not null)
+          and c.server = p_call.server and c.tool = p_call.tool
+          and s.started_at < c.created_at and c.finished_at < s.finished_at)
+    select (e.call).id from enclosed e
+    where ((devart_private.requesting_call(e.call)).created_at < e.started_at) is not true;
+end
 $$;
 
 -- The numbers of identical earlier calls that this attempt has skipped.
@@ -42266,8 +42609,8 @@ begin
             select c.* from calls c
             where c.attempt = p_call.attempt or c.outcome in ('succeeded', 'failed') and (
                 p_options @> '{"resumed": true}'
-                or c.nested_in is not null and c.nested_in && (
-                    select devart_private.replayed_keys(p_call, array(
+                or (c.nested_in is not null or p_call.server is not null) and c.id in (
+                    select devart_private.calls_inside_replays(p_call, array(
                         select jsonb_array_elements_text(p_options -> 'replayed_steps'))))
                 or c.asked_by = any ((
                     select devart_private.resumed_responses(p_call.task_id, p_call.attempt)
@@ -42280,7 +42623,11 @@ begin
         where r.effect = 'once' and r.had_no_effect is not true
           and (r.approval_id is not null or not p_options @> '{"replay": false}')
           and (r.digest, r.occurrence) not in (select s.digest, s.occurrence from seen s)
-          and r.id not in (select coalesce(s.replay_of, s.id) from seen s));
+          and r.id not in (select coalesce(s.replay_of, s.id) from seen s)
+          -- A call for which a user chose the run's result has a copy, which is replayed instead.
+          and r.id not in (
+              select c.replay_of from calls c join seen s on s.replay_of = c.id
+              where c.replay_of is not null));
 end
 $$;
 
@@ -42359,8 +42706,18 @@ set search_path = pg_catalog, pg_temp as $$
         'approval_id', a.id, 'is_approved', a.decision = 'approve',
         'is_consumed', a.consumed_at is not null,
         'is_about_call', (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence),
+        'is_about_run', coalesce(a.detail ->> 'closest' = p_run.id::text, true),
+        'is_about_variant', (devart_private.arguments_are_variant(
+                p_run.arguments, shown.arguments, p_call.arguments, a.decision = 'approve')
+            and (a.decision = 'reject' or devart_private.still_counts(a))
+            and devart_private.differing_fields(shown, p_call.task_id, p_context) = '{}'
+            and not devart_private.found_other_files(shown, p_files)
+            and (a.detail ? 'has_other_message'
+                 or not devart_private.follow_other_messages(shown.asked_by, p_call.asked_by))
+            ) is true,
         'shown', jsonb_build_object(
-            'similarity', a.detail -> 'similarity', 'has_reason', a.detail ? 'reason',
+            'similarity', coalesce(a.detail -> 'similarity', '0'),
+            'has_reason', a.detail ? 'reason',
             'has_other_context', a.detail ? 'fields',
             'has_other_message', a.detail ? 'has_other_message'),
         'has_other_context',
@@ -42375,7 +42732,11 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.approvals a
     join devart.tool_calls shown on shown.id = (a.detail ->> 'tool_call_id')::uuid,
         lateral (select case a.decision when 'approve' then p_run else shown end) o (call)
-    where a.subject_id = p_call.task_id and a.detail -> 'repeats' ? p_run.id::text
+    where a.subject_id = p_call.task_id and (a.detail -> 'repeats' ? p_run.id::text
+          -- A less similar run, which was replayed at the time, would not have changed the answer.
+          or a.decision = 'approve' and a.detail ->> 'reason' = 'by_code'
+             and a.consumed_at is null and (a.detail -> 'similarity')::int
+                 > devart_private.shared_arguments(p_run.arguments, shown.arguments))
       and a.decision in ('approve', 'reject') and a.voided_at is null
       -- An earlier result says nothing about other work.
       and (a.decision = 'approve' or a.decided_at > devart_private.other_work_since(p_call.task_id))
@@ -42420,12 +42781,14 @@ begin
         select coalesce(jsonb_agg(jsonb_build_object(
             'id', c.id, 'reason', u.reason,
             'is_in_flight', c.outcome = 'running' and c.server is not null,
-            'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
+            'similarity',
+                coalesce(devart_private.shared_arguments(c.arguments, p_call.arguments), 0),
             'decisions', devart_private.decisions_about_run(
                 p_call, p_options -> 'context', p_options -> 'files', c)
         ) order by c.created_at), '[]')
         from devart_private.suspect_runs(p_call, p_options) u
-        join devart.tool_calls c on c.id = u.id);
+        join devart.tool_calls c on c.id = u.id
+        where not devart_private.is_other_effect(p_call, c, p_options));
 end
 $$;
 reset role;
@@ -42887,8 +43250,8 @@ commit;
 -- ---- sql/idempotent/replay/redated_requests.sql ----
 
 begin;
--- Requests that state the current date or time. A budget wait commits no calls, but may last until
--- the next day (pg_devart/core/src/replay/redated.rs).
+-- System prompts that state the current date or time. A budget wait commits no calls, but may last
+-- until the next day (pg_devart/core/src/replay/redated.rs).
 
 -- Whether this attempt may have skipped a recorded call. A request with a later date is then new
 -- work, as in a loop over days. The signs are a finished step or tool call around the call, and
@@ -43001,6 +43364,203 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/replay/repeats_by_code.sql ----
+
+begin;
+-- `once` calls that code makes with new arguments, such as a uuid, while a run of an earlier
+-- attempt has not been replayed. The setting repeats_by_code chooses a question or an alert.
+
+-- How many calls of this tool its response asks for. Null while that response is streamed.
+create or replace function devart_private.times_requested(p_call devart.tool_calls)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_response devart.model_calls;
+begin
+    select m.* into v_response from devart.model_calls m where m.id = p_call.asked_by;
+    return case when v_response.outcome is distinct from 'running'
+        then devart_private.times_called(v_response.turn, p_call.server, p_call.tool) end;
+end
+$$;
+
+-- Whether the arguments that identify the tool's effect show that a call does not repeat a run.
+create or replace function devart_private.is_other_effect(
+    p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb
+)
+returns boolean language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.arguments_differ_at(
+        p_run.arguments, p_call.arguments, p_options -> 'identified_by') is true;
+end
+$$;
+
+-- The unreplayed runs that a call by code may repeat. A call is the model's if its response asks
+-- for more calls of the tool than have been made. p_options: as for decide_tool_call.
+create or replace function devart_private.runs_repeated_by_code(
+    p_call devart.tool_calls, p_options jsonb
+)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_runs uuid[];
+begin
+    if p_call.attempt = 1 and devart_private.related_tasks(p_call.task_id) = '{}' then
+        return;
+    elsif p_call.asked_by is not null and (devart_private.times_requested(p_call) > (
+        select count(distinct (c.digest, c.occurrence)) from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.asked_by = p_call.asked_by and c.tool = p_call.tool
+          and c.server is not distinct from p_call.server and c.digest <> p_call.digest
+    )) is not false then
+        return;
+    end if;
+    v_runs := devart_private.unreplayed_runs(p_call, p_options);
+    return query
+    select r.id from devart.tool_calls r
+    where r.id = any (v_runs) and not devart_private.is_other_effect(p_call, r, p_options)
+      -- If one attempt has made both calls, they are distinct, in whichever order they arrive.
+      and r.digest not in (
+          select o.digest from devart.tool_calls c join devart.tool_calls o using (task_id, attempt)
+          where c.task_id = p_call.task_id and c.digest = p_call.digest and o.digest is not null
+            and c.outcome <> 'refused');
+end
+$$;
+
+-- Whether a user is asked about such calls. A task in which a user has found a repeat keeps asking,
+-- so that the answer outlasts a change of the setting.
+create or replace function devart_private.asks_about_code(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.setting('repeats_by_code') <> '"alert"' or exists (
+        select from devart.approvals a
+        where a.subject_id = p_task_id and a.decision = 'reject'
+          and a.detail ->> 'reason' = 'by_code');
+end
+$$;
+
+create or replace function devart_private.advice_on_repeats(p_call devart.tool_calls)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select 'Compute values that vary, such as an id or the date, in a step. If the calls are for '
+        'different items, name the arguments that identify an item in ' || case
+            when p_call.server is null
+            then 'the tool''s option identified_by (TypeScript: identifiedBy).'
+            else 'identifiedBy, in the tool server''s entry.' end
+$$;
+
+-- Sends an alert about a `once` call that is about to run without the question. An attempt sends
+-- one for each tool.
+create or replace function devart_private.alert_repeat_by_code(
+    p_call devart.tool_calls, p_options jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_tool constant text := devart_private.tool_name(p_call);
+begin
+    if devart_private.asks_about_code(p_call.task_id) or not exists (
+        select from devart_private.runs_repeated_by_code(p_call, p_options) r
+        where not exists (
+            select from devart.approvals a
+            where a.id = p_call.approval_id and a.detail -> 'repeats' ? r::text)
+    ) then
+        return;
+    end if;
+    insert into devart_private.replay_attempts as a (task_id, attempt, alerted_tools)
+    values (p_call.task_id, p_call.attempt, array[v_tool])
+    on conflict (task_id, attempt) do update set alerted_tools = a.alerted_tools || v_tool
+        where array_position(a.alerted_tools, v_tool) is null;
+    if found then
+        perform devart_private.alert('possible_repeat', p_call.task_id::text, jsonb_build_object(
+            'task_id', p_call.task_id, 'tool', v_tool, 'message', format(
+                'The task %s called %s with new arguments, and may have repeated a call of an '
+                'earlier attempt. %s', p_call.task_id, v_tool,
+                devart_private.advice_on_repeats(p_call))), p_call.project_id);
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/replay/delayed_calls.sql ----
+
+begin;
+-- Tool calls whose clients were told to ask again before a user is asked. Such a call holds no
+-- lock, has no step, and is not in the record yet.
+
+-- Notes that a call is delayed, and returns since when.
+create or replace function devart_private.delay_call(p_call devart.tool_calls)
+returns timestamptz language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := devart_private.tool_step_key(p_call);
+    v_since timestamptz := (
+        select a.delayed_calls -> v_key ->> 'since' from devart_private.replay_attempts a
+        where a.task_id = p_call.task_id and a.attempt = p_call.attempt);
+begin
+    if v_since is null then
+        v_since := clock_timestamp();
+        insert into devart_private.replay_attempts as a (task_id, attempt, delayed_calls)
+        values (p_call.task_id, p_call.attempt, jsonb_build_object(v_key, jsonb_build_object(
+            'since', v_since, 'digest', p_call.digest, 'tool', devart_private.tool_name(p_call),
+            'is_of_server', p_call.server is not null)))
+        on conflict (task_id, attempt) do update
+            set delayed_calls = coalesce(a.delayed_calls, '{}') || excluded.delayed_calls;
+    end if;
+    return v_since;
+end
+$$;
+
+-- Delays the question about a call by code, which may only have overtaken the replay of a parallel
+-- one. Returns false once five seconds have passed without a replay, or a user has been asked.
+create or replace function devart_private.wait_for_replays(
+    p_call devart.tool_calls, p_decision jsonb
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not p_decision @> '{"verdict": "ask", "reason": "by_code"}' then
+        return false;
+    elsif exists (
+        select from devart.approvals a
+        where a.subject_id = p_call.task_id and a.status = 'PENDING'
+          and a.key = devart_private.tool_step_key(p_call)
+    ) then
+        return false;
+    end if;
+    return clock_timestamp() - interval '5 seconds' < greatest(
+        devart_private.delay_call(p_call),
+        (select a.step_replayed_at from devart_private.replay_attempts a
+         where a.task_id = p_call.task_id and a.attempt = p_call.attempt),
+        (select max(c.created_at) from devart.tool_calls c
+         where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+           and c.replay_of is not null),
+        (select max(m.created_at) from devart.model_calls m
+         where m.task_id = p_call.task_id and m.attempt = p_call.attempt and m.replayed));
+end
+$$;
+
+-- Returns, as differences (change_questions.sql), the attempt's delayed calls to tool servers about
+-- which nobody was asked. Their clients have timed out, and the model has continued without them.
+create or replace function devart_private.dropped_calls(p_task devart.tasks)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select jsonb_agg(jsonb_build_object(
+            'kind', 'unmade', 'key', 'dropped:' || d.key, 'tool', d.value -> 'tool'))
+        from devart_private.replay_attempts a, jsonb_each(a.delayed_calls) d
+        where a.task_id = p_task.id and a.attempt = p_task.attempt
+          and (d.value -> 'is_of_server')::boolean and not exists (
+              select from devart.tool_calls c
+              where c.task_id = p_task.id and c.digest = (d.value ->> 'digest')::uuid
+                and c.created_at > (d.value ->> 'since')::timestamptz));
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/tools/tool_requests.sql ----
 
 begin;
@@ -43019,6 +43579,7 @@ begin
     return (
         with decided as (
             select w.created_at, w.asked_by, w.tool, w.attempt,
+                a.detail ->> 'reason' = 'by_code' as is_by_code,
                 a.consumed_at is not null or exists (
                     select from devart.tool_calls c
                     where c.task_id = w.task_id and c.digest = w.digest
@@ -43030,7 +43591,7 @@ begin
               and a.created_at > (select devart_private.other_work_since(p_call.task_id))
               and case when a.detail ? 'repeats' and a.decision in ('approve', 'reject')
                   -- Such a decision can also apply to another call, or follow a transient failure.
-                  then a.decision = 'reject'
+                  then (a.decision = 'reject' or a.detail ->> 'reason' = 'by_code')
                       and coalesce(a.detail ->> 'reason', '') not in ('failed', 'restarted')
                       and not exists (
                           select from devart.tool_calls c
@@ -43048,7 +43609,8 @@ begin
               and c.outcome in ('running', 'succeeded') and c.route <> 'embeddings'
         )
         select count(*) from unused u
-        where case when exists (select from calls c where c.id = u.asked_by)
+        where case when u.is_by_code then u.tool = p_call.tool
+            when exists (select from calls c where c.id = u.asked_by)
             then u.tool = p_call.tool and (select devart_private.calls_to_come(p_call)) < (
                 select count(*) from unused o
                 where o.tool = u.tool and o.asked_by in (select c.id from calls c))
@@ -43599,7 +44161,8 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object('name', 'same_work', 'decision', 'reject',
             'label', 'It is the same work',
             'effect', case when p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]'
-                then 'The task ends as done, without the approved call.'
+                then format('The task ends as done, without the %scall.', case
+                    when p_approval.detail #> '{changed,0}' ? 'approval_id' then 'approved ' end)
                 else 'The task continues with its earlier decisions, and uses an open approval if '
                     'you could have given it. If this is really other work, that work may never '
                     'be done.' end),
@@ -43774,8 +44337,10 @@ set search_path = pg_catalog, pg_temp as $$
             p_change ->> 'field', p_change ->> 'tool')
         when 'message' then format(
             'The call of %s now follows another message.', p_change ->> 'tool')
-        when 'unmade' then format(
-            'The agent finished without making the approved call of %s.', p_change ->> 'tool') end
+        when 'unmade' then format(case when p_change ? 'approval_id'
+            then 'The agent finished without making the approved call of %s.'
+            else 'The agent finished without its call of %s, which needed a user and timed out.'
+            end, p_change ->> 'tool') end
 $$;
 
 -- The passages that were removed and added in the request that raised the question, or else in the
@@ -44039,6 +44604,7 @@ begin
                 when devart_private.restored_at(p_approval.subject_id) is not null
                 then 'The new call may also have run after the backup was taken.' end)
             || devart_private.evidence_line('For the agent''s developer', case
+                when v_detail ->> 'reason' = 'by_code' then devart_private.advice_on_repeats(v_run)
                 when v_run.outcome = 'failed' and v_run.server is null
                 then 'If this kind of error means that the tool did nothing, list its class in '
                     'no_effect_errors (TypeScript: noEffectErrors). Nobody is asked then.' end));
@@ -44224,9 +44790,9 @@ set search_path = pg_catalog, pg_temp as $$
           and c.attempt = p_call.attempt)
 $$;
 
--- The reason is null for a run of an earlier attempt that this one has not replayed. p_options is
--- as for decide_tool_call. If the customer confirms the tool, earlier turns are mentioned in the
--- confirmation instead.
+-- The reason is null or by_code for a run of an earlier attempt that this one has not replayed.
+-- p_options is as for decide_tool_call. If the customer confirms the tool, earlier turns are
+-- mentioned in the confirmation instead.
 create or replace function devart_private.suspect_runs(p_call devart.tool_calls, p_options jsonb)
 returns table (id uuid, reason text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -44237,14 +44803,20 @@ set search_path = pg_catalog, pg_temp as $$
         select r, 'restarted', 2
         from devart_private.restarted_runs(p_call, p_options -> 'context') r
         union all
-        select r, null, 3 from unnest(devart_private.repeated_runs(p_call, p_options)) r
+        select r, null, 4 from unnest(devart_private.repeated_runs(p_call, p_options)) r
         union all
-        select r, 'renamed', 4 from devart_private.runs_under_other_names(p_call, p_options) r
+        -- If a response names the tool, the rules for a model's calls take precedence.
+        select r, 'by_code',
+            case (select devart_private.times_requested(p_call)) when 0 then 3 else 5 end
+        from devart_private.runs_repeated_by_code(p_call, p_options) r
+        where devart_private.asks_about_code(p_call.task_id)
         union all
-        select r, 'earlier_turn', 5 from devart_private.runs_of_earlier_turns(p_call) r
+        select r, 'renamed', 6 from devart_private.runs_under_other_names(p_call, p_options) r
+        union all
+        select r, 'earlier_turn', 7 from devart_private.runs_of_earlier_turns(p_call) r
         where not p_options ? 'approver' and not devart_private.is_settled(p_call, r)
         union all
-        select c.id, 'unsaved', 6 from devart_private.workspaces w
+        select c.id, 'unsaved', 8 from devart_private.workspaces w
         join devart.tool_calls c on c.id = any (w.unsaved_calls) and c.tool = p_call.tool
             and c.server is not distinct from p_call.server
         where p_options @> '{"resumed": true}' and w.task_id = p_call.task_id
@@ -44285,12 +44857,14 @@ declare
         (select b.request::text from devart.model_call_bodies(p_new_id) b),
         devart_private.conversation_member(v_new.route));
     v_name constant text := v_cause ->> 'name';
+    v_advice constant text := ' Read values that vary, such as the date or the order of sources, '
+        'in a step. See "Keep prompts stable" in docs/guides/frameworks.md.';
 begin
     return case v_cause ->> 'kind'
         when 'continues' then null
         when 'member' then format('"%s" in the request changed.', left(v_name, 100))
-        when 'message' then format(
-            'message %s changed. Compute values that vary, such as the time, in a step.', v_name)
+            || case when v_name ~ '^(input|prompt|instructions|system)' then v_advice else '' end
+        when 'message' then format('message %s changed.', v_name) || v_advice
         when 'result' then format('the result of %s changed.', left(v_name, 128)) || case
             when exists (
                 select from devart.tool_calls c where c.task_id = v_new.task_id and c.tool = v_name)
@@ -55309,7 +55883,7 @@ $$;
 --   CRITICAL, and MEDIUM for work.
 -- - trust: internal to trust users with push access. Events that others can cause are always
 --   external.
--- - label, budget_usd, needs_approval, checkout: see the columns of github_rules.
+-- - label, budget_usd, needs_approval, checkout, submodules: see the columns of github_rules.
 --
 -- The work is created in the current project. Only admins of the installation may call this, since
 -- a rule gives its project access to the repository.
@@ -55317,12 +55891,15 @@ $$;
 -- another project has this rule, 42501.
 drop function if exists
     devart.set_github_rule(text, text, text, text[], devart.task_priority, devart.task_trust);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default null,
     trust devart.task_trust default 'external', label text default null,
     budget_usd numeric default null, needs_approval boolean default true,
-    checkout boolean default false
+    checkout boolean default false, submodules text[] default null
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -55355,6 +55932,14 @@ begin
     elsif v_event <> 'work' and (num_nonnulls(label, budget_usd) > 0 or not needs_approval) then
         perform devart_private.refuse_argument(
             'event', 'must be work for a rule with a label, a budget or no approval');
+    elsif cardinality(submodules) > 0 and v_event <> 'work' then
+        perform devart_private.refuse_argument('submodules', 'require the event work');
+    elsif cardinality(submodules) > 200 or exists (
+        select from unnest(submodules) s
+        where devart_private.github_full_name(s) is null or s ~* '^[.]|[.]git$'
+    ) then
+        perform devart_private.refuse_argument(
+            'submodules', 'must be at most 200 repositories, each as owner/name without .git');
     elsif checkout and v_event not in ('pull_request', 'work') then
         perform devart_private.refuse_argument('checkout', 'requires the event pull_request');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
@@ -55378,7 +55963,7 @@ begin
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
         repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
-        needs_approval, checkout)
+        needs_approval, checkout, submodules)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
         coalesce(set_github_rule.priority,
@@ -55386,13 +55971,14 @@ begin
         coalesce(set_github_rule.trust, 'external'),
         case v_event when 'work' then coalesce(set_github_rule.label, 'devart') end,
         set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
-        set_github_rule.checkout is true)
+        set_github_rule.checkout is true,
+        array(select distinct lower(s) from unnest(set_github_rule.submodules) s order by 1))
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
             trust = excluded.trust, label = excluded.label, budget_usd = excluded.budget_usd,
             needs_approval = excluded.needs_approval, checkout = excluded.checkout,
-            updated_at = now()
+            submodules = excluded.submodules, updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then
@@ -55721,9 +56307,10 @@ set search_path = pg_catalog, pg_temp as $$
     where p_task_id is not null and l.task_id = p_before
        or p_run_id is not null and l.run_id = p_before;
     insert into devart_private.issue_turns (
-        task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues)
+        task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues, base_ref,
+        base_commit, environment, submodules)
     select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
-        u.continues
+        u.continues, u.base_ref, u.base_commit, u.environment, u.submodules
     from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
 $$;
 reset role;
@@ -58260,6 +58847,34 @@ set search_path = pg_catalog, pg_temp as $$
     select left(devart_private.decoded_result(p_result) #>> '{comment,body}', 60000)
 $$;
 
+-- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
+-- secrets, so only fixed words and a line number are taken from it.
+create or replace function devart_private.public_cause(p_error text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        '`.github/devart.yml` is invalid at line ' || substring(
+            p_error from '^The checkout failed: [.]github/devart[.]yml, line ([0-9]{1,5}):'),
+        '`.github/devart.yml` is ' || substring(p_error from
+            '^The checkout failed: [.]github/devart[.]yml is '
+            '(larger than 64 KiB|not a regular file)'),
+        '`' || m.parts[1] || '` in `.github/devart.yml` '
+            || coalesce(m.parts[2], 'failed'),
+        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed' end)
+    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
+        '(?: [(]it (changed tracked files))?') m (parts)
+$$;
+
+-- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
+-- it has lasted longer than the runner waits for a checkout.
+create or replace function devart_private.may_be_declined_again(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status = 'IN_PROGRESS' and p_task.claimed_at > now() - interval '30 seconds'
+        and exists (
+            select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
+$$;
+
 -- Updates the comment on the issue. It is public, so it has no costs and no errors.
 create or replace function devart_private.report_turn(p_task devart.tasks)
 returns void language plpgsql
@@ -58267,7 +58882,11 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
     v_state constant text := (devart_private.last_proposal(p_task.id)).state;
+    v_is_declined constant boolean :=
+        devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
     v_text constant text := case
+        when v_is_declined then format('This issue is waiting for an agent that can work on it. '
+            '`devart why %s` has the reason.', p_task.id)
         when p_task.status = 'TODO' and p_task.attempt = 0 then 'devart has queued this issue.'
         when p_task.status = 'IN_PROGRESS' then 'An agent is working on this issue.'
         when v_state = 'pending' then 'The agent''s change is waiting for approval.'
@@ -58280,13 +58899,16 @@ declare
                 then ' It dropped its earlier, unpublished change.'
             else ' Comment `/devart` to continue with its earlier, unpublished change.' end
         when p_task.status = 'FAILED'
-            then 'The work failed, and devart has the details. Comment `/devart` to try again.'
+            then coalesce(devart_private.public_cause(p_task.last_error), 'The work failed')
+                || ', and devart has the details. Comment `/devart` to try again.'
         when p_task.status <> 'CANCELLED' then null
         when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
         when v_state = 'rejected' then 'The agent''s change was not approved.'
         else 'The work was cancelled.'
     end || coalesce(' Pull request: #' || v_issue.pull_number, '');
 begin
+    update devart_private.issue_turns u set is_declined = v_is_declined
+    where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
     update devart_private.issue_turns u set reported = v_text
     where u.task_id = p_task.id and v_text <> coalesce(u.reported, '') and not exists (
         select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
@@ -58294,6 +58916,28 @@ begin
         perform devart_private.message_about_issue('github.comment', v_issue, jsonb_build_object(
             'pull_number', v_issue.number, 'kind', 'devart/work', 'body', v_text));
     end if;
+end
+$$;
+
+-- For maintenance: reports the declined turns that an agent is now working on.
+create or replace function devart_private.report_accepted_turns(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_count int := 0;
+begin
+    for v_task in
+        select t.* from devart.tasks t
+        where t.id = any (array(
+                select u.task_id from devart_private.issue_turns u where u.is_declined))
+          and t.status = 'IN_PROGRESS' and not devart_private.may_be_declined_again(t)
+        order by t.id limit p_limit for no key update skip locked
+    loop
+        perform devart_private.report_turn(v_task);
+        v_count := v_count + 1;
+    end loop;
+    return v_count;
 end
 $$;
 
@@ -58368,6 +59012,35 @@ create or replace trigger tasks_forget_issue_turns after delete on devart.tasks
 reset role;
 commit;
 
+-- ---- sql/idempotent/github/issue_submodules.sql ----
+
+begin;
+-- The submodules that a turn may fetch through the git proxy.
+
+-- The entries that the bridge read from the default branch, numbered from 0. Each has a source for
+-- the proxy, or else a problem. The current rule decides, so removing a name ends access at once.
+-- A public repository has a key of its own, so that an older bridge cannot fetch it with a token.
+create or replace function devart_private.submodules_of_turn(p_task_id uuid)
+returns table (number bigint, path text, url text, source jsonb, problem text) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select e.place - 1, s.path, s.url, a.source,
+        case when a.source is null then coalesce(s.problem, format(
+            '%s is private or does not exist, so an admin must add --submodule %1$s to the work '
+            'rule before devart fetches it.', s.repository)) end
+    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
+        devart_private.rule_of_issue(i) r,
+        jsonb_array_elements(u.submodules) with ordinality e (entry, place),
+        jsonb_to_record(e.entry)
+            s (path text, url text, repository text, is_public boolean, problem text),
+        lateral (select case
+            when s.is_public then jsonb_build_object('public_repository', s.repository)
+            when lower(s.repository) = any (r.submodules || lower(i.name))
+                then jsonb_build_object('repository', s.repository) end) a (source)
+    where u.task_id = p_task_id
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/github/issue_checkouts.sql ----
 
 begin;
@@ -58387,7 +59060,7 @@ set search_path = pg_catalog, pg_temp as $$
       and f.name = 'proposal.patch'
 $$;
 
--- The only repository that a task may fetch, or null.
+-- The repository of a task's checkout, or null.
 create or replace function devart_private.repository_of_task(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -58498,16 +59171,22 @@ begin
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || jsonb_build_object(
         'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
-        'patch', v_patch,
+        'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
+        'environment', v_turn.environment, 'submodules', array(
+            select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
+            from devart_private.submodules_of_turn(task_id) s order by s.number),
         'prompt', devart_private.prompt_of_turn(v_task, v_turn, v_patch is not null));
 end
 $$;
+
+drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
 
 -- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
 -- diff that approvers see is relative to it.
 create or replace function devart_private.set_turn_commit(
     task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
-    is_closed boolean
+    is_closed boolean, base_commit text default null, environment jsonb default null,
+    submodules jsonb default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -58531,6 +59210,7 @@ begin
     else
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
+            base_commit = base_commit, environment = environment, submodules = submodules,
             continues = devart_private.turn_to_continue(v_turn)
         where u.task_id = task_id;
     end if;
@@ -58546,12 +59226,15 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.lease_key k where p_task.status = 'IN_PROGRESS'
 $$;
 
--- Errors: 42501.
-create or replace function devart.git_ticket(task_id uuid)
+drop function if exists devart.git_ticket(uuid);
+
+-- The ticket of a submodule ends with its number, which git_source checks again. Errors: 42501.
+create or replace function devart.git_ticket(task_id uuid, submodule int default null)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_task constant devart.tasks := (select t from devart.tasks t where t.id = git_ticket.task_id);
+    v_problem text;
 begin
     if not devart.is_my_task_in_progress(task_id) then
         raise exception 'Only the agent that runs a task may fetch its repository.'
@@ -58559,8 +59242,15 @@ begin
     elsif devart_private.repository_of_task(v_task) is null then
         raise exception 'This task has no checkout. That needs a work rule, or a rule for pull '
             'requests with checkout.' using errcode = '42501';
+    elsif submodule is not null then
+        select s.problem into v_problem from devart_private.submodules_of_turn(task_id) s
+        where s.number = submodule;
+        if not found or v_problem is not null then
+            raise exception 'Submodule % cannot be fetched. %', submodule,
+                coalesce(v_problem, 'The checkout does not list it.') using errcode = '42501';
+        end if;
     end if;
-    return devart_private.ticket_of_task(v_task);
+    return devart_private.ticket_of_task(v_task) || coalesce('/' || submodule, '');
 end
 $$;
 
@@ -58568,10 +59258,13 @@ $$;
 create or replace function devart_private.git_source(ticket text)
 returns jsonb language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.repository_of_task(t) from devart.tasks t
+    select case when strpos(ticket, '/') = 0 then devart_private.repository_of_task(t) else (
+        select s.source from devart_private.submodules_of_turn(t.id) s
+        where s.number::text = split_part(ticket, '/', 2)) end
+    from devart.tasks t
     where t.id = substring(ticket from '^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}')::uuid
       and sha256(convert_to(devart_private.ticket_of_task(t), 'UTF8'))
-          = sha256(convert_to(ticket, 'UTF8'))
+          = sha256(convert_to(split_part(ticket, '/', 1), 'UTF8'))
 $$;
 reset role;
 commit;
@@ -58921,17 +59614,20 @@ declare
     v_verdicts constant jsonb := devart_private.lock_counts(
         v_call.project_id, devart_private.policy_verdicts(
             v_call, devart_private.policies_for(v_call), clock_timestamp()));
-    v_answer constant jsonb := jsonb_build_object(
-        'id', p_approval.id, 'is_approved', p_approval.status = 'APPROVED',
-        'objections', p_approval.detail -> 'policies');
-    v_decision constant jsonb := jsonb_strip_nulls(devart_private.judge_tool_call(
-        jsonb_strip_nulls('{"task": {}, "grant": {}}' || jsonb_build_object(
+    v_answer constant jsonb := devart_private.answer_facts(p_approval, null);
+    v_decision constant jsonb := jsonb_strip_nulls(devart_private.judge_tool_facts(
+        jsonb_strip_nulls(jsonb_build_object(
+            'task', jsonb '{"has_record": false, "may_have_used_tool": false,
+                "is_untrusted": false, "is_restored": false}',
+            'grant', devart_private.answer_facts(null, null),
             'call', jsonb_build_object(
+                'needs_confirmation', false, 'runs_each_attempt', false,
                 'has_task', true, 'is_once', true, 'is_under_policy', true, 'needs_approval',
                 (devart_private.rule_of_issue(v_issue)).needs_approval is not false
                     or devart_private.restored_at(v_call.task_id) is not null
                     or devart_private.ends_in_doubt(v_call.task_id)),
-            'approval', v_answer, 'policies', jsonb_build_object('answer', v_answer),
+            'approval', v_answer, 'policies', jsonb_build_object(
+                'answer', v_answer, 'cannot_wait', false, 'is_premature', false),
             'objections', devart_private.objections_among(v_verdicts)))));
 begin
     v_call.policies := v_decision -> 'objections';
@@ -65327,6 +66023,7 @@ begin
     when 'rescued' then return devart_private.rescue_expired_leases(1000);
     when 'slots_offered' then return devart_private.check_concurrency_keys(500);
     when 'runs_timed_out' then return devart_private.end_overdue_runs(100);
+    when 'turns_reported' then return devart_private.report_accepted_turns(100);
     when 'agents_refreshed' then return devart_private.refresh_agent_status();
     when 'approvals_expired' then return devart_private.expire_approvals();
     when 'approvals_reminded' then return devart_private.remind_of_approvals();
@@ -65387,7 +66084,7 @@ declare
         'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
         'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
         'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
-        'slots_offered',
+        'slots_offered', 'turns_reported',
         'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
     v_done jsonb;
     v_failed jsonb := '{}';
@@ -68419,7 +69116,8 @@ comment on function devart.task_checkout is
     'Returns the repository, commit and prompt of a task, or null if it has no checkout. The '
     'commit is null until the bridge has fetched it.';
 comment on function devart.git_ticket is
-    'Returns the proof that the git proxy needs to serve a running task its repository.';
+    'Returns the proof that the git proxy needs to serve a running task its repository, or the '
+    'submodule with this index in its checkout.';
 comment on function devart.propose_change is
     'Stores a turn''s change and ends the attempt. Upload its blobs first as the output file '
     'proposal.blobs, in the format of git cat-file --batch, and its patch as proposal.patch.';
@@ -68972,6 +69670,8 @@ comment on column devart.github_rules.needs_approval is
     'For work, whether each proposal needs approval. Policies apply regardless.';
 comment on column devart.github_rules.checkout is
     'For pull requests, whether a review may fetch the repository.';
+comment on column devart.github_rules.submodules is
+    'For work, the private repositories that turns may fetch as submodules, in lowercase.';
 comment on column devart.github_rules.priority is
     'The priority of the task, or of workflow tasks whose template sets none.';
 comment on column devart.github_rules.repository is

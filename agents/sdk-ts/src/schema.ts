@@ -140,6 +140,7 @@ export interface components {
             can_propose: boolean;
             /** @description Null until the bridge has fetched it. It is the same in every attempt. */
             commit?: string | null;
+            environment?: components["schemas"]["RepositoryEnvironment"] | null;
             /** @description False for a review. */
             is_turn: boolean;
             /** Format: int32 */
@@ -158,6 +159,11 @@ export interface components {
             /** @description The issue, the earlier turns and this turn's message. */
             prompt?: string | null;
             repository: string;
+            /**
+             * @description For a turn: the submodules of `base_commit`. Fetch entry N, counted from 0, from the git
+             *     remote `/api/tasks/{id}/git/submodules/N`.
+             */
+            submodules?: components["schemas"]["Submodule"][];
         };
         /** @description A claimed task. */
         ClaimedTask: {
@@ -684,6 +690,13 @@ export interface components {
             /** @description The tool of an approval. */
             tool?: string | null;
         };
+        /** @description The scripts in `.github/devart.yml` at a turn's `base_commit`. */
+        RepositoryEnvironment: {
+            services?: string | null;
+            setup?: string | null;
+            /** @description In the order of the file. */
+            verify: components["schemas"]["VerifyCommand"][];
+        };
         /** @description A run of a workflow. */
         Run: {
             cost_usd?: components["schemas"]["Usd"] | null;
@@ -817,6 +830,13 @@ export interface components {
         /** @description The outcome of each write, in the order of the request. */
         StreamResults: {
             results: components["schemas"]["StreamResult"][];
+        };
+        /** @description An entry of `.gitmodules`. */
+        Submodule: {
+            path: string;
+            /** @description Why it cannot be fetched, with the fix. Null if it can. */
+            problem?: string | null;
+            url: string;
         };
         /** @description A piece of work. */
         Task: {
@@ -1148,6 +1168,11 @@ export interface components {
         Use: {
             /** @description SHA-256, in hexadecimal, of the bytes that are sent or run now. */
             digest: string;
+        };
+        /** @description A named command that checks a change. */
+        VerifyCommand: {
+            command: string;
+            name: string;
         };
         /** @description Whether a task waits. */
         Wait: {

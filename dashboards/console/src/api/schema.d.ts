@@ -12682,11 +12682,16 @@ export interface components {
         CheckConclusion: "success" | "failure" | "neutral" | "cancelled" | "timed_out" | "action_required";
         /** @description The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`. */
         Checkout: {
+            /** @description For a turn: the head of the default branch when `commit` was fixed. */
+            base_commit: string | null;
+            /** @description For a turn: the name of the default branch. */
+            base_ref: string | null;
             branch: string | null;
             /** @description False for a review, a fork and a replay. */
             can_propose: boolean;
             /** @description Null until the bridge has fetched it. It is the same in every attempt. */
             commit: string | null;
+            environment: components["schemas"]["RepositoryEnvironment"] | null;
             /** @description False for a review. */
             is_turn: boolean;
             /** Format: int32 */
@@ -12705,6 +12710,11 @@ export interface components {
             /** @description The issue, the earlier turns and this turn's message. */
             prompt: string | null;
             repository: string;
+            /**
+             * @description For a turn: the submodules of `base_commit`. Fetch entry N, counted from 0, from the git
+             *     remote `/api/tasks/{id}/git/submodules/N`.
+             */
+            submodules: components["schemas"]["Submodule"][];
         };
         /** @description The attempt that needs a checkout. */
         CheckoutRequest: {
@@ -13494,6 +13504,8 @@ export interface components {
             repository: string;
             /** @description Without a workflow: the task's required capabilities. */
             required_capabilities: string[] | null;
+            /** @description For `work`: the private repositories that turns may fetch as submodules, as `owner/name`. */
+            submodules: string[];
             /**
              * @description `internal` trusts authors with push access. Forks and events that others can trigger are
              *     never trusted.
@@ -14395,6 +14407,8 @@ export interface components {
             repository: string;
             /** @description The task's required capabilities. */
             required_capabilities?: string[] | null;
+            /** @description For `work`: the private repositories that turns may fetch as submodules, as `owner/name`. */
+            submodules?: string[] | null;
             /**
              * @description `internal` trusts authors with push access. Forks and events that others can trigger are
              *     never trusted.
@@ -14814,6 +14828,11 @@ export interface components {
             files?: components["schemas"]["CallFiles"] | null;
             /** @description `arguments` with the defaults that it omits, for policies and approvers. */
             full_arguments?: string | null;
+            /**
+             * @description The arguments that identify the effect of a `once` tool, such as `invoice` or
+             *     `payment.invoice`. The call does not repeat an earlier one that had other values there.
+             */
+            identified_by?: string[] | null;
             /** Format: uuid */
             lease_token: string;
             /**
@@ -15461,6 +15480,8 @@ export interface components {
                 repository: string;
                 /** @description Without a workflow: the task's required capabilities. */
                 required_capabilities: string[] | null;
+                /** @description For `work`: the private repositories that turns may fetch as submodules, as `owner/name`. */
+                submodules: string[];
                 /**
                  * @description `internal` trusts authors with push access. Forks and events that others can trigger are
                  *     never trusted.
@@ -17349,6 +17370,13 @@ export interface components {
              */
             user_id: string | null;
         };
+        /** @description The scripts in `.github/devart.yml` at a turn's `base_commit`. */
+        RepositoryEnvironment: {
+            services: string | null;
+            setup: string | null;
+            /** @description In the order of the file. */
+            verify: components["schemas"]["VerifyCommand"][];
+        };
         /** @description A request that waits in the inbox. */
         RequestedAllowance: {
             /** Format: uuid */
@@ -18229,6 +18257,13 @@ export interface components {
         StreamWrites: {
             writes: components["schemas"]["StreamWrite"][];
         };
+        /** @description An entry of `.gitmodules`. */
+        Submodule: {
+            path: string;
+            /** @description Why it cannot be fetched, with the fix. Null if it can. */
+            problem: string | null;
+            url: string;
+        };
         /** @description The health of each component. */
         SystemHealth: {
             bridges: components["schemas"]["BridgeHealth"][];
@@ -18837,8 +18872,9 @@ export interface components {
             /**
              * @description `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
              *     give `error` to the model. `busy`: repeat the request when the task's other steps have
-             *     finished. `pending`: the approval is not decided yet, so repeat the request soon. `waiting`:
-             *     the lease has ended, and the task awaits approval or has failed with `error`.
+             *     finished. `pending`: repeat the request soon. The approval is not decided yet or, without
+             *     `approval_id`, parallel calls may still be replayed. `waiting`: the lease has ended, and the
+             *     task awaits approval or has failed with `error`.
              */
             verdict: string;
         };
@@ -19128,6 +19164,11 @@ export interface components {
             role: components["schemas"]["AppRole"] | null;
             /** @description Spent by their personal keys and their tasks in this month (UTC). */
             spent_usd: components["schemas"]["Usd"];
+        };
+        /** @description A named command that checks a change. */
+        VerifyCommand: {
+            command: string;
+            name: string;
         };
         /**
          * @description An approver's vote.
