@@ -230,7 +230,7 @@ def test_a_tool_server_asks_and_acts_once(runs: Runs, world: World, in_sub_agent
 
 
 @pytest.mark.parametrize("runs", ["ainvoke"], indirect=True)
-def test_an_unrecognized_tool_server_fails_the_task_until_it_is_unwrapped(
+def test_an_unrecognized_tool_server_asks_whether_or_not_it_is_wrapped(
     runs: Runs, world: World
 ) -> None:
     api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "ask"})
@@ -246,11 +246,12 @@ def test_an_unrecognized_tool_server_fails_the_task_until_it_is_unwrapped(
             )
             await ainvoke(runs.sdk, graph, script.input, {"configurable": {"thread_id": task.id}})
 
-    runs.sdk.run(handle, 1)
-    task = api("GET", f"/tasks/{task_id}")
-    assert (task["status"], "{'post': None}" in task["last_error"]) == ("FAILED", True)
+    def finish() -> str:
+        for approvals in (1, 0):
+            runs.sdk.run(handle, 1)
+            assert len(decide(task_id)) == approvals
+        return api("GET", f"/tasks/{task_id}")["status"]
+
+    assert (finish(), script.runs) == ("DONE", {"a": 1})
     task_id, options = runs.create(), {"post": None}
-    for approvals in (1, 0):
-        runs.sdk.run(handle, 1)
-        assert len(decide(task_id)) == approvals
-    assert (api("GET", f"/tasks/{task_id}")["status"], script.runs) == ("DONE", {"a": 1})
+    assert (finish(), script.runs) == ("DONE", {"a": 2})
