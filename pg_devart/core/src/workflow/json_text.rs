@@ -26,23 +26,30 @@ pub fn decode(text: &str) -> Held {
     }
 }
 
-/// A fence ends at backticks that end a line, which cannot be inside a JSON string.
 fn fenced(mut rest: &str) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || {
         let block = rest.split_once("```")?.1.trim_start_matches('`');
-        let lines = block.split_inclusive('\n');
-        let before: usize = lines
-            .take_while(|it| !it.trim_end().ends_with("```"))
-            .map(str::len)
-            .sum();
-        let end = block[before..]
-            .find('\n')
-            .map_or(block.len(), |it| before + it);
-        rest = &block[end..];
-        let block = block[..end].trim().trim_end_matches('`');
+        let (block, after) = block.split_at(code_length(block));
+        rest = after.trim_start_matches('`');
+        let block = block.trim();
         Some(match block.split_at_checked("json".len()) {
             Some((language, code)) if language.eq_ignore_ascii_case("json") => code,
             _ => block,
         })
     })
+}
+
+/// A fence ends at the first backticks outside a JSON string. No string reaches the end of a line.
+fn code_length(block: &str) -> usize {
+    let (mut is_quoted, mut is_escaped) = (false, false);
+    for (at, character) in block.char_indices() {
+        if let Some(after) = block[at..].strip_prefix("```")
+            && (!is_quoted || after.trim_start_matches([' ', '\r']).starts_with('\n'))
+        {
+            return at;
+        }
+        is_quoted = character != '\n' && is_quoted != (character == '"' && !is_escaped);
+        is_escaped = character == '\\' && !is_escaped;
+    }
+    block.len()
 }

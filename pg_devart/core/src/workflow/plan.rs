@@ -376,6 +376,9 @@ mod tests {
             "Here it is:\n\n```json\n#\n```\nAnything else?",
             "```sh\nls\n```\r\nSo:\r\n````\r\n#\r\n````\r\n",
             "The verdict: ```JSON #```",
+            "The verdict: ```json #```.",
+            "I ran ```echo \"\\\"\"```, so:\n```json\n#\n``` Anything else?",
+            "```A 5\" disk```\n```json #``` is the verdict.",
             "```json\n#\n```\nAgain:\n```json\n#\n```",
         ] {
             let text = text.replace('#', json);
