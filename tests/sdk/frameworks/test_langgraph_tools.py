@@ -16,7 +16,7 @@ from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.prebuilt import ToolNode
 from langgraph.types import Send, interrupt
 from openai import BadRequestError
-from test_langgraph import chain
+from test_langgraph import chain, subgraph
 from world import World
 
 from devart.langchain import RecordTools, invoke
@@ -55,6 +55,22 @@ def test_parallel_interrupts_of_one_node_fail_before_any_refund(runs: Runs, wrap
 
     assert "parallel tools of node tools call interrupt()" in refunds(runs, ask, wrap=wrap)
     assert (runs.asked, runs.paid) == ([], [])
+
+
+def test_parallel_subgraphs_of_one_node_fail_before_any_refund(runs: Runs) -> None:
+    both = threading.Barrier(2, timeout=60)
+
+    def ask(order: str) -> bool:
+        both.wait()
+        return subgraph(lambda: interrupt(order))()[0]
+
+    assert "parallel tools of node tools" in refunds(runs, ask)
+    assert (runs.asked, runs.paid) == ([], [])
+
+
+def test_subgraphs_with_their_own_send_get_their_own_answers(runs: Runs) -> None:
+    assert refunds(runs, lambda it: subgraph(lambda: interrupt(it))()[0], send=True) == "Done"
+    assert (sorted(runs.asked), runs.paid) == (["fast", "slow"], ["fast"])
 
 
 @pytest.mark.parametrize("send", [False, True])

@@ -1,6 +1,7 @@
 """Keeping the parallel tools of one node from taking each other's answers.
 
-LangGraph hands out a node's answers in the order in which `interrupt()` is called.
+LangGraph hands out a node's answers in the order in which `interrupt()` is called, and the
+checkpoints of its subgraphs in the order in which they start.
 """
 
 from __future__ import annotations
@@ -37,7 +38,7 @@ class _ToolRun:
     parent: UUID | None
     coroutine: asyncio.Task[Any] | None = None
     has_ended: bool = False
-    interrupt_id: str | None = None
+    is_interrupted: bool = False
 
     def is_running(self) -> bool:
         # LangChain does not report a cancellation.
@@ -78,10 +79,10 @@ class ParallelTools(BaseCallbackHandler):
             await asyncio.sleep(_PAUSE_SECONDS)
 
     def check(self) -> None:
-        """Raise if two tools wait for the same answer."""
+        """Raise if two tools of one node wait for answers."""
         first: dict[object, _ToolRun] = {}
         for run in self._interrupted():
-            if first.setdefault((run.parent, run.interrupt_id), run) is not run:
+            if first.setdefault(run.parent, run) is not run:
                 raise StepRefused(
                     f"parallel tools of node {run.node} call interrupt(), and LangGraph could give "
                     "one the other's answer: use sdk.ask() in them, or start each call with its "
@@ -114,7 +115,7 @@ class ParallelTools(BaseCallbackHandler):
         """Note that a tool has raised."""
         if run := self._runs.get(run_id):
             if isinstance(error, GraphInterrupt) and error.args[0]:
-                run.interrupt_id = error.args[0][0].id
+                run.is_interrupted = True
             run.has_ended = True
 
     def _wait_for(self, call_id: str, waiter: _ToolRun) -> None:
@@ -134,4 +135,4 @@ class ParallelTools(BaseCallbackHandler):
         return list(self._runs.values())
 
     def _interrupted(self) -> list[_ToolRun]:
-        return [it for it in self._all() if it.interrupt_id]
+        return [it for it in self._all() if it.is_interrupted]
