@@ -39,11 +39,11 @@ export async function childWithoutKey<Child extends Texts & { id: string }>(
   };
   const dates = datesOf(child);
   let found = await findNext();
-  checkTimes(lease, child, found);
-  if (datesOf(found) === dates || !(await isOtherChild(task, lease, dates, found))) return found;
-  while (datesOf(found) !== dates) found = await findNext();
-  // The children of other dates remain for later calls to find.
-  lease.releaseOccurrences(text, numbers.slice(0, -1));
+  if (datesOf(found) !== dates && (await isOtherChild(task, lease, dates, found))) {
+    while (datesOf(found) !== dates) found = await findNext();
+    // The children of other dates remain for later calls to find.
+    lease.releaseOccurrences(text, numbers.slice(0, -1));
+  }
   checkTimes(lease, child, found);
   return found;
 }
@@ -57,9 +57,9 @@ function datesOf(child: Texts): string {
 /** Fails the task if the content has a time that is neither the child's nor the current one. */
 function checkTimes(lease: Lease, content: Texts, child: Texts): void {
   const stored = textsOf(child);
-  const times = new Present(lease.started).masked(textsOf(content)).match(TIME);
-  const other = times?.find((it) => !stored.includes(it));
-  if (other !== undefined) throw needsKey(child, other);
+  for (const [time, day] of new Present(lease.started).masked(textsOf(content)).matchAll(TIME)) {
+    if (time !== day && !stored.includes(time)) throw needsKey(child, time);
+  }
 }
 
 /** Asks a user. The task fails inside a step, where it cannot wait, and without an answer. */
@@ -70,10 +70,15 @@ async function isOtherChild(
   child: Texts & { id: string },
 ): Promise<boolean> {
   if (!lease.parallel.enclosing().every((it) => it.yield)) throw lease.interrupt(needsKey(child, dates));
-  const action = `Create a child for ${dates}, besides "${child.title}" (${child.id}) for ${datesOf(child)}`;
+  // The action omits the new date, which may change again before the answer arrives.
+  const earlier = datesOf(child);
+  const others = new Present(lease.started).masked(dates).match(TIME);
+  const day = others?.some((it) => !earlier.includes(it)) ? "another date" : "the current date";
+  const action = `Create a child for ${day}, besides "${child.title}" (${child.id}) for ${earlier}`;
   const summary =
-    "Is this the same child task? An earlier attempt created it with another date. " +
-    "Approve if it is another one, or reject to use the earlier one.";
+    `Is this the same child task? It now has the date ${dates.slice(0, 118)}, and an earlier ` +
+    "attempt created it with another. Approve to get a child for each new date, or reject to " +
+    "use the earlier one. The answer also applies if the date changes again.";
   const approval = await task.requestApproval(action, { key: `child ${child.id}`, summary, workspace: false });
   if (approval.decision === "reject") return false;
   if (approval.decision !== "approve") throw lease.interrupt(needsKey(child, dates));

@@ -748,14 +748,19 @@ describe("children without a key", SUITE, () => {
     assert.deepEqual([seen[1], new Set(seen[0]).size], [seen[0], 3]);
   });
 
-  it("fails rather than return the child of another day", async () => {
-    const { id, seen } = await twice(async (_, task) => {
-      const day = `2020-01-0${task.attempt}`;
-      return (await task.createChild(child(`Report for ${day}`))).id;
+  for (const [what, time, status] of [
+    ["day", "", "AWAITING_APPROVAL"],
+    ["time", " 10:00", "FAILED"],
+  ]) {
+    it(`does not return the child of another ${what}`, async () => {
+      const { id, seen } = await twice(async (_, task) => {
+        const day = `2020-01-0${task.attempt}`;
+        return (await task.createChild(child(`Report for ${day}${time}`))).id;
+      });
+      assert.equal(seen.length, 1);
+      await assertTask(id, { status });
     });
-    assert.equal(seen.length, 1);
-    await assertTask(id, { status: "FAILED" });
-  });
+  }
 
   it("tells the children of steps and tool calls apart", async () => {
     const { seen } = await twice(async (agent, task) => {
@@ -878,6 +883,17 @@ describe("code that varies between attempts", SUITE, () => {
       for (const child of new Set(seen.map((it) => it.id))) await admin("POST", `/tasks/${child}/cancel`, {});
     });
   }
+
+  it("asks once about a child whose past date changes in every attempt", async () => {
+    const { id, seen, again } = await twice((agent, task) =>
+      task.createChild({ title: day(task.attempt - 9), required_capabilities: ["reports"] }),
+    );
+    assert.match((await decide(id, "reject")).summary, /same child/);
+    await again();
+    await assertTask(id, { status: "DONE" });
+    assert.equal(seen[1].id, seen[0].id);
+    await admin("POST", `/tasks/${seen[0].id}/cancel`, {});
+  });
 });
 
 describe("the current time", () => {

@@ -71,5 +71,38 @@ def test_a_date_that_is_today_in_only_one_attempt_is_data(monkeypatch: pytest.Mo
 
 
 def test_the_child_of_another_day_is_not_returned(monkeypatch: pytest.MonkeyPatch) -> None:
+    first, second = children(monkeypatch, [day(-9), day(-8)], [day(-8)], "approve")
+    assert second == first[1:]
+
+
+def test_the_child_of_another_time_is_not_returned(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(TaskFailed, match="Give each child a key"):
-        children(monkeypatch, [day(-9), day(-8)], [day(-8)])
+        children(monkeypatch, [f"{day(-9)} 10:00"], [f"{day(-8)} 10:00"])
+
+
+def test_a_catch_up_loop_continues_on_a_later_day(monkeypatch: pytest.MonkeyPatch) -> None:
+    first, second = children(monkeypatch, [day(-2), day(0)], [day(0), day(2)], "approve")
+    assert (second[0], len({*first, *second})) == (first[1], 3)
+
+
+@pytest.mark.parametrize("offset", [0, -5])
+@pytest.mark.parametrize("answer", ["approve", "reject"])
+def test_an_answer_applies_although_it_arrives_a_day_later(
+    monkeypatch: pytest.MonkeyPatch, answer: str, offset: int
+) -> None:
+    asked: list[str] = []
+
+    def decide(request: Mapping[str, Any]) -> str:
+        asked.append(request["action"])
+        assert len(asked) <= 2
+        return answer
+
+    def handle(task: Task) -> None:
+        titles.append(harness.sdk.create_task(day(len(asked) + offset), parent=task).title)
+        harness.sdk.request_approval("go on")
+
+    harness = Rehearsal(people=decide)
+    titles: list[str] = []
+    monkeypatch.setattr(time, "time", lambda: TODAY.timestamp() + len(asked) * 86400)
+    harness.run(handle)
+    assert titles == [day(offset), day(offset + 2 * (answer == "approve"))]

@@ -44,7 +44,6 @@ def child_without_key(
         return create(f"devart:child:{parent.id}:{name}@{secrets.randbits(48)}")
 
     child = find()
-    _check_times(parent, wanted, child)
     dates = _dates(wanted)
     if _dates(_stored(child)) != dates and _is_other_child(client, parent, dates, child):
         while _dates(_stored(child)) != dates:
@@ -53,15 +52,15 @@ def child_without_key(
         # The children of other dates remain for later calls to find.
         while len(numbers) > 1:
             owner.release_occurrence(digest, numbers.pop(0))
-        _check_times(parent, wanted, child)
+    _check_times(parent, wanted, child)
     return child
 
 
 def _check_times(parent: Task[Any], wanted: str, child: TaskRecord) -> None:
     """Fail the task if the content has a time that is neither the child's nor the current one."""
     stored = _stored(child)
-    for time in TIME.finditer(Present(parent.attempt_state.started).masked(wanted, dates=True)):
-        if time[0] not in stored:
+    for time in TIME.finditer(Present(parent.attempt_state.started).masked(wanted)):
+        if time[0] != time[1] and time[0] not in stored:
             raise _needs_key(child, time[0])
 
 
@@ -72,12 +71,16 @@ def _is_other_child(
     earlier, now = (", ".join(dict.fromkeys(it)) for it in (_dates(_stored(child)), dates))
     if not all(work.call_id for work in parent.attempt_state.enclosing()):
         raise parent.attempt_state.interrupt(_needs_key(child, now))
-    action = f'Create a child for {now}, besides "{child.title}" ({child.id}) for {earlier}'
+    # The action omits the new date, which may change again before the answer arrives.
+    others = _dates(Present(parent.attempt_state.started).masked(now, dates=True))
+    day = "the current date" if all(it in earlier for it in others) else "another date"
+    action = f'Create a child for {day}, besides "{child.title}" ({child.id}) for {earlier}'
     approval = client.request_approval(
         action,
         key=f"child {child.id}",
-        summary="Is this the same child task? An earlier attempt created it with another date. "
-        "Approve if it is another one, or reject to use the earlier one.",
+        summary=f"Is this the same child task? It now has the date {now[:118]}, and an earlier "
+        "attempt created it with another. Approve to get a child for each new date, or reject to "
+        "use the earlier one. The answer also applies if the date changes again.",
         workspace=False,
         task=parent,
     )
