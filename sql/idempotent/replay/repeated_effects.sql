@@ -127,12 +127,35 @@ $$;
 
 drop function if exists devart_private.is_about_other_item,
     devart_private.decisions_about_run(devart.tool_calls, jsonb, devart.tool_calls),
+    devart_private.decisions_about_run(devart.tool_calls, jsonb, jsonb, devart.tool_calls),
     devart_private.decision_about_run(uuid, uuid, int),
     devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
+-- Whether the arguments that identify the tool's effect show that a call does not repeat a run.
+create or replace function devart_private.is_other_effect(
+    p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb
+)
+returns boolean language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.arguments_differ_at(
+        p_run.arguments, p_call.arguments, p_options -> 'identified_by') is true;
+end
+$$;
+
+-- A call's arguments with the period in which they were computed, for arguments_are_variant.
+create or replace function devart_private.timed_arguments(p_call devart.tool_calls)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('arguments', p_call.arguments, 'period', jsonb_build_object(
+        'began', extract(epoch from coalesce(min(c.created_at), now()))::bigint,
+        'sent', extract(epoch from coalesce(p_call.created_at, now()))::bigint))::text
+    from devart.tool_calls c where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+$$;
+
 -- The decisions that users have made about a run, for suspects_of_call.
 create or replace function devart_private.decisions_about_run(
-    p_call devart.tool_calls, p_context jsonb, p_files jsonb, p_run devart.tool_calls
+    p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -142,10 +165,13 @@ set search_path = pg_catalog, pg_temp as $$
         'is_about_call', (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence),
         'is_about_run', coalesce(a.detail ->> 'closest' = p_run.id::text, true),
         'is_about_variant', (devart_private.arguments_are_variant(
-                p_run.arguments, shown.arguments, p_call.arguments, a.decision = 'approve')
+                p_run.arguments, devart_private.timed_arguments(shown),
+                (select devart_private.timed_arguments(p_call)), a.decision = 'approve')
+            and not devart_private.is_other_effect(p_call, shown, p_options)
             and (a.decision = 'reject' or devart_private.still_counts(a))
-            and devart_private.differing_fields(shown, p_call.task_id, p_context) = '{}'
-            and not devart_private.found_other_files(shown, p_files)
+            and devart_private.differing_fields(shown, p_call.task_id, p_options -> 'context')
+                = '{}'
+            and not devart_private.found_other_files(shown, p_options -> 'files')
             and (a.detail ? 'has_other_message'
                  or not devart_private.follow_other_messages(shown.asked_by, p_call.asked_by))
             ) is true,
@@ -155,8 +181,9 @@ set search_path = pg_catalog, pg_temp as $$
             'has_other_context', a.detail ? 'fields',
             'has_other_message', a.detail ? 'has_other_message'),
         'has_other_context',
-            devart_private.differing_fields(o.call, p_call.task_id, p_context) <> '{}'
-            or a.decision = 'reject' and devart_private.found_other_files(shown, p_files),
+            devart_private.differing_fields(o.call, p_call.task_id, p_options -> 'context') <> '{}'
+            or a.decision = 'reject'
+               and devart_private.found_other_files(shown, p_options -> 'files'),
         'has_other_message',
             devart_private.follow_other_messages((o.call).asked_by, p_call.asked_by),
         'was_replayed', exists (
@@ -217,8 +244,7 @@ begin
             'is_in_flight', c.outcome = 'running' and c.server is not null,
             'similarity',
                 coalesce(devart_private.shared_arguments(c.arguments, p_call.arguments), 0),
-            'decisions', devart_private.decisions_about_run(
-                p_call, p_options -> 'context', p_options -> 'files', c)
+            'decisions', devart_private.decisions_about_run(p_call, c, p_options)
         ) order by c.created_at), '[]')
         from devart_private.suspect_runs(p_call, p_options) u
         join devart.tool_calls c on c.id = u.id

@@ -14,18 +14,6 @@ begin
 end
 $$;
 
--- Whether the arguments that identify the tool's effect show that a call does not repeat a run.
-create or replace function devart_private.is_other_effect(
-    p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb
-)
-returns boolean language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.arguments_differ_at(
-        p_run.arguments, p_call.arguments, p_options -> 'identified_by') is true;
-end
-$$;
-
 -- The unreplayed runs that a call by code may repeat. A call is the model's if its response asks
 -- for more calls of the tool than have been made. p_options: as for decide_tool_call.
 create or replace function devart_private.runs_repeated_by_code(

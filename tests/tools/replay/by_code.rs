@@ -57,6 +57,38 @@ async fn one_answer_covers_one_call_although_its_uuid_changes_again() -> Result<
 }
 
 #[tokio::test]
+async fn an_answer_covers_a_new_time_but_no_other_item() -> Result<()> {
+    let world = start().await?;
+    let pay = |(invoice, text): &(Option<Uuid>, &str)| {
+        format!(
+            "select devart.begin_tool_call(TASK, LEASE, 'pay', effect => 'once',
+                identified_by => '{{invoice}}', arguments => jsonb_build_object(
+                    'invoice', '{}'::jsonb, 'text', '{text} ' || clock_timestamp())::text)",
+            json!(invoice)
+        )
+    };
+    let by_text = ["INV-1", "INV-1", "INV-2"].map(|it| (None, it));
+    let by_id = [None, Some(Uuid::now_v7()), Some(Uuid::now_v7())].map(|it| (it, "Rent"));
+    for (answer, covered, [first, shown, other]) in [
+        ("use_earlier", "replay", by_text),
+        ("run_again", "run", by_id),
+    ] {
+        for (last, verdict) in [(&shown, covered), (&other, "waiting")] {
+            let mut attempt = Attempt::first(&world, false).await?;
+            attempt
+                .finish(&attempt.value(&pay(&first)).await?, "'1'")
+                .await?;
+            attempt.crash().await?;
+            assert_eq!(attempt.value(&pay(&shown)).await?["verdict"], "waiting");
+            attempt.decide(answer).await?;
+            assert_eq!(attempt.value(&pay(last)).await?["verdict"], verdict);
+            attempt.value("select devart.cancel_task(TASK)").await?;
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_call_waits_for_the_replay_that_it_has_overtaken() -> Result<()> {
     let world = start().await?;
     let (ada, bob) = (email("ada"), email("bob"));

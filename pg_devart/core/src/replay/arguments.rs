@@ -3,17 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rust_decimal::Decimal;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::{lenient, messages};
+use super::present::Period;
+use super::{generated, lenient, messages};
 
 /// Deeper values are compared as a whole.
 const DEEPEST: usize = 8;
-
-/// The length of the shortest id or time that counts as generated, such as `14:07:20`.
-const SHORTEST_GENERATED: usize = 8;
 
 type Fields<'a> = BTreeMap<String, &'a RawValue>;
 
@@ -63,46 +61,44 @@ fn value_at<'a>(arguments: &Fields<'a>, path: &str) -> Option<&'a RawValue> {
     (value.get() != "null").then_some(value)
 }
 
-/// Whether a call is the one that a user was `shown` beside a `run`, in a later attempt. Only the
-/// fields that had changed then may have changed again. If the user let the shown call run, they
-/// may differ from it only in generated ids and times, so that no other amount or recipient runs.
-pub fn is_variant(run: &str, shown: &str, call: &str, is_approved: bool) -> bool {
-    are_variants(&[run, shown, call].map(lenient::members), is_approved, 1)
+/// A call's arguments, and when they were computed.
+#[derive(Deserialize)]
+struct Timed {
+    arguments: String,
+    period: Period,
 }
 
-fn are_variants(calls: &[Fields; 3], is_approved: bool, depth: usize) -> bool {
+/// Whether a call is the one that a user was `shown` beside a `run`, in a later attempt. Only the
+/// fields that had changed then may have changed again, and only in uuids and the current time, so
+/// that no other item takes the answer. `shown` and `call` are the JSON of a `Timed`.
+pub fn is_variant(run: &str, shown: &str, call: &str, is_approved: bool) -> bool {
+    let [Ok(shown), Ok(call)] = [shown, call].map(serde_json::from_str::<Timed>) else {
+        return false;
+    };
+    let calls = [run, &shown.arguments, &call.arguments].map(lenient::members);
+    are_variants(&calls, [shown.period, call.period], is_approved, 1)
+}
+
+fn are_variants(
+    calls: &[Fields; 3],
+    periods: [Period; 2],
+    is_approved: bool,
+    depth: usize,
+) -> bool {
     let [run, shown, call] = calls;
     let fits = |((name, shown), call): ((&String, &&RawValue), &&RawValue)| {
         let run = run.get(name).copied();
         if let (Some(shown), Some(call)) = (fields(shown, depth), fields(call, depth)) {
             let run = run.and_then(|it| fields(it, depth)).unwrap_or_default();
-            return are_variants(&[run, shown, call], is_approved, depth + 1);
+            return are_variants(&[run, shown, call], periods, is_approved, depth + 1);
         }
         let is_new = |value| !run.is_some_and(|it| is_equal(it, value));
-        let is_regenerated = || is_new(call) && constant_part(shown) == constant_part(call);
-        is_equal(shown, call) || is_new(shown) && (!is_approved || is_regenerated())
+        is_equal(shown, call)
+            || is_new(shown)
+                && (!is_approved || is_new(call))
+                && generated::is_only_difference([shown.get(), call.get()], periods)
     };
     shown.keys().eq(call.keys()) && shown.iter().zip(call.values()).all(fits)
-}
-
-/// The text of a value without what looks like a uuid, a hexadecimal id, a date or a time.
-fn constant_part(value: &RawValue) -> String {
-    let is_part = |it: char| it.is_ascii_hexdigit() || "-:".contains(it);
-    // An amount is shorter than a Unix time.
-    let shortest = |it: &str| match it.bytes().all(|it| it.is_ascii_digit()) {
-        true => "1772719640".len(),
-        false => SHORTEST_GENERATED,
-    };
-    let mut is_fraction = false;
-    let pieces = value.get().split_inclusive(|it| !is_part(it));
-    let kept = pieces.map(|piece| {
-        let end = piece.trim_start_matches(is_part);
-        let start = &piece[..piece.len() - end.len()];
-        let is_generated = is_fraction || start.len() >= shortest(start);
-        is_fraction = is_generated && end == ".";
-        if is_generated { end } else { piece }
-    });
-    kept.collect()
 }
 
 /// The members of an object, or the elements of a list by their index. `None` if it has none.

@@ -13,6 +13,7 @@
 pub mod arguments;
 pub mod calls;
 pub mod contexts;
+mod generated;
 pub mod guard;
 mod lenient;
 pub mod messages;

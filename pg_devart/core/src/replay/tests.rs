@@ -308,29 +308,77 @@ fn only_two_values_that_differ_identify_other_effects() {
     }
 }
 
-#[test]
-fn a_variant_of_a_shown_call_differs_only_in_what_had_changed_before() {
+/// Whether the answers "use the earlier result" and "run again" cover a call. Each text has a
+/// recipient and a reference, in which `#1` is a uuid. The times are those of `present.json`.
+fn answers_cover(shown: &str, now: &str) -> [bool; 2] {
     let call = |text: &str| {
+        let text = text.replace('#', "0b9f6c1e-52d7-4a83-9c40-7e1d2f3a4b5");
         let (to, reference) = text.split_once(' ').expect("two fields");
         json!({"payments": [{"to": to, "reference": reference}]}).to_string()
     };
-    // Whether the answers "use the earlier result" and "run again" cover the call.
+    let [shown, now] = [(shown, 1_772_719_640), (now, 1_772_876_465)].map(|(text, at)| {
+        json!({"arguments": call(text), "period": {"began": at, "sent": at}}).to_string()
+    });
+    [false, true].map(|it| arguments::is_variant(&call("ada #1"), &shown, &now, it))
+}
+
+#[test]
+fn a_variant_of_a_shown_call_differs_only_in_what_had_changed_before() {
     for (shown, now, covers) in [
-        ("ada 2222bbbb-22", "ada 3333cccc-33", [true, true]),
-        (
-            "ada 2026-03-05T14:07:20.5Z",
-            "ada 2026-03-07T09:41:05.25Z",
-            [true, true],
-        ),
-        ("ada 1772719640.25", "ada 1772876465.5", [true, true]),
-        ("ada 2222bbbb-22", "bob 3333cccc-33", [false, false]),
-        ("bob 2222bbbb-22", "bob 3333cccc-33", [true, true]),
-        ("bob 2222bbbb-22", "eve 3333cccc-33", [true, false]),
-        ("bob 2222bbbb-22", "bob 1111aaaa-11", [true, false]),
-        ("ada 125000.00", "ada 925000.00", [true, false]),
+        ("ada #2", "ada #3", [true, true]),
+        ("ada #2", "bob #3", [false, false]),
+        ("bob #2", "bob #3", [true, true]),
+        ("bob #2", "eve #3", [false, false]),
+        ("bob #2", "bob #1", [true, false]),
+        ("bob #1", "bob #2", [false, false]),
     ] {
-        let [run, shown, now] = ["ada 1111aaaa-11", shown, now].map(call);
-        let found = [false, true].map(|it| arguments::is_variant(&run, &shown, &now, it));
-        assert_eq!(found, covers, "{shown} {now}");
+        assert_eq!(answers_cover(shown, now), covers, "{shown} {now}");
+    }
+}
+
+#[test]
+fn an_answer_covers_a_new_uuid_and_the_current_time() {
+    for (shown, now) in [
+        ("Nº 1-#2", "Nº 1-#3"),
+        (
+            "re_0b9f6c1e52d74a839c407e1d2f3a4b5c",
+            "re_20260307a1d74a839c407e1d2f3a4b11",
+        ),
+        ("rent-2026-03-05", "rent-2026-03-07"),
+        ("R20260305", "R20260307"),
+        ("05.03.2026 15:07", "07.03.2026 10:41"),
+        ("2026-03-05T14:07:20.5Z", "2026-03-07T09:41:05.25Z"),
+        ("2026-03-05 19:37:20+05:30", "2026-03-07 15:11:05.25+05:30"),
+        ("1772719640.25", "1772876465.5"),
+        ("1772719640123", "1772876465456"),
+        ("due 2026-03-05 #2", "due 2026-03-05 #3"),
+    ] {
+        let covers = answers_cover(&format!("ada {shown}"), &format!("ada {now}"));
+        assert_eq!(covers, [true, true], "{shown} {now}");
+    }
+}
+
+#[test]
+fn an_answer_does_not_cover_other_data() {
+    for (shown, now) in [
+        ("INV-1 #2", "INV-2 #3"),
+        ("#2-1", "#3-2"),
+        ("#2", "#3 again"),
+        ("Payment of invoice 1", "Payment of invoice 2"),
+        ("DE02120300000000202051", "DE02500105170137075030"),
+        ("+1-202-555-0142", "+1-202-555-0143"),
+        ("1712345678", "1787654321"),
+        ("1712345678.10", "1712345678.20"),
+        ("2027-0042", "2027-0043"),
+        ("125000.00", "925000.00"),
+        ("2222bbbb", "3333cccc"),
+        (&"1".repeat(32), &"2".repeat(32)),
+        (&"a".repeat(40), &format!("{}b", "a".repeat(39))),
+        ("2026-04-05", "2026-04-07"),
+        ("2026-03-05", "2026-03-09"),
+        ("2026-03-05T14:07:20-1", "2026-03-07T09:41:05-2"),
+    ] {
+        let covers = answers_cover(&format!("ada {shown}"), &format!("ada {now}"));
+        assert_eq!(covers, [false, false], "{shown} {now}");
     }
 }
