@@ -186,7 +186,7 @@ async fn model_and_tool_calls_wait_behind_a_margin_that_fills_their_agents_share
     let impatient = "select array[
             devart_private.hold_affordable_call(
                 c, m, false, '[]', 'input_token', 100, 1024, null, 1, false, 60) ->> 'verdict',
-            devart_private.pay_for_tool_call(t, '{}', '[]', $1, 60, false) ->> 'verdict']
+            devart_private.pay_for_tool_call(t, '{}', '[]', $1, 60, false, '{}') ->> 'verdict']
         from devart.model_calls c, devart.models m, jsonb_populate_record(
             null::devart.tool_calls, jsonb_build_object('agent_id', c.agent_id)) t";
     let verdicts = sqlx::query_scalar(impatient).bind(server);

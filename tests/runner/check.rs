@@ -111,15 +111,15 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 fn toolchains_on_path_are_complete_and_their_credentials_are_hidden() -> Result<()> {
     let shown = "go/bin/go go/pkg/tool/link go/src/fmt jdk/bin/java jdk/lib/modules \
-        jdk/conf/security/java.security .cargo/bin/rustup .rustup/toolchains/stable \
+        jdk/conf/security/java.security cargo/bin/rustup .rustup/toolchains/stable \
         maven/bin/m2.conf maven/boot/jar nvm/bin/node nvm/lib/node_modules/npm";
-    let hidden = ".cargo/credentials.toml maven/conf/settings.xml nvm/etc/npmrc \
+    let hidden = "cargo/credentials.toml maven/conf/settings.xml nvm/etc/npmrc \
         jdk/conf/management/jmxremote.password";
     let home = home_with("true")?;
     for name in shown.split(' ').chain(hidden.split(' ')) {
         home.write(name, "")?;
     }
-    let folders = ["go", "jdk", ".cargo", "maven", "nvm"].map(|it| home.path(it) + "/bin");
+    let folders = ["go", "jdk", "cargo", "maven", "nvm"].map(|it| home.path(it) + "/bin");
     let path = format!("--env=PATH={}:/usr/bin:/bin", folders.join(":"));
     let script =
         format!("cd $RUSTUP_HOME/..; ls {shown}; for it in {hidden}; do test ! -e $it; done");

@@ -103,14 +103,14 @@ fetch() {
 
 # A turn's branch may lack a submodule that the default branch has.
 submodule() {
-    commit=$(git --literal-pathspecs ls-tree "$COMMIT" -- "$1" | awk '$1 == 160000 { print $3 }')
-    [ -n "$commit" ] || return 0
-    download "$commit"
+    pinned=$(git --literal-pathspecs ls-tree "$COMMIT" -- "$1" | awk '$1 == 160000 { print $3 }')
+    [ -n "$pinned" ] || return 0
+    download "$pinned"
     commands_git submodule --quiet init -- "$1" 2>/dev/null || true
     cd "./$1" || exit
     GIT_WORK_TREE=$PWD
     create_repository main
-    commands_git checkout -q --detach "$commit"
+    commands_git checkout -q --detach "$pinned"
 }
 
 # Coding agents obey these files and run the commands in them, so a pull request could pass itself.
