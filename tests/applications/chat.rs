@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result};
 use devart_stack::ports;
+use devart_tests::in_two_sizes;
 use serde_json::json;
 
 use crate::support::api::Api;
@@ -10,8 +11,13 @@ use crate::support::gateway::{Gateway, MockProvider, add_model};
 use crate::support::notes_server::{NotesServer, OAUTH_KEY};
 use crate::support::{Database, browser, program};
 
-#[tokio::test]
-async fn a_customer_is_refunded_once_despite_a_reload_and_a_crash() -> Result<()> {
+in_two_sizes!(
+    a_customer_is_refunded_once_despite_a_reload_and_a_crash,
+    "small",
+    ""
+);
+
+async fn a_customer_is_refunded_once_despite_a_reload_and_a_crash(part: &str) -> Result<()> {
     let mut script = browser::script("../applications/chat.test.mjs")?;
     let db = Database::create().await?;
     add_model(&db.owner, "mock", json!({})).await?;
@@ -35,6 +41,7 @@ async fn a_customer_is_refunded_once_despite_a_reload_and_a_crash() -> Result<()
     let admin = db.person("admin").await?;
     let admin = admin.token().context("a user has a token")?;
     script
+        .env("PART", part)
         .env("DEVART_API_URL", &api.url)
         .env("ADMIN_TOKEN", admin)
         .env("GATEWAY_URL", &gateway.url)

@@ -13,6 +13,8 @@ import { eventually, start } from "../../agents/sdk-ts/test/process.mjs";
 import { launch } from "../console/chromium.mjs";
 import { watch } from "../console/failures.mjs";
 
+const NIGHTLY = { skip: process.env.PART === "small" && "it runs in the nightly lane" };
+
 const { ADMIN_TOKEN, DEVART, DEVART_API_URL, GATEWAY_URL, PROVIDER_URL, PYTHON } = process.env;
 const cwd = fileURLToPath(new URL("../../agents/examples/chat", import.meta.url));
 const screenshots = fileURLToPath(new URL("../../.devart/screenshots", import.meta.url));
@@ -235,7 +237,7 @@ async function startExample(t, variables) {
   return (await example.prints(/The chat is at (\S+)/))[1];
 }
 
-test("the example's start runs it, and a message can decline a question", async (t) => {
+test("the example's start runs it, and a message can decline a question", NIGHTLY, async (t) => {
   const { button, shows, send } = await visit(t, await startExample(t, { ON_QUESTION: "decline" }));
   await send("Refund A-6");
   await button("Confirm").waitFor();
@@ -270,7 +272,7 @@ test("a customer connects an account, and their link connects no other", async (
   await ada.button("Stop").waitFor({ state: "detached" });
 });
 
-test("the guide's code runs", async (t) => {
+test("the guide's code runs", NIGHTLY, async (t) => {
   const guide = readFileSync(new URL("../../docs/guides/applications.md", import.meta.url), "utf8");
   const folder = `${cwd}/dist/guide`;
   mkdirSync(folder, { recursive: true });
