@@ -2,7 +2,9 @@
 
 set local role devart_owner;
 
-alter table devart.github_rules add column submodules text[] not null default '{}';
+alter table devart.github_rules add column submodules text[] not null default '{}'
+    constraint github_rules_submodules_shape_check
+        check (array_ndims(submodules) = 1 and array_lower(submodules, 1) = 1);
 
 -- The bridge sets these with commit_id. A bridge of 0.9.0 leaves them null.
 alter table devart_private.issue_turns
