@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::reader::Reader;
 use super::transcripts::{begin, finish};
 use super::world::{World, column, refused, text};
+use crate::support::wait::eventually;
 
 fn refund(usd: u32, wait: u32) -> Value {
     json!({
@@ -157,7 +158,13 @@ async fn a_user_decides_when_a_deploy_changes_a_call_that_ran_for_the_customer()
             task.answer(&world.app, id, json!("6")).await?.expect(204);
             task = world.claim().await?;
         }
-        assert_eq!(task.ok("/tool-calls", call(6)).await?["verdict"], "pending");
+        // The call first waits for parallel replays, and the client repeats it meanwhile.
+        eventually("a user is asked", async || {
+            let permit = task.ok("/tool-calls", call(6)).await.ok()?;
+            assert_eq!(permit["verdict"], "pending");
+            permit["approval_id"].as_str().map(drop)
+        })
+        .await;
         assert!(task.question(&world.app).await?.is_null());
     }
     let guarded = "select count(*) from devart.approvals where detail ? 'repeats'";
