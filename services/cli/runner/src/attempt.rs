@@ -2,8 +2,8 @@
 
 mod checkout;
 mod execution;
-mod proposal;
 mod setup;
+mod turn;
 
 use std::process::ExitStatus;
 use std::time::Duration;

@@ -10,7 +10,6 @@ use devart_repository_file::{PATH, RepositoryFile};
 use tokio::sync::oneshot;
 use uuid::Uuid;
 
-use crate::access::Access;
 use crate::checkout::{Checkout, Remote, Repository, Stage};
 use crate::directory::Directory;
 use crate::environment::{self, Variables};
@@ -19,7 +18,8 @@ use crate::obstacle::Interruption;
 use crate::options::SandboxOptions;
 use crate::output::Log;
 use crate::sandbox::Sandbox;
-use crate::scripts::Scripts;
+use crate::scripts::{Scripts, Start};
+use crate::secrets;
 use crate::shell::Shell;
 
 /// The arguments of `devart agent check`.
@@ -34,6 +34,9 @@ pub struct CheckOptions {
     /// Pass a variable to the scripts, as NAME or NAME=VALUE; may be repeated
     #[arg(long = "env", value_name = "NAME")]
     variables: Vec<String>,
+    /// Like --env, but the value is masked in output; may be repeated
+    #[arg(long = "secret", value_name = "NAME")]
+    secrets: Vec<String>,
     /// Fail a script that runs longer than this; by default, 30 minutes
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
     timeout: Option<u32>,
@@ -50,7 +53,9 @@ pub async fn check(options: CheckOptions) -> Result<()> {
     let missing = || format!("cannot read {PATH}; docs/guides/repositories.md has examples");
     let file = RepositoryFile::parse(&content.with_context(missing)?)?;
     let mut variables = without_own_environment(&clone);
-    variables.extend(environment::passed(&options.variables)?);
+    let secret = environment::passed("--secret", &options.secrets)?;
+    variables.extend(environment::passed("--env", &options.variables)?);
+    variables.extend(secret.clone());
     let confinement = SandboxOptions {
         is_enabled: true,
         egress: options.egress,
@@ -67,7 +72,7 @@ pub async fn check(options: CheckOptions) -> Result<()> {
         directory: &directory.path,
         timeout: None,
         log: Log::Terminal,
-        secrets: Vec::new(),
+        secrets: secrets::values(&secret)?,
         interrupted: &mut on_ctrl_c(),
     };
     let checkout = working_tree(&clone, &directory.path.join("index"))?;
@@ -77,35 +82,14 @@ pub async fn check(options: CheckOptions) -> Result<()> {
     // This gives the copy to the sandbox's user.
     repository.run(shell, Stage::Carry).await?;
     shell.timeout = options.timeout;
-    run(
-        &file,
-        Scripts::new(&file, &repository, true, variables),
-        shell,
-    )
-    .await?;
+    Scripts::new(&file, &repository, Start::Clean, variables)
+        .run_all(shell, None)
+        .await?;
     match file.verify.is_empty() {
         true => say!("{PATH} works, but it has no verify command, so no test ran."),
         false => say!("{PATH} works, and every verify command passed."),
     }
     Ok(())
-}
-
-async fn run(file: &RepositoryFile, mut scripts: Scripts<'_>, shell: &mut Shell<'_>) -> Result<()> {
-    scripts.set_up(shell, None).await?;
-    let access = Access {
-        has_fixed_home: true,
-        ..Access::default()
-    };
-    let mut group = scripts.start_services(shell, &access).await?;
-    let verified = async {
-        for check in &file.verify {
-            scripts.verify(shell, &mut group, check).await?;
-        }
-        Ok(())
-    };
-    let verified = verified.await;
-    group.end().await;
-    verified
 }
 
 /// A runner has neither the user's activated virtual environment nor programs within the clone.

@@ -40,6 +40,12 @@ pub struct Checkout {
     /// These two are from that commit.
     pub environment: Option<RepositoryFile>,
     pub submodules: Option<Vec<Submodule>>,
+    /// The commit of the base branch with which the pull request conflicts.
+    pub merge_commit: Option<String>,
+    pub pull_request_title: Option<String>,
+    /// False if the server takes only the arguments of 0.9.0 for a proposal.
+    #[serde(default)]
+    pub accepts_verification: bool,
 }
 
 #[derive(Deserialize)]
@@ -58,6 +64,29 @@ pub struct Patch {
 }
 
 impl Checkout {
+    /// The repository's file, or an empty one.
+    pub fn file(&self) -> &RepositoryFile {
+        static EMPTY: RepositoryFile = RepositoryFile {
+            setup: None,
+            services: None,
+            verify: Vec::new(),
+        };
+        self.environment.as_ref().unwrap_or(&EMPTY)
+    }
+
+    /// The commit against which a proposal lists its files.
+    pub fn without_change(&self) -> Self {
+        Self {
+            repository: self.repository.clone(),
+            commit: self.merge_commit.as_ref().unwrap_or(&self.commit).clone(),
+            branch: self.branch.clone(),
+            base_ref: self.base_ref.clone(),
+            base_commit: self.base_commit.clone(),
+            environment: self.environment.clone(),
+            ..Self::default()
+        }
+    }
+
     /// Whether it is the default branch's head. An older server does not say, and has no cache.
     pub fn is_at_base(&self) -> bool {
         self.base_commit

@@ -93,6 +93,15 @@ impl Directory {
         Err(InUse(path.to_owned()).into())
     }
 
+    /// An empty directory inside a task's. Neither one's sandboxes can see the other's files.
+    pub fn for_verification(parent: &Path, name: &str, is_kept: bool) -> Result<Self> {
+        let path = parent.join(name);
+        let taken = Self::take(&path, is_kept, None);
+        Ok(taken
+            .with_context(|| format!("preparing {}", path.display()))?
+            .ok_or(InUse(path))?)
+    }
+
     pub fn last_attempt(&self) -> Option<u64> {
         fs::read_to_string(self.path.join(ATTEMPT_FILE))
             .ok()?

@@ -55,17 +55,8 @@ pub fn is_reserved(name: &str) -> bool {
     name.starts_with("DEVART_") || of_shell.contains(&name)
 }
 
-/// The values of the variables whose names suggest a credential. A short value could be any text.
-pub fn credentials(variables: &Variables) -> Vec<String> {
-    let signs = ["AUTH", "KEY", "PASS", "SECRET", "TOKEN"];
-    let found = variables.iter().filter(|(name, value)| {
-        value.len() >= 8 && signs.iter().any(|it| name.to_uppercase().contains(it))
-    });
-    found.map(|(_, value)| value.clone()).collect()
-}
-
-/// The variables of `--env`.
-pub fn passed(options: &[String]) -> Result<Variables> {
+/// The variables of `--env` or `--secret`.
+pub fn passed(flag: &str, options: &[String]) -> Result<Variables> {
     let variable = |option: &String| {
         let (name, value) = match option.split_once('=') {
             Some((name, value)) => (name, Some(value.to_owned())),
@@ -73,9 +64,9 @@ pub fn passed(options: &[String]) -> Result<Variables> {
         };
         ensure!(
             !WITHHELD.contains(&name),
-            "--env {name}: the command gets a token for its task instead of this key"
+            "{flag} {name}: the command gets a token for its task instead of this key"
         );
-        let value = value.with_context(|| format!("--env {name}: the variable is not set"))?;
+        let value = value.with_context(|| format!("{flag} {name}: the variable is not set"))?;
         Ok((name.to_owned(), value))
     };
     options.iter().map(variable).collect()

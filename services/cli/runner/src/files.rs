@@ -15,6 +15,8 @@ use crate::leases::Lease;
 
 pub const MAX_BYTES: u64 = 25 << 20;
 const MAX_FILES: usize = 100;
+/// The output file from which a later attempt continues the verification of a change.
+pub const PROGRESS_FILE: &str = "proposal.progress";
 
 /// Downloads the input files, and returns their paths within `work`. They get a separate folder,
 /// because a coding agent could mistake a customer's file for its own settings.
@@ -100,6 +102,7 @@ fn collect(path: PathBuf, found: &mut Vec<PathBuf>) {
 async fn upload(api: &Api, lease: Lease, root: &Path, path: &Path) -> Result<()> {
     let name = path.strip_prefix(root)?.to_str();
     let name = name.context("its name is not UTF-8")?;
+    ensure!(name != PROGRESS_FILE, "the runner needs that name");
     ensure!(!path.is_symlink(), "it is a link");
     let flags = (OFlag::O_NOFOLLOW | OFlag::O_NONBLOCK).bits();
     let file = File::options().read(true).custom_flags(flags).open(path)?;
@@ -108,6 +111,21 @@ async fn upload(api: &Api, lease: Lease, root: &Path, path: &Path) -> Result<()>
     let size = file.take(MAX_BYTES + 1).read_to_end(&mut content)?;
     ensure!(size as u64 <= MAX_BYTES, "it is larger than 25 MiB");
     store(api, lease, name, &content).await
+}
+
+/// Reads an output file, if the task has it.
+pub async fn load(api: &Api, lease: Lease, name: &str) -> Result<Option<Vec<u8>>> {
+    let list = format!("/api/tasks/{}/files", lease.task_id);
+    let files = api.retrying(|| api.get(&list)).await?;
+    let mut files = files["items"].as_array().into_iter().flatten();
+    let Some(file) = files.find(|it| it["kind"] == "output" && it["name"] == name) else {
+        return Ok(None);
+    };
+    let url = format!("{list}/{}", file["id"].as_str().unwrap_or_default());
+    Ok(Some(
+        api.retrying(|| api.bytes(api.request(Method::GET, &url)))
+            .await?,
+    ))
 }
 
 /// Stores an output file.

@@ -18,7 +18,7 @@ use crate::executable;
 use crate::files;
 use crate::issue;
 use crate::leases::Lease;
-use crate::preset::{LIMITS, Servers};
+use crate::preset::{Events, LIMITS, Servers};
 use crate::program::Program;
 use crate::pull_request;
 use crate::workspace::Notes;
@@ -66,7 +66,7 @@ impl<'a> Launcher<'a> {
         checkout: Option<&'a Checkout>,
     ) -> Result<Self> {
         fs::write(directory.join("task.json"), task_json(task, notes))?;
-        fs::write(directory.join("task.txt"), task_text("", task, checkout))?;
+        fs::write(directory.join("task.txt"), task_text(task, checkout))?;
         let continues_session =
             notes.is_some() || program.preset.has_session(&directory.join("state"));
         let prompt_prefix = match continues_session {
@@ -106,7 +106,7 @@ impl<'a> Launcher<'a> {
 
     pub fn secrets(&self) -> Vec<String> {
         let values = TOKENS.iter().filter_map(|it| self.variables.get(*it));
-        values.cloned().collect()
+        values.chain(&self.program.secrets).cloned().collect()
     }
 
     pub fn access(&self) -> Access {
@@ -129,6 +129,53 @@ impl<'a> Launcher<'a> {
         command
     }
 
+    /// `--setup` for the directory of a verification, without the task's tokens.
+    pub fn setup_in(&self, directory: &Path, script: &str) -> Result<Command> {
+        for name in ["task.json", "task.txt"] {
+            fs::copy(self.directory.join(name), directory.join(name))?;
+        }
+        let mut command = Command::new("/bin/sh");
+        command
+            .args(["-ec", script])
+            .envs(environment::with(&self.program.passed))
+            .envs(PATHS.map(|(name, path)| (name, directory.join(path))))
+            .env("DEVART_TASK_ID", self.variable("DEVART_TASK_ID"));
+        Ok(command)
+    }
+
+    /// Whether the command has left a session, in this attempt or an earlier one.
+    pub fn has_session(&self) -> bool {
+        self.continues_session
+            || self
+                .directory
+                .join("state")
+                .join(self.program.preset.session())
+                .exists()
+    }
+
+    /// Makes the next command continue the session of this attempt's last one.
+    pub fn continue_session(&mut self) {
+        self.continues_session = true;
+        self.prompt_prefix.clear();
+        self.servers = servers(self.program, &self.variables, true);
+        self.variables
+            .insert("DEVART_TOOLS".to_owned(), json!(self.servers).to_string());
+    }
+
+    /// The task's part of the prompt.
+    pub fn task_text(&self, task: &Value) -> String {
+        task_text(task, self.checkout)
+    }
+
+    /// The format in which a preset prints its messages during a turn.
+    pub fn events(&self) -> Option<&Events> {
+        self.program
+            .preset
+            .events
+            .as_ref()
+            .filter(|_| self.checkout.is_some_and(|it| it.is_turn))
+    }
+
     /// Writes the command's files. This follows `--setup`, since git clones only into an empty
     /// directory. `exported` are the variables as the repository's scripts have left them.
     pub async fn prepare(
@@ -136,13 +183,13 @@ impl<'a> Launcher<'a> {
         api: &Api,
         lease: Lease,
         task: &Value,
-        instructions: &str,
+        text: &str,
         exported: Variables,
     ) -> Result<Launch> {
         let (program, preset) = (self.program, &self.program.preset);
         let [work, state, prompt_file] =
             ["work", "state", "task.txt"].map(|it| self.directory.join(it));
-        let mut prompt = task_text(&self.prompt_prefix, task, self.checkout) + instructions;
+        let mut prompt = self.prompt_prefix.clone() + text;
         prompt.extend(issue::prompt(task));
         let folder = self.own_folder();
         let inputs = files::download_inputs(api, lease, &work, folder).await?;
@@ -190,6 +237,7 @@ impl<'a> Launcher<'a> {
         command
             .args(preset.command.iter().map(expand))
             .args(preset.tool_arguments(&self.servers).iter().map(expand))
+            .args(self.events().iter().flat_map(|it| &it.arguments))
             .args(&program.arguments)
             .envs(exported)
             .envs(
@@ -207,12 +255,12 @@ impl<'a> Launcher<'a> {
     }
 }
 
-fn task_text(prefix: &str, task: &Value, checkout: Option<&Checkout>) -> String {
+fn task_text(task: &Value, checkout: Option<&Checkout>) -> String {
     if let Some(prompt) = checkout.and_then(|it| it.prompt.as_ref()) {
-        return format!("{prefix}{}\n", prompt.trim_end());
+        return format!("{}\n", prompt.trim_end());
     }
     let parts = ["title", "description"].map(|it| task[it].as_str().unwrap_or_default());
-    format!("{prefix}{}\n", parts.join("\n\n").trim_end())
+    format!("{}\n", parts.join("\n\n").trim_end())
 }
 
 fn task_json(task: &Value, notes: Option<&Notes>) -> String {

@@ -28,7 +28,9 @@ mod pull_request;
 #[cfg_attr(not(target_os = "linux"), path = "sandbox/unsupported.rs")]
 mod sandbox;
 mod scripts;
+mod secrets;
 mod shell;
+mod summary;
 mod worker;
 mod workspace;
 

@@ -25,6 +25,9 @@ pub struct Options {
     /// Pass a variable to the command, as NAME or NAME=VALUE; may be repeated
     #[arg(long = "env", value_name = "NAME")]
     pub variables: Vec<String>,
+    /// Like --env, but the value is masked in output and refused in a change; may be repeated
+    #[arg(long = "secret", value_name = "NAME")]
+    pub secrets: Vec<String>,
     /// Keep each task's directory after the command ends
     #[arg(long)]
     pub keep: bool,

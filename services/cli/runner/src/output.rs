@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 
 use crate::api::Api;
 use crate::leases::Lease;
+use crate::secrets;
 
 /// A longer line is logged in parts.
 const LINE_BYTES: u64 = 4096;
@@ -167,15 +168,13 @@ pub fn end_of(text: &str, limit: usize) -> String {
     text.to_owned()
 }
 
-/// Text that Postgres can store, without the task's tokens.
-fn readable(bytes: &[u8], secrets: &[String]) -> String {
+/// Text that Postgres can store, without the task's tokens and other secrets.
+pub fn readable(bytes: &[u8], secrets: &[String]) -> String {
     let text = String::from_utf8_lossy(bytes);
     let text = text
         .trim_end_matches(['\r', '\n'])
         .replace('\0', "\u{2400}");
-    secrets
-        .iter()
-        .fold(text, |text, it| text.replace(it, "[token]"))
+    secrets::masked(&text, secrets)
 }
 
 /// Reads a stream to its end. It never waits for the log, so a slow API cannot cut a result.
@@ -191,12 +190,17 @@ async fn read(
     loop {
         let start = line.len();
         let mut part = (&mut stream).take(LINE_BYTES);
-        if !matches!(part.read_until(b'\n', &mut line).await, Ok(1..)) {
+        let size = part.read_until(b'\n', &mut line).await.unwrap_or(0);
+        if line.is_empty() {
             return;
         }
         tail.push(&line[start..]);
-        // A character that the size limit split begins the next part.
+        // A secret or a character that the size limit split begins the next part.
         let rest = match std::str::from_utf8(&line) {
+            _ if (size as u64) < LINE_BYTES => Vec::new(),
+            _ if let length @ 1.. = secrets::unfinished(&line, &secrets) => {
+                line.split_off(line.len() - length)
+            }
             Err(error) if error.error_len().is_none() => line.split_off(error.valid_up_to()),
             _ => Vec::new(),
         };

@@ -1,5 +1,6 @@
 //! A preset: how to point a program at the gateway and at MCP servers.
 
+mod events;
 mod unfinished;
 
 use std::collections::BTreeMap;
@@ -9,6 +10,7 @@ use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 
 use crate::environment::Variables;
+pub use events::Events;
 use unfinished::Unfinished;
 
 const PRESETS: [(&str, &str); 5] = [
@@ -50,6 +52,7 @@ pub struct Preset {
     /// The program exits with 0 after a model error, so its last model call decides the outcome.
     pub check_last_call: bool,
     pub unfinished: Option<Unfinished>,
+    pub events: Option<Events>,
     pub tools: Option<Tools>,
     pub resume: Option<Resume>,
     pub sandbox: InSandbox,

@@ -16,6 +16,7 @@ use crate::environment::{self, Variables};
 use crate::executable::find;
 use crate::options::Options;
 use crate::preset::{Preset, Servers};
+use crate::secrets;
 
 const CHECK_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -26,6 +27,8 @@ pub struct Program {
     pub has_preset: bool,
     pub arguments: Vec<String>,
     pub passed: Variables,
+    /// The values of `--secret`.
+    pub secrets: Vec<String>,
     pub model: Option<String>,
     pub tools: Vec<String>,
     /// Why it cannot run commands here, which a turn needs.
@@ -54,12 +57,21 @@ impl Program {
             true => arguments.remove(0),
             false => preset.command.remove(0),
         };
+        let passed = environment::passed("--env", &options.variables)?;
+        for name in secrets::suspected(&passed).keys() {
+            warn!(
+                "warning: --env {name} looks like a secret. Use --secret {name} to keep its value \
+                 out of logs, replies and changes"
+            );
+        }
+        let secret = environment::passed("--secret", &options.secrets)?;
         Ok(Self {
             executable: find(&executable)?,
             preset,
             has_preset: options.preset.is_some(),
             arguments: arguments.into_iter().map(absolute_if_file).collect(),
-            passed: environment::passed(&options.variables)?,
+            secrets: secrets::values(&secret)?,
+            passed: passed.into_iter().chain(secret).collect(),
             model: options.model.clone().filter(|it| !it.is_empty()),
             tools: options
                 .tools

@@ -1,10 +1,13 @@
 //! Runs the scripts of a repository's `.github/devart.yml` in its checkout.
 
+mod record;
+
+use std::fmt;
 use std::io::Read;
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use devart_repository_file::{Check, PATH, RepositoryFile};
 use devart_snapshot::Folder;
 use tokio::task::block_in_place;
@@ -15,6 +18,7 @@ use crate::checkout::{Repository, Stage};
 use crate::environment::{self, Variables};
 use crate::shell::{Ended, Group, Shell};
 use crate::{directory, executable};
+pub use record::Run;
 
 /// Runs the script `$2`, and writes its variables to the file `$1` before each command. So they are
 /// known even if it is killed, calls `exec`, or has an exit trap of its own.
@@ -27,30 +31,55 @@ const WRAPPER: &str = concat!(
 const EXPORTS: &str = ".devart-exports";
 const MAX_EXPORTS_BYTES: u64 = 2 << 20;
 
+/// The code on which the scripts run.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Start {
+    /// Only the default branch's.
+    Clean,
+    /// Also an agent's. A failure may be the agent's own, and only the agent can repair it.
+    Changed,
+    /// A change, or its parent, in a fresh checkout.
+    Verification,
+}
+
+/// The error of a script, as opposed to one of the runner.
+#[derive(Debug)]
+pub struct ScriptFailed(String);
+
+impl fmt::Display for ScriptFailed {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for ScriptFailed {}
+
 pub struct Scripts<'a> {
     file: &'a RepositoryFile,
     repository: &'a Repository<'a>,
-    /// Whether the checkout has only the default branch's code. Otherwise a failure may be the
-    /// agent's own, and only the agent can repair it.
-    is_clean: bool,
+    start: Start,
     /// The runner's variables, as the scripts have changed them.
     pub variables: Variables,
+    before_services: Option<Variables>,
     failures: Vec<String>,
+    pub runs: Vec<Run>,
 }
 
 impl<'a> Scripts<'a> {
     pub fn new(
         file: &'a RepositoryFile,
         repository: &'a Repository<'a>,
-        is_clean: bool,
+        start: Start,
         variables: Variables,
     ) -> Self {
         Self {
             file,
             repository,
-            is_clean,
+            start,
             variables,
+            before_services: None,
             failures: Vec::new(),
+            runs: Vec::new(),
         }
     }
 
@@ -81,10 +110,11 @@ impl<'a> Scripts<'a> {
             }
             self.repository.run(shell, Stage::Reset).await?;
             self.variables = variables;
+            self.runs.pop();
             error = self.run_setup(shell, script).await?;
         }
         self.conclude(shell, &title("setup"), error).await?;
-        if let Some(cache) = cache.filter(|_| self.is_clean)
+        if let Some(cache) = cache.filter(|_| self.start == Start::Clean)
             && let Err(error) = block_in_place(|| cache.save(&home))
         {
             shell
@@ -96,11 +126,7 @@ impl<'a> Scripts<'a> {
     }
 
     async fn run_setup(&mut self, shell: &mut Shell<'_>, script: &str) -> Result<Option<String>> {
-        let access = Access {
-            has_fixed_home: true,
-            ..Access::default()
-        };
-        let mut group = shell.open(&access).await?;
+        let mut group = shell.open(&Access::for_scripts()).await?;
         let ended = self.run(shell, &mut group, "setup", script).await;
         group.end().await;
         self.take_exports(shell.directory);
@@ -118,6 +144,7 @@ impl<'a> Scripts<'a> {
             return Ok(group);
         };
         directory::empty(&shell.directory.join("tmp"))?;
+        self.before_services = Some(self.variables.clone());
         let ended = self.run(shell, &mut group, "services", script).await?;
         self.take_exports(shell.directory);
         let mut error = ended.error(&title("services"));
@@ -134,24 +161,44 @@ impl<'a> Scripts<'a> {
         Ok(group)
     }
 
-    /// Runs a command of `verify` beside the services. Fails if it does not pass.
-    pub async fn verify(
-        &self,
-        shell: &mut Shell<'_>,
-        group: &mut Group,
-        check: &Check,
-    ) -> Result<()> {
-        let name = format!("verify.{}", check.name);
-        let ended = self.run(shell, group, &name, &check.command).await?;
-        match ended.error(&title(&name)) {
-            Some(error) => Err(anyhow::Error::msg(error)),
-            None => self.require_unchanged(shell, &title(&name)).await,
+    /// Runs `setup`, `services` and the commands of `verify`.
+    pub async fn run_all(&mut self, shell: &mut Shell<'_>, cache: Option<Cache<'_>>) -> Result<()> {
+        self.set_up(shell, cache).await?;
+        let mut group = self.start_services(shell, &Access::for_scripts()).await?;
+        let verified = self.verify(shell, &mut group).await;
+        group.end().await;
+        verified
+    }
+
+    /// A verification goes on after a failed command, so that one repair can address all of them.
+    async fn verify(&mut self, shell: &mut Shell<'_>, group: &mut Group) -> Result<()> {
+        for Check { name, command } in &self.file.verify {
+            let name = format!("verify.{name}");
+            let ended = self.run(shell, group, &name, command).await?;
+            let can_go_on = self.start == Start::Verification && ended.status.is_ok();
+            let error = ended.error(&title(&name)).filter(|_| !can_go_on);
+            self.conclude(shell, &title(&name), error).await?;
+        }
+        Ok(())
+    }
+
+    /// Prepares for another run of `services`, after the agent has changed the checkout.
+    pub fn rewind(&mut self) {
+        self.start = Start::Changed;
+        self.failures.clear();
+        if let Some(variables) = self.before_services.take() {
+            self.variables = variables;
         }
     }
 
-    /// Fails in a clean checkout, and otherwise keeps the error for the agent.
+    pub fn record(&mut self, key: &str, script: &str, ended: &Ended) {
+        self.runs
+            .push(Run::new(key, script, ended, self.file.verify.len() + 2));
+    }
+
+    /// Keeps the error for an agent that is about to start on its own change, and otherwise fails.
     async fn fail(&mut self, shell: &Shell<'_>, error: String) -> Result<()> {
-        ensure!(!self.is_clean, error);
+        ensure!(self.start == Start::Changed, ScriptFailed(error));
         let summary = error.lines().next().unwrap_or_default();
         shell
             .log
@@ -170,27 +217,31 @@ impl<'a> Scripts<'a> {
     ) -> Result<()> {
         match error {
             Some(error) => self.fail(shell, error).await,
-            None if self.is_clean && !self.file.verify.is_empty() => {
+            None if self.start != Start::Changed && !self.file.verify.is_empty() => {
                 self.require_unchanged(shell, name).await
             }
             None => Ok(()),
         }
     }
 
-    async fn require_unchanged(&self, shell: &mut Shell<'_>, name: &str) -> Result<()> {
+    async fn require_unchanged(&mut self, shell: &mut Shell<'_>, name: &str) -> Result<()> {
         let paths = self.repository.altered_paths(shell).await?;
-        ensure!(
-            paths.is_empty(),
+        if paths.is_empty() {
+            return Ok(());
+        }
+        let paths = paths[..paths.len().min(20)].join(", ");
+        if let Some(run) = self.runs.last_mut() {
+            run.problem = Some(format!("it changed tracked files: {paths:.900}"));
+        }
+        bail!(ScriptFailed(format!(
             "{name} failed (it changed tracked files)\nverify would not test the committed code. Commit \
              these files as the script leaves them, or use a command that keeps them, such as \
-             `npm ci`: {}",
-            paths[..paths.len().min(20)].join(", ")
-        );
-        Ok(())
+             `npm ci`: {paths}"
+        )))
     }
 
     async fn run(
-        &self,
+        &mut self,
         shell: &mut Shell<'_>,
         group: &mut Group,
         name: &str,
@@ -203,7 +254,9 @@ impl<'a> Scripts<'a> {
             .arg(shell.directory.join("state").join(EXPORTS))
             .arg(script)
             .envs(&self.variables);
-        shell.run_script(group, command).await
+        let ended = shell.run_script(group, command).await?;
+        self.record(name, script, &ended);
+        Ok(ended)
     }
 
     fn take_exports(&mut self, directory: &Path) {
@@ -236,7 +289,7 @@ impl<'a> Scripts<'a> {
         }
         if !file.verify.is_empty() {
             text += &format!(
-                "\nYour change must pass the commands of {}:\n\n",
+                "\nYour change must pass the commands of {} in a fresh checkout:\n\n",
                 title("verify")
             );
             for Check { name, command } in &file.verify {

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::future::pending;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Error, Result};
 use tokio::sync::oneshot::Receiver;
@@ -54,7 +54,8 @@ pub struct Ended {
     pub status: Result<ExitStatus, String>,
     pub printed: Printed,
     /// Names the hosts that the proxy has refused.
-    refusal: Option<String>,
+    pub refusal: Option<String>,
+    pub duration: Duration,
 }
 
 impl Ended {
@@ -73,6 +74,18 @@ impl Ended {
 }
 
 impl Shell<'_> {
+    /// A shell whose sandboxes see only another directory.
+    pub fn within<'s>(&'s mut self, directory: &'s Path) -> Shell<'s> {
+        Shell {
+            sandbox: self.sandbox,
+            directory,
+            timeout: self.timeout,
+            log: self.log.clone(),
+            secrets: self.secrets.clone(),
+            interrupted: self.interrupted,
+        }
+    }
+
     pub async fn open(&self, access: &Access) -> Result<Group> {
         let process = match self.sandbox {
             Some(sandbox) => sandbox.open(self.directory, access).await,
@@ -102,7 +115,9 @@ impl Shell<'_> {
             self.log.clone(),
             self.secrets.clone(),
         );
+        let began = Instant::now();
         let status = self.wait(process, SCRIPT_SECONDS, pending()).await;
+        let duration = began.elapsed();
         let printed = output.so_far().await;
         group.outputs.push(output);
         let refusal = self.refusal(process.refused_hosts()).await;
@@ -110,6 +125,7 @@ impl Shell<'_> {
             status: status?,
             printed,
             refusal,
+            duration,
         })
     }
 
@@ -119,7 +135,7 @@ impl Shell<'_> {
         mut group: Group,
         mut command: Command,
         input: Option<File>,
-        mut saver: Option<Saver>,
+        mut saver: Option<&mut Saver>,
     ) -> Result<Ended> {
         let process = &mut group.process;
         let started = process.start(self.placed(&mut command), input).await;
@@ -132,13 +148,16 @@ impl Shell<'_> {
                 None => pending().await,
             }
         };
+        let began = Instant::now();
         let mut status = self.wait(process, u32::MAX, saving).await;
+        let duration = began.elapsed();
+        let has_succeeded = matches!(&status, Ok(Ok(status)) if status.success());
         let refused = process.refused_hosts();
         group.end().await;
         // A task whose files were not saved is not done.
         if let Some(saver) = &mut saver
-            && let Err(error) = saver.finish().await
-            && matches!(&status, Ok(Ok(status)) if status.success())
+            && let Err(error) = saver.finish(has_succeeded).await
+            && has_succeeded
         {
             status = Err(error);
         }
@@ -148,6 +167,7 @@ impl Shell<'_> {
             status: status?,
             printed,
             refusal,
+            duration,
         })
     }
 

@@ -8,14 +8,21 @@ use crate::checkout::{GitFailed, INSTRUCTIONS, Remote, Repository, Stage};
 use crate::launch::Launcher;
 use crate::shell::Shell;
 
+#[derive(Default)]
+pub struct CheckedOut {
+    /// What the prompt must say about the checkout.
+    pub instructions: String,
+    /// The paths of the submodules that were fetched.
+    pub submodules: Vec<String>,
+}
+
 impl Attempt<'_> {
-    /// Returns what the prompt must say about the checkout.
     pub(super) async fn check_out(
         &self,
         shell: &mut Shell<'_>,
         launcher: &Launcher<'_>,
         repository: &Repository<'_>,
-    ) -> Result<String, Outcome> {
+    ) -> Result<CheckedOut, Outcome> {
         let checkout = repository.checkout;
         if let Some(patch) = &checkout.patch
             && let Some(content) = patch.download(self.api).await?
@@ -35,7 +42,10 @@ impl Attempt<'_> {
             if self.program.has_preset {
                 repository.run(shell, Stage::HideConfiguration).await?;
             }
-            return Ok(about_review(repository)?);
+            return Ok(CheckedOut {
+                instructions: about_review(repository)?,
+                submodules: Vec::new(),
+            });
         }
         let mut text = format!("\n{INSTRUCTIONS}");
         if let Some(base) = checkout
@@ -48,7 +58,16 @@ impl Attempt<'_> {
                  because the other commits would be proposed as your change.\n"
             );
         }
-        Ok(text + &self.fetch_submodules(shell, launcher, repository).await?)
+        if let Some(title) = &checkout.pull_request_title {
+            text += &format!("\nThe pull request's title is {title:?}.\n");
+        }
+        if checkout.merge_commit.is_some() {
+            repository.run(shell, Stage::MergeBase).await?;
+            text += &about_merge(repository)?;
+        }
+        let mut result = self.fetch_submodules(shell, launcher, repository).await?;
+        result.instructions.insert_str(0, &text);
+        Ok(result)
     }
 
     /// Lists the missing ones. Much work is possible without them, so only an outage ends the attempt.
@@ -57,8 +76,8 @@ impl Attempt<'_> {
         shell: &mut Shell<'_>,
         launcher: &Launcher<'_>,
         repository: &Repository<'_>,
-    ) -> Result<String, Outcome> {
-        let mut text = String::new();
+    ) -> Result<CheckedOut, Outcome> {
+        let mut result = CheckedOut::default();
         for (number, submodule) in repository.checkout.submodules.iter().flatten().enumerate() {
             let (path, mut problem) = (&submodule.path, submodule.problem.clone());
             let remote = self.remote(launcher, &format!("git/submodules/{number}"));
@@ -73,10 +92,12 @@ impl Attempt<'_> {
             if let Some(problem) = problem {
                 let note = format!("The submodule {path:?} is not checked out: {problem}");
                 self.log(&note).await;
-                text += &format!("\n{note}\n");
+                result.instructions += &format!("\n{note}\n");
+            } else {
+                result.submodules.push(path.clone());
             }
         }
-        Ok(text)
+        Ok(result)
     }
 
     fn remote(&self, launcher: &Launcher<'_>, route: &str) -> Remote {
@@ -108,6 +129,21 @@ impl Attempt<'_> {
             false => Outcome::Failed(error),
         }
     }
+}
+
+fn about_merge(repository: &Repository) -> Result<String> {
+    let mut text = "\nThe pull request conflicts with its base branch, so devart has merged that \
+        branch in the commit HEAD. The merge is proposed with your change. If it needs no change, \
+        confirm it with `git commit --allow-empty`.\n"
+        .to_owned();
+    let conflicts = repository.text("merge-conflicts")?;
+    if !conflicts.is_empty() {
+        text += &format!(
+            "Resolve the conflicts in these files, and keep the intent of both sides. One without \
+             conflict markers is binary, or one side has deleted or moved it:\n{conflicts}\n"
+        );
+    }
+    Ok(text)
 }
 
 fn about_review(repository: &Repository) -> Result<String> {

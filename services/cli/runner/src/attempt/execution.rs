@@ -1,17 +1,25 @@
-//! The stages of an attempt: check out, set up, run, and propose.
+//! Opens an attempt's directory, and runs the command in it.
 
 use anyhow::Result;
 use devart_common::say;
 use tokio::sync::oneshot::Receiver;
 
-use super::{Attempt, Outcome};
+use super::setup::Ready;
+use super::{Attempt, Outcome, turn};
 use crate::checkout::{Checkout, Repository};
 use crate::directory::Directory;
 use crate::launch::Launcher;
 use crate::obstacle::Interruption;
-use crate::output::Log;
+use crate::output::{self, Log};
 use crate::shell::Shell;
-use crate::workspace::Saved;
+use crate::workspace::{Saved, Saver};
+
+/// The saved files are restored before the command's first run in an attempt.
+pub struct Workspace {
+    pub saved: Option<Saved>,
+    pub saver: Option<Saver>,
+    pub may_run_again: bool,
+}
 
 impl Attempt<'_> {
     /// The error is the outcome of an attempt that ended early.
@@ -59,58 +67,84 @@ impl Attempt<'_> {
             interrupted,
         };
         let repository = checkout.map(|it| Repository::create(it, &directory.path));
-        self.run_stages(shell, &launcher, repository.transpose()?.as_ref(), saved)
-            .await
+        match &repository.transpose()? {
+            Some(repository) if is_turn => {
+                turn::run(self, shell, launcher, repository, saved).await
+            }
+            repository => {
+                self.run_task(shell, &launcher, repository.as_ref(), saved)
+                    .await
+            }
+        }
     }
 
-    async fn run_stages(
+    /// A task that is no turn of an issue. A review can have a checkout.
+    async fn run_task(
         &self,
         shell: &mut Shell<'_>,
         launcher: &Launcher<'_>,
         repository: Option<&Repository<'_>>,
         saved: Option<Saved>,
     ) -> Result<Outcome, Outcome> {
-        let turn = repository.filter(|it| it.checkout.is_turn);
-        let mut instructions = match repository {
-            Some(repository) => self.check_out(shell, launcher, repository).await?,
-            None => String::new(),
+        let mut prompt = launcher.task_text(&self.task);
+        if let Some(repository) = repository {
+            prompt += &self
+                .check_out(shell, launcher, repository)
+                .await?
+                .instructions;
+        }
+        let ready = self.set_up(shell, launcher).await?;
+        let workspace = &mut Workspace {
+            saved,
+            saver: None,
+            may_run_again: false,
         };
-        let ready = match turn {
-            Some(repository) => self.set_up_turn(shell, launcher, repository).await?,
-            None => self.set_up(shell, launcher).await?,
-        };
-        instructions += &ready.instructions;
+        self.run_command(shell, launcher, ready, &prompt, workspace)
+            .await
+            .map(Outcome::Completed)
+    }
+
+    /// Returns the output of a command that has succeeded.
+    pub(super) async fn run_command(
+        &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
+        ready: Ready,
+        prompt: &str,
+        workspace: &mut Workspace,
+    ) -> Result<String, Outcome> {
+        let prompt = prompt.to_owned() + &ready.instructions;
         let launch = launcher
-            .prepare(
-                self.api,
-                self.lease,
-                &self.task,
-                &instructions,
-                ready.variables,
-            )
+            .prepare(self.api, self.lease, &self.task, &prompt, ready.variables)
             .await?;
-        let saver = match saved {
-            Some(saved) => Some(saved.restore(&self.options.workspace).await?),
-            None => None,
-        };
+        if let Some(saved) = workspace.saved.take() {
+            let saver = saved.restore(&self.options.workspace).await?;
+            workspace.saver.insert(saver).may_run_again = workspace.may_run_again;
+        }
         let ended = shell
-            .run_last(ready.group, launch.command, launch.input, saver)
-            .await?;
-        let status = ended.status.map_err(Outcome::Failed)?;
-        let outcome = self
-            .conclude(
-                status,
-                ended.printed,
-                launcher,
-                launch.needs_reply,
-                shell.interrupted,
+            .run_last(
+                ready.group,
+                launch.command,
+                launch.input,
+                workspace.saver.as_mut(),
             )
             .await?;
-        match (outcome, turn) {
-            (Outcome::Completed(result), Some(repository)) => {
-                Ok(self.propose(shell, repository, result).await?)
-            }
-            (outcome, _) => Ok(outcome),
+        let (status, mut printed) = (ended.status.map_err(Outcome::Failed)?, ended.printed);
+        if let Some(events) = launcher.events().filter(|_| status.success())
+            && let Some(message) = events.last_message(&printed.result)
+        {
+            printed.result = output::readable(message.as_bytes(), &shell.secrets);
+        }
+        let outcome = self.conclude(
+            status,
+            printed,
+            launcher,
+            launch.needs_reply,
+            shell.interrupted,
+        );
+        match outcome.await? {
+            Outcome::Completed(result) => Ok(result),
+            outcome => Err(outcome),
         }
     }
 

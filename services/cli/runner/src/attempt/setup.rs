@@ -7,12 +7,14 @@ use devart_snapshot::Folder;
 use serde_json::json;
 
 use super::{Attempt, Outcome};
-use crate::checkout::{Repository, Stage};
+use crate::cache::Cache;
+use crate::checkout::{Checkout, Repository, Stage};
 use crate::crashes;
 use crate::directory::OWN_FOLDER;
 use crate::environment::{self, Variables};
 use crate::launch::Launcher;
-use crate::scripts::Scripts;
+use crate::scripts::{Scripts, Start};
+use crate::secrets;
 use crate::shell::{Group, Shell};
 
 /// What the command starts with.
@@ -39,24 +41,37 @@ impl Attempt<'_> {
         })
     }
 
-    pub(super) async fn set_up_turn(
-        &self,
-        shell: &mut Shell<'_>,
-        launcher: &Launcher<'_>,
-        repository: &Repository<'_>,
-    ) -> Result<Ready, Outcome> {
-        let checkout = repository.checkout;
-        let file = checkout.environment.clone().unwrap_or_default();
-        let has_patch = checkout.patch.is_some();
-        let is_clean = checkout.is_at_base() && !has_patch && !launcher.continues_session;
+    pub(super) fn cache(&self, checkout: &Checkout) -> Option<Cache<'_>> {
         let variables = environment::with(&self.program.passed);
         let inputs = json!([
             self.api.fingerprint(),
             checkout.repository,
-            file.setup,
+            checkout.file().setup,
             variables
         ]);
-        let mut scripts = Scripts::new(&file, repository, is_clean, variables);
+        self.caches.map(|it| it.of(&inputs))
+    }
+
+    /// Also returns the scripts, whose services start again before a repair.
+    pub(super) async fn set_up_turn<'r>(
+        &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
+        repository: &'r Repository<'r>,
+    ) -> Result<(Ready, Scripts<'r>), Outcome> {
+        let (checkout, file) = (repository.checkout, repository.checkout.file());
+        let has_patch = checkout.patch.is_some();
+        let carries = has_patch || checkout.merge_commit.is_some();
+        let start = match checkout.is_at_base() && !carries && !launcher.continues_session {
+            true => Start::Clean,
+            false => Start::Changed,
+        };
+        let mut scripts = Scripts::new(
+            file,
+            repository,
+            start,
+            environment::with(&self.program.passed),
+        );
         if file.setup.is_none() && self.options.setup.is_some() {
             let error = self.run_setup_option(shell, launcher).await?;
             scripts.conclude(shell, "--setup", error).await?;
@@ -64,19 +79,19 @@ impl Attempt<'_> {
         // Without a sandbox, scripts must not run the unapproved code of a patch, which could read
         // the runner's key.
         let is_confined = self.sandbox.is_some();
-        if has_patch && is_confined {
+        if carries && is_confined {
             repository.run(shell, Stage::Carry).await?;
         }
-        scripts
-            .set_up(shell, self.caches.map(|it| it.of(&inputs)))
-            .await?;
+        scripts.set_up(shell, self.cache(checkout)).await?;
         let group = scripts.start_services(shell, &launcher.access()).await?;
-        if has_patch && !is_confined {
+        if carries && !is_confined {
             repository.run(shell, Stage::Carry).await?;
         }
         let secrets = [
             launcher.secrets(),
-            environment::credentials(&scripts.variables),
+            secrets::suspected(&scripts.variables)
+                .into_values()
+                .collect(),
         ]
         .concat();
         let paths = repository.begin(shell, &secrets).await?;
@@ -90,11 +105,15 @@ impl Attempt<'_> {
             self.log(&note).await;
             instructions += &format!("\n{note}\n");
         }
-        Ok(Ready {
-            group,
-            variables: scripts.variables,
-            instructions,
-        })
+        let variables = scripts.variables.clone();
+        Ok((
+            Ready {
+                group,
+                variables,
+                instructions,
+            },
+            scripts,
+        ))
     }
 
     /// Runs `--setup`, and returns its error.
@@ -138,11 +157,14 @@ fn about_patch(repository: &Repository, directory: &Path, precedes_setup: bool) 
     let conflicts = repository.text("conflicts")?;
     let state = if !repository.has("earlier.patch") {
         "is no longer stored. Make it again, and say so in your last message.".to_owned()
-    } else if !repository.has("carried") {
+    } else if repository.has("unapplied") {
         let path = format!("{OWN_FOLDER}/earlier.patch");
         let patch = repository.read("earlier.patch")?.unwrap_or_default();
         Folder::open(&directory.join("work"))?.write(&path, patch)?;
         format!("does not apply to this commit. Read it in {path}, and make it again.")
+    } else if conflicts.is_empty() && repository.checkout.merge_commit.is_some() {
+        "is part of the commit HEAD, and is proposed with yours. Check it for conflict markers."
+            .to_owned()
     } else if conflicts.is_empty() && precedes_setup {
         "is in the working tree (`git diff HEAD`), and is proposed with yours.".to_owned()
     } else if conflicts.is_empty() {

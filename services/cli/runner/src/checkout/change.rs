@@ -1,12 +1,12 @@
 //! The change that git has found in a checkout, and whether it can be proposed.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde::Serialize;
 
-use super::repository::CONFLICT_LABEL;
+use super::repository::{CONFLICT_LABEL, MERGE_LABEL};
 use super::{Checkout, Repository};
 use crate::obstacle::Obstacle;
 
@@ -14,7 +14,7 @@ pub const PATCH_FILE: &str = "proposal.patch";
 pub const BLOBS_FILE: &str = "proposal.blobs";
 
 /// A deleted file has no mode and no blob.
-#[derive(Serialize)]
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct ChangedFile {
     path: String,
     mode: Option<String>,
@@ -75,15 +75,37 @@ impl Change {
         if let Some(file) = self.files.iter().find(|it| !it.is_utf8) {
             bail!("the name {:?} is not UTF-8", file.path);
         }
-        let is_marker = |line: &str| line.starts_with(">>>") && line.contains(CONFLICT_LABEL);
+        let is_marker = |line: &str| {
+            line.starts_with(">>>")
+                && [CONFLICT_LABEL, MERGE_LABEL]
+                    .iter()
+                    .any(|it| line.contains(it))
+        };
         if let Some(path) = self.find(|text| text.lines().any(is_marker)) {
             bail!("{path:?} still has conflict markers");
         }
         Ok(())
     }
 
+    /// The paths whose content or mode differs between the two.
+    pub fn difference(&self, other: &Self) -> Vec<String> {
+        let [own, other] = [self, other].map(|it| BTreeSet::from_iter(&it.files));
+        own.symmetric_difference(&other)
+            .map(|it| it.path.clone())
+            .collect()
+    }
+
+    /// The path of a file whose name or new content has one of these texts.
+    pub fn find_secret(&self, secrets: &[String]) -> Option<&str> {
+        let has_secret = |text: &str| secrets.iter().any(|it| text.contains(it));
+        let mut paths = self.files.iter().map(|it| it.path.as_str());
+        paths
+            .find(|it| has_secret(it))
+            .or_else(|| self.find(has_secret))
+    }
+
     /// The path of a file whose new content matches.
-    pub fn find(&self, matches: impl Fn(&str) -> bool) -> Option<&str> {
+    fn find(&self, matches: impl Fn(&str) -> bool) -> Option<&str> {
         let mut rest = self.blobs.as_deref()?;
         for (blob, size) in &self.sizes {
             let header = format!("{blob} blob {size}\n").len();

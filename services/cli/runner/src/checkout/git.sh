@@ -1,16 +1,27 @@
 # shellcheck shell=sh disable=SC2030,SC2031
-# The runner's git commands. $1 names a stage, and the working directory is the command's.
+# The runner's git commands, which changes.sh continues. The working directory is the command's.
 #
 # $GIT_DIR is the runner's own repository, so the command's .git cannot hide or alter a change. The
 # stages leave their results there. They use three trees:
-#   carried  $COMMIT with the unpublished change of an earlier turn
+#   carried  $COMMIT with the unpublished change of an earlier turn, and merged with $MERGE
 #   before   the tracked files as the command finds them, also with the changes of setup
 #   tree     carried, with each path that the command has changed or staged
 
 export HOME="$GIT_DIR" GIT_WORK_TREE="$PWD" GIT_CONFIG_NOSYSTEM=1 GIT_ATTR_NOSYSTEM=1 LC_ALL=C
 export GIT_TERMINAL_PROMPT=0
 
-commands_git() { GIT_DIR=$PWD/.git GIT_ALLOW_PROTOCOL=none git "$@"; }
+commands_git() (
+    unset GIT_OBJECT_DIRECTORY
+    GIT_DIR=$PWD/.git GIT_ALLOW_PROTOCOL=none git "$@"
+)
+
+# The command's repository does not store an object that it can borrow, and a later attempt would
+# lack it. So the objects of a change are written to a folder that is not lent.
+keep_objects_private() {
+    export GIT_OBJECT_DIRECTORY="$GIT_DIR/private"
+    mkdir -p "$GIT_OBJECT_DIRECTORY/info"
+    echo ../objects >"$GIT_OBJECT_DIRECTORY/info/alternates"
+}
 
 download() { git fetch -q --no-tags --no-recurse-submodules --update-shallow "$REMOTE" "$@"; }
 
@@ -50,23 +61,51 @@ edited_submodules() {
     done
 }
 
+# Prints the tree $1 with the patch in the file $2, which may be empty.
+patched() (
+    export GIT_INDEX_FILE="$GIT_DIR/overlay"
+    git read-tree "$1" || exit
+    if grep -q '^diff ' "$2"; then git apply --cached --whitespace=nowarn "$2" || exit; fi
+    git write-tree
+)
+
+# Lists the unmerged files in $1, and stages them with their conflict markers.
+stage_conflicts() {
+    git diff-files --name-only --diff-filter=U >"$1"
+    [ -s "$1" ] && git update-index --add --remove --stdin <"$1"
+}
+
+# Prints the commit of the base branch that the earlier turn's patch includes, if any.
+merged_earlier() { sed -n '1s/^Merges: \([0-9a-f]*\)$/\1/p' "$GIT_DIR/earlier.patch"; }
+
 # The commit's id is in the conflict markers, and must be the same in every attempt.
 merge_patch() (
     export GIT_AUTHOR_DATE='@0 +0000' GIT_COMMITTER_DATE='@0 +0000'
     git cat-file -e "$PATCH_PARENT" || download "$PATCH_PARENT" || PATCH_PARENT=$COMMIT
-    patched=$(
-        export GIT_INDEX_FILE="$GIT_DIR/overlay"
-        git read-tree "$PATCH_PARENT" &&
-            git apply --cached --whitespace=nowarn "$GIT_DIR/earlier.patch" &&
-            git write-tree
-    ) || exit
+    # Otherwise the changes of the base branch would be proposed as the agent's.
+    earlier=$(merged_earlier)
+    [ -z "$earlier" ] || git merge-base --is-ancestor "$earlier" "${MERGE:-$COMMIT}" || exit
+    patched=$(patched "$PATCH_PARENT" "$GIT_DIR/earlier.patch") || exit
     [ "$PATCH_PARENT" != "$COMMIT" ] || exec echo "$patched"
     change=$(git commit-tree -p "$PATCH_PARENT" -m "$CONFLICT_LABEL" "$patched") || exit
-    if ! git cherry-pick -n "$change" >/dev/null; then
-        git diff-files --name-only --diff-filter=U >"$GIT_DIR/conflicts"
-        [ -s "$GIT_DIR/conflicts" ] && git update-index --add --remove --stdin <"$GIT_DIR/conflicts" || exit
-    fi
+    git cherry-pick -n "$change" >/dev/null || stage_conflicts "$GIT_DIR/conflicts" || exit
     git write-tree
+)
+
+# Merges $MERGE, and commits the result with its conflict markers. If the merge were left open,
+# `git stash` or `git reset` would undo it, and the proposal would revert the base branch's changes.
+merge_base_branch() (
+    date=$(git log -1 --format='@%ct +0000' "$COMMIT" "$MERGE")
+    export GIT_AUTHOR_DATE="$date" GIT_COMMITTER_DATE="$date"
+    [ ! -e "$GIT_DIR/carried" ] || earlier=$(merged_earlier)
+    ours=$(git commit-tree -p "$COMMIT" ${earlier:+-p "$earlier"} -m ours "$(carried)^{tree}")
+    git reset -q --hard "$ours"
+    git update-ref "refs/$MERGE_LABEL" "$MERGE"
+    git merge -q --no-commit --no-ff "$MERGE_LABEL" || stage_conflicts "$GIT_DIR/merge-conflicts"
+    git write-tree >"$GIT_DIR/carried"
+    git commit-tree -p "$COMMIT" -p "$MERGE" -m "Merge $BASE" "$(carried)" >"$GIT_DIR/start"
+    git update-ref -d "refs/$MERGE_LABEL"
+    git reset -q --hard "$COMMIT"
 )
 
 fetch() {
@@ -75,16 +114,20 @@ fetch() {
         exit 1
     fi
     git init -q --template=
-    download "$COMMIT" ${BASE_COMMIT:+"$BASE_COMMIT"} 'refs/tags/*:refs/tags/*'
+    download "$COMMIT" ${BASE_COMMIT:+"$BASE_COMMIT"} ${MERGE:+"$MERGE"} 'refs/tags/*:refs/tags/*'
     git update-ref --no-deref HEAD "$COMMIT"
     if [ -n "$BASE" ]; then
         git update-ref "refs/remotes/origin/$BASE" "$BASE_COMMIT"
         # So `git diff main` shows the branch's own change, even after main has moved on.
-        git update-ref "refs/heads/$BASE" "$(git merge-base HEAD "$BASE_COMMIT" || echo "$BASE_COMMIT")"
+        fork=$(git merge-base HEAD "$BASE_COMMIT" || echo "$BASE_COMMIT")
+        git update-ref "refs/heads/$BASE" "${MERGE:-$fork}"
     fi
     git read-tree --reset -u "$COMMIT"
     if [ -n "$PATCH_PARENT" ]; then
-        merge_patch >"$GIT_DIR/carried" || rm -f "$GIT_DIR/carried" "$GIT_DIR/conflicts"
+        if ! merge_patch >"$GIT_DIR/carried"; then
+            rm -f "$GIT_DIR/carried" "$GIT_DIR/conflicts"
+            touch "$GIT_DIR/unapplied"
+        fi
         # It is applied later, by carry.
         git read-tree --reset -u "$COMMIT"
     fi
@@ -103,10 +146,12 @@ fetch() {
 
 # A turn's branch may lack a submodule that the default branch has.
 submodule() {
-    pinned=$(git --literal-pathspecs ls-tree "$COMMIT" -- "$1" | awk '$1 == 160000 { print $3 }')
+    pinned=$(git --literal-pathspecs ls-tree "${MERGE:-$COMMIT}" -- "$1" |
+        awk '$1 == 160000 { print $3 }')
     [ -n "$pinned" ] || return 0
     download "$pinned"
     commands_git submodule --quiet init -- "$1" 2>/dev/null || true
+    mkdir -p "./$1"
     cd "./$1" || exit
     GIT_WORK_TREE=$PWD
     create_repository main
@@ -141,13 +186,28 @@ environments() {
 
 carried() { cat "$GIT_DIR/carried" 2>/dev/null || echo "$COMMIT"; }
 
-# Applies the unpublished change of an earlier turn, and keeps the other changes of setup.
+# The commit on which the command finds its branch.
+start() { cat "$GIT_DIR/start" 2>/dev/null || echo "$COMMIT"; }
+
+# Applies the unpublished change of an earlier turn and the merge. Keeps the other changes of setup.
 carry() {
     [ -e "$GIT_DIR/carried" ] || return 0
     before=$(snapshot "$COMMIT" --update)
     before=$(overlay "$before" "$COMMIT" "$(carried)")
     git read-tree --reset -u "$before"
     commands_git read-tree --reset "$(carried)"
+    [ -z "$MERGE" ] || commands_git update-ref HEAD "$(start)"
+}
+
+# In a fresh checkout: commits the change that $REMOTE has collected, with the message $1.
+commit_change() {
+    patched "$COMMIT" "$REMOTE/proposal.patch" >"$GIT_DIR/carried"
+    change=$(git commit-tree -p "$COMMIT" ${MERGE:+-p "$MERGE"} -m "$1" "$(carried)")
+    # Every file is written again, because the change may have edited .gitattributes.
+    git read-tree --reset -u "$(git mktree </dev/null)"
+    git read-tree --reset -u "$change"
+    cp "$GIT_DIR/index" .git/index
+    commands_git update-ref HEAD "$change"
 }
 
 # Undoes a failed setup.
@@ -173,69 +233,3 @@ inspect() {
     tree=$(snapshot "$(carried)" --update)
     altered "$tree"
 }
-
-staged() { commands_git ls-files --stage 2>/dev/null | sort; }
-
-# Follows the scripts, whose new files are ignored from now on, except for lock files. The command
-# may add source files to their folders, so only environments and caches are ignored as a whole.
-begin() {
-    ignore() { tee -a "$GIT_DIR/info/exclude" >>.git/info/exclude; }
-    snapshot "$(carried)" --update >/dev/null
-    environments | ignore
-    for name in Cargo.lock Gemfile.lock Package.resolved Pipfile.lock bun.lock bun.lockb \
-        composer.lock deno.lock flake.lock go.sum go.work.sum gradle.lockfile mix.lock \
-        npm-shrinkwrap.json package-lock.json packages.lock.json pdm.lock pixi.lock pnpm-lock.yaml \
-        poetry.lock pubspec.lock uv.lock yarn.lock; do
-        set -- "$@" ":(glob)**/$name"
-    done
-    git ls-files -z --others --exclude-standard -- "$@" ':(exclude,glob)**/vendor/**' |
-        git update-index -z --add --stdin
-    git ls-files --others --exclude-standard --directory --no-empty-directory >"$GIT_DIR/made"
-    untracked '' | ignore
-    git write-tree >"$GIT_DIR/before"
-    altered "$(cat "$GIT_DIR/before")"
-    staged >"$GIT_DIR/staged-before"
-    edited_submodules | sort >"$GIT_DIR/submodules-before"
-}
-
-# Prints the tree $1 without those changes of the scripts that the command has staged or committed,
-# so that they count as its own.
-without_staged() (
-    export GIT_INDEX_FILE="$GIT_DIR/overlay"
-    git read-tree "$1" &&
-        awk -F '\t' 'FILENAME == ARGV[1] { staged[$2]; next } $2 in staged' \
-            "$GIT_DIR/staged" "$GIT_DIR/altered" | git update-index --index-info &&
-        git write-tree
-)
-
-collect() {
-    carried=$(carried)
-    read -r before <"$GIT_DIR/before"
-    environments >>"$GIT_DIR/info/exclude"
-    snapshot "$before" --all >/dev/null
-    # An ignored file counts after `git add --force`.
-    commands_git ls-files -z --cached --ignored --exclude-standard 2>/dev/null |
-        git update-index -z --add --remove --stdin
-    after=$(git write-tree)
-    staged | comm -13 "$GIT_DIR/staged-before" - >"$GIT_DIR/staged"
-    before=$(without_staged "$before")
-    tree=$(overlay "$carried" "$before" "$after")
-    echo "$tree" >"$GIT_DIR/tree"
-    edited_submodules | sort | comm -23 - "$GIT_DIR/submodules-before" >"$GIT_DIR/submodules"
-    changes() { git diff-tree -r --no-renames --ignore-submodules=none "$@" "$COMMIT" "$tree"; }
-    changes -z >"$GIT_DIR/files"
-    changes -p --binary --full-index >"$GIT_DIR/proposal.patch"
-    changes | sed -nE 's/^:[0-7]+ 1[02][0-7]+ [0-9a-f]+ ([0-9a-f]+) .*/\1/p' | sort -u >"$GIT_DIR/raw"
-    git cat-file --batch-check='%(objectname) %(objectsize)' <"$GIT_DIR/raw" >"$GIT_DIR/sizes"
-    git cat-file --batch <"$GIT_DIR/raw" >"$GIT_DIR/proposal.blobs"
-    git ls-files --others --ignored --exclude-standard --directory | grep -v __pycache__ |
-        sed -n '1,20s/^/devart: not proposed, because it is ignored or from --setup: /p'
-    git diff-tree -r --no-renames --name-only "$tree" "$after" |
-        sed -n '1,20s/^/devart: not proposed, because the command neither changed nor staged it: /p'
-    if [ "$before" = "$after" ]; then
-        git for-each-ref --format='^%(objectname)' |
-            commands_git rev-list -1 --all ^HEAD "^$COMMIT" --stdin >"$GIT_DIR/stranded" 2>/dev/null || true
-    fi
-}
-
-"$@"

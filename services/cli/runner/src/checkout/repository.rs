@@ -18,6 +18,9 @@ use crate::shell::Shell;
 
 /// Names the earlier turn's side in conflict markers.
 pub const CONFLICT_LABEL: &str = "the unpublished change of an earlier turn";
+/// Names the base branch's side.
+pub const MERGE_LABEL: &str = "the-base-branch-that-devart-merged";
+const SCRIPT: &str = concat!(include_str!("git.sh"), include_str!("changes.sh"));
 const SETTINGS: [(&str, &str); 13] = [
     ("advice.addEmbeddedRepo", "false"),
     ("core.abbrev", "12"),
@@ -49,7 +52,7 @@ const OUTAGE_SIGNS: [&str; 12] = [
     "early EOF",
 ];
 
-/// The stages of `git.sh`.
+/// The stages of `git.sh` and `changes.sh`.
 #[derive(Clone, Copy)]
 pub enum Stage<'a> {
     Fetch(&'a Remote),
@@ -61,6 +64,10 @@ pub enum Stage<'a> {
     Inspect,
     Begin,
     Collect,
+    Recollect,
+    MergeBase,
+    /// Commits the change that another repository has collected, with this message.
+    CommitChange(&'a Remote, &'a str),
 }
 
 /// The API's git proxy with a task's token, or a folder.
@@ -85,6 +92,15 @@ impl<'a> Repository<'a> {
         Ok(Self { checkout, path })
     }
 
+    /// For a fresh checkout. A fetch computes the id of each object, so the copy can be trusted even
+    /// if the command has found a way to alter this repository.
+    pub fn as_remote(&self) -> Remote {
+        Remote {
+            url: self.path.display().to_string(),
+            token: None,
+        }
+    }
+
     /// The error has a [`GitFailed`] if git has run.
     pub async fn run(&self, shell: &mut Shell<'_>, stage: Stage<'_>) -> Result<()> {
         let (arguments, remote) = match stage {
@@ -96,10 +112,15 @@ impl<'a> Repository<'a> {
             Stage::Inspect => (vec!["inspect"], None),
             Stage::Begin => (vec!["begin"], None),
             Stage::Collect => (vec!["collect"], None),
+            Stage::Recollect => (vec!["recollect"], None),
+            Stage::MergeBase => (vec!["merge_base_branch"], None),
+            Stage::CommitChange(remote, message) => (vec!["commit_change", message], Some(remote)),
         };
+        let folder = remote.map(|it| PathBuf::from(&it.url));
         let access = Access {
             services: remote.iter().map(|it| it.url.clone()).collect(),
             owns_repository: true,
+            readable: folder.filter(|it| it.is_absolute()),
             ..Access::default()
         };
         let ended = shell.run(&access, self.command(&arguments, remote)).await?;
@@ -112,6 +133,7 @@ impl<'a> Repository<'a> {
         Err(GitFailed(cause)).context(match stage {
             Stage::Fetch(_) => format!("cannot fetch {name}"),
             Stage::Submodule(_, path) => format!("cannot fetch the submodule {path:?}"),
+            Stage::MergeBase => format!("cannot merge the base branch of {name}"),
             _ => format!("git cannot read the checkout of {name}"),
         })
     }
@@ -151,13 +173,18 @@ impl<'a> Repository<'a> {
         let checkout = self.checkout;
         let mut command = Command::new("/bin/sh");
         command
-            .args(["-ec", include_str!("git.sh"), "checkout"])
+            .args(["-ec", SCRIPT, "checkout"])
             .args(arguments)
             .envs(environment::inherited())
             .env("GIT_DIR", &self.path)
             .env("COMMIT", &checkout.commit)
             .env("BRANCH", checkout.branch.as_deref().unwrap_or("review"))
             .env("CONFLICT_LABEL", CONFLICT_LABEL)
+            .env(
+                "MERGE",
+                checkout.merge_commit.as_deref().unwrap_or_default(),
+            )
+            .env("MERGE_LABEL", MERGE_LABEL)
             .env("OWN_FOLDER", OWN_FOLDER);
         if let (Some(name), Some(commit)) = (&checkout.base_ref, &checkout.base_commit) {
             command.envs([("BASE", name), ("BASE_COMMIT", commit)]);

@@ -93,6 +93,9 @@ impl Sandbox {
         for name in READABLE {
             confinement.view.show(&directory.join(name));
         }
+        if let Some(path) = &access.readable {
+            confinement.view.show(path);
+        }
         let repository = directory.join(REPOSITORY);
         if access.owns_repository {
             confinement.writable.push(repository);

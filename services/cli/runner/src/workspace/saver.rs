@@ -23,6 +23,8 @@ pub struct Saver {
     /// The save that is being sent, which goes on when the command ends.
     sending: JoinSet<Result<u64>>,
     last_warning: String,
+    /// Whether a command that has succeeded may run again in this attempt, for a repair.
+    pub may_run_again: bool,
 }
 
 impl Saver {
@@ -34,6 +36,7 @@ impl Saver {
             interval,
             sending: JoinSet::new(),
             last_warning: String::new(),
+            may_run_again: false,
         }
     }
 
@@ -53,10 +56,15 @@ impl Saver {
         }
     }
 
-    /// Makes the attempt's last save. The command's processes must have ended.
-    pub async fn finish(&mut self) -> Result<()> {
+    /// Saves the state after the command's processes have ended.
+    pub async fn finish(&mut self, has_succeeded: bool) -> Result<()> {
         let ended = Instant::now();
-        if let Err(error) = self.save_last(ended).await.map_err(|it| self.failed(it)) {
+        let is_last = !(has_succeeded && self.may_run_again);
+        if let Err(error) = self
+            .save_ended(ended, is_last)
+            .await
+            .map_err(|it| self.failed(it))
+        {
             self.warn(&error).await;
             return Err(error);
         }
@@ -90,12 +98,13 @@ impl Saver {
         self.sent().await
     }
 
-    async fn save_last(&mut self, ended: Instant) -> Result<()> {
+    async fn save_ended(&mut self, ended: Instant, is_last: bool) -> Result<()> {
         if self.sent().await.is_err() {
             self.tracker.is_in_sync = false;
         }
         if let Some(snapshot) = block_in_place(|| self.snapshot(true))? {
-            self.store.clone().save(snapshot, ended, true).await?;
+            self.tracker.room_bytes = self.store.clone().save(snapshot, ended, is_last).await?;
+            self.tracker.is_in_sync = true;
         }
         Ok(())
     }

@@ -1,0 +1,162 @@
+//! Collects the change and the texts that the agent has left, and checks that they can be proposed.
+
+use std::collections::BTreeSet;
+use std::io::Read;
+
+use anyhow::Result;
+use devart_snapshot::Folder;
+use serde::{Deserialize, Serialize};
+
+use super::Turn;
+use crate::attempt::Outcome;
+use crate::checkout::{Change, GitFailed, Stage};
+use crate::directory::OWN_FOLDER;
+use crate::scripts::Run;
+use crate::{output, secrets, summary};
+
+/// The API's limits.
+const TITLE_CHARACTERS: usize = 200;
+const MESSAGE_CHARACTERS: usize = 5000;
+const LEFT_OUT_PATHS: usize = 100;
+/// The output file that devart posts if the turn ends without a change.
+const REPLY_FILE: &str = "proposal.reply";
+
+/// A change on its way to a proposal.
+pub struct Draft {
+    pub change: Change,
+    pub text: Text,
+    pub repairs: Repairs,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Text {
+    pub summary: String,
+    /// False if the summary says nothing about the change of an earlier turn.
+    pub replaces_body: bool,
+    pub commit_message: Option<String>,
+    pub pull_request_title: Option<String>,
+    pub left_out: Vec<String>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct Repairs {
+    pub count: u32,
+    pub paths: BTreeSet<String>,
+    /// The verification of the commit without the change.
+    pub parent_runs: Option<Vec<Run>>,
+}
+
+impl Turn<'_, '_> {
+    /// Completes the turn if there is nothing to propose.
+    pub(super) async fn collect(&mut self, summary: String) -> Result<Draft, Outcome> {
+        let change = self.read_change().await?;
+        let stranded = self.repository.text("stranded")?;
+        if let Some(path) = self.repository.text("submodules")?.lines().next() {
+            return Err(self.refuse(&format!("it edits files in the submodule {path:?}")));
+        } else if !stranded.is_empty() {
+            return Err(self.refuse(&format!(
+                "it is not in the working tree, but in a stash or on another branch ({stranded})"
+            )));
+        }
+        let text = self.read_text(summary)?;
+        if !self.is_empty(&change, &text) {
+            return Ok(Draft {
+                change,
+                text,
+                repairs: Repairs::default(),
+            });
+        }
+        self.attempt
+            .log("git sees no change, so nothing is proposed")
+            .await;
+        if self.attempt.program.has_preset {
+            self.store(REPLY_FILE, text.summary.as_bytes()).await?;
+        }
+        Err(Outcome::Completed(text.summary))
+    }
+
+    pub(super) async fn read_change(&mut self) -> Result<Change, Outcome> {
+        if let Err(error) = self.repository.run(self.shell, Stage::Collect).await {
+            return Err(match error.downcast_ref() {
+                // Such as a nested repository without a commit, which a retry would create again.
+                Some(GitFailed(cause)) if cause.contains("adding files failed") => {
+                    self.refuse(cause)
+                }
+                _ => error.into(),
+            });
+        }
+        let change = Change::read(self.repository)?;
+        match change.find_secret(&self.shell.secrets) {
+            Some(path) => Err(self.refuse(&format!(
+                "{path:?} contains a token of the task or the value of a --secret"
+            ))),
+            None => Ok(change),
+        }
+    }
+
+    /// A merge counts only if the agent of this turn or an earlier one has worked on it.
+    fn is_empty(&self, change: &Change, text: &Text) -> bool {
+        let (repository, checkout) = (self.repository, self.repository.checkout);
+        let is_retitled =
+            checkout.pull_request_title.is_some() && text.pull_request_title.is_some();
+        if checkout.merge_commit.is_none() {
+            return change.files.is_empty() && !is_retitled;
+        }
+        let is_resolved = repository.has("earlier.patch")
+            && !repository.has("unapplied")
+            && !repository.has("merge-conflicts");
+        repository.has("untouched") && text.commit_message.is_none() && !is_resolved && !is_retitled
+    }
+
+    fn read_text(&self, summary: String) -> Result<Text> {
+        let repository = self.repository;
+        let masked = |bytes: &[u8]| output::readable(bytes, &self.shell.secrets);
+        let mut title = Vec::new();
+        if let Ok(file) = Folder::open(&self.shell.directory.join("work"))?
+            .read(format!("{OWN_FOLDER}/title.txt"))
+        {
+            file.take(1 << 16).read_to_end(&mut title)?;
+        }
+        let message = masked(repository.text("message")?.trim().as_bytes());
+        let left_out = masked(repository.text("left-out")?.as_bytes());
+        let only_replies = repository.has("untouched") && summary::has_reply(&summary);
+        Ok(Text {
+            replaces_body: !only_replies && !summary.trim().is_empty(),
+            summary,
+            commit_message: Some(format!("{message:.MESSAGE_CHARACTERS$}"))
+                .filter(|it| !it.is_empty()),
+            pull_request_title: first_line(&masked(&title))
+                .filter(|it| Some(it) != repository.checkout.pull_request_title.as_ref()),
+            left_out: left_out
+                .lines()
+                .take(LEFT_OUT_PATHS)
+                .map(str::to_owned)
+                .collect(),
+        })
+    }
+
+    pub(super) fn check(&self, change: &Change) -> Result<(), Outcome> {
+        change
+            .check(self.repository.checkout)
+            .map_err(|cause| self.refuse(&cause.to_string()))
+    }
+
+    fn refuse(&self, cause: &str) -> Outcome {
+        let (id, cause) = (
+            self.attempt.lease.task_id,
+            secrets::masked(cause, &self.shell.secrets),
+        );
+        Outcome::FailedPermanently(format!(
+            "the change cannot be proposed: {cause}. `devart task download {id}` gets its files"
+        ))
+    }
+}
+
+/// The first line that is not empty, as a title.
+pub fn first_line(text: &str) -> Option<String> {
+    let is_invisible =
+        |it: char| it.is_control() || matches!(it, '\u{feff}' | '\u{2028}' | '\u{2029}');
+    let mut lines = text.lines().map(|it| it.replace(is_invisible, " "));
+    let line = lines.find(|it| !it.trim().is_empty())?;
+    Some(format!("{:.TITLE_CHARACTERS$}", line.trim()))
+}

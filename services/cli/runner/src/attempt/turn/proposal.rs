@@ -1,0 +1,62 @@
+//! The request that proposes a change.
+
+use anyhow::Result;
+use serde_json::json;
+
+use super::draft::first_line;
+use super::{Draft, Turn};
+use crate::attempt::Outcome;
+use crate::checkout::BLOBS_FILE;
+use crate::scripts::Run;
+use crate::summary;
+
+/// The API's limit.
+const REPAIRED_PATHS: usize = 500;
+
+impl Turn<'_, '_> {
+    /// `runs` are those of the draft's verification. The database decides whether it has passed.
+    pub(super) async fn propose(&self, draft: Draft, runs: &[Run]) -> Result<Outcome> {
+        let (
+            checkout,
+            Draft {
+                change,
+                text,
+                repairs,
+            },
+        ) = (self.repository.checkout, draft);
+        self.store(BLOBS_FILE, &change.blobs.unwrap_or_default())
+            .await?;
+        let subject = text.commit_message.as_deref().and_then(first_line);
+        let mut request = json!({
+            "parent": checkout.commit,
+            "tree": change.tree,
+            "files": change.files,
+            "title": subject.as_ref().or(text.pull_request_title.as_ref()),
+            "body": text.summary,
+        });
+        if !checkout.accepts_verification {
+            return Ok(Outcome::Proposed(request));
+        }
+        request["replaces_body"] = json!(text.replaces_body);
+        request["commit_message"] = json!(text.commit_message);
+        request["pull_request_title"] = json!(text.pull_request_title);
+        request["left_out"] = json!(text.left_out);
+        request["merge_commit"] = json!(checkout.merge_commit);
+        // A script's output is often a log, which nobody meant to post.
+        if self.attempt.program.has_preset && !summary::has_reply(&text.summary) {
+            request["reply"] = json!(text.summary);
+        }
+        if self.verifies {
+            request["verification"] = json!({
+                "tree": change.tree,
+                "commands": runs,
+                "parent_commands": repairs.parent_runs,
+                "repairs": repairs.count,
+                "repaired_paths": Vec::from_iter(repairs.paths.iter().take(REPAIRED_PATHS)),
+            });
+        } else if self.attempt.sandbox.is_none() {
+            request["verification"] = json!({"skipped": "no_sandbox"});
+        }
+        Ok(Outcome::Proposed(request))
+    }
+}

@@ -1,0 +1,105 @@
+# shellcheck shell=sh disable=SC2030,SC2031
+# The stages that find the command's change. This file follows git.sh, and $1 names a stage of either.
+
+staged() { commands_git ls-files --stage 2>/dev/null | sort; }
+
+ignored() { git ls-files --others --ignored --exclude-standard --directory | sort; }
+
+# Lists the command's ignored files, except for caches. A folder with many files is one entry.
+left_out() {
+    caches="(^|/)($OWN_FOLDER|__pycache__|[.][^/]*cache[^/]*)/"
+    ignored | comm -13 "$GIT_DIR/ignored-before" - | grep -Ev "$caches" | head -n 100 |
+        while IFS= read -r path; do
+            [ -d "./$path" ] || { printf '%s\n' "$path" && continue; }
+            find "./$path" ! -type d 2>/dev/null | cut -c3- | grep -Ev "$caches" | head -n 6 >"$GIT_DIR/raw"
+            if [ "$(wc -l <"$GIT_DIR/raw")" -lt 6 ]; then cat "$GIT_DIR/raw"; else printf '%s\n' "$path"; fi
+        done | sort -u
+}
+
+# Follows the scripts, whose new files are ignored from now on, except for lock files. The command
+# may add source files to their folders, so only environments and caches are ignored as a whole.
+begin() {
+    ignore() { tee -a "$GIT_DIR/info/exclude" >>.git/info/exclude; }
+    snapshot "$(carried)" --update >/dev/null
+    environments | ignore
+    for name in Cargo.lock Gemfile.lock Package.resolved Pipfile.lock bun.lock bun.lockb \
+        composer.lock deno.lock flake.lock go.sum go.work.sum gradle.lockfile mix.lock \
+        npm-shrinkwrap.json package-lock.json packages.lock.json pdm.lock pixi.lock pnpm-lock.yaml \
+        poetry.lock pubspec.lock uv.lock yarn.lock; do
+        set -- "$@" ":(glob)**/$name"
+    done
+    git ls-files -z --others --exclude-standard -- "$@" ':(exclude,glob)**/vendor/**' |
+        git update-index -z --add --stdin
+    git ls-files --others --exclude-standard --directory --no-empty-directory >"$GIT_DIR/made"
+    untracked '' | ignore
+    git write-tree >"$GIT_DIR/before"
+    altered "$(cat "$GIT_DIR/before")"
+    staged >"$GIT_DIR/staged-before"
+    ignored >"$GIT_DIR/ignored-before"
+    edited_submodules | sort >"$GIT_DIR/submodules-before"
+}
+
+# Prints the tree $1 without those changes of the scripts that the command has staged or committed,
+# so that they count as its own.
+without_staged() (
+    export GIT_INDEX_FILE="$GIT_DIR/overlay"
+    git read-tree "$1" &&
+        awk -F '\t' 'FILENAME == ARGV[1] { staged[$2]; next } $2 in staged' \
+            "$GIT_DIR/staged" "$GIT_DIR/altered" | git update-index --index-info &&
+        git write-tree
+)
+
+# Writes the files from which the tree $1 is proposed. The patch is relative to the branch's head even
+# after a merge, so that a later turn can combine it with a user's push.
+describe() {
+    echo "$1" >"$GIT_DIR/tree"
+    changes() { git diff-tree -r --no-renames --ignore-submodules=none "$@"; }
+    {
+        [ -z "$MERGE" ] || echo "Merges: $MERGE"
+        changes -p --binary --full-index "$COMMIT" "$1"
+    } >"$GIT_DIR/proposal.patch"
+    changes -z "${MERGE:-$COMMIT}" "$1" >"$GIT_DIR/files"
+    changes "${MERGE:-$COMMIT}" "$1" |
+        sed -nE 's/^:[0-7]+ 1[02][0-7]+ [0-9a-f]+ ([0-9a-f]+) .*/\1/p' | sort -u >"$GIT_DIR/raw"
+    git cat-file --batch-check='%(objectname) %(objectsize)' <"$GIT_DIR/raw" >"$GIT_DIR/sizes"
+    git cat-file --batch <"$GIT_DIR/raw" >"$GIT_DIR/proposal.blobs"
+}
+
+# Describes the change that an earlier attempt has stored.
+recollect() {
+    keep_objects_private
+    tree=$(patched "$COMMIT" "$GIT_DIR/stored.patch")
+    describe "$tree"
+}
+
+collect() {
+    keep_objects_private
+    carried=$(carried)
+    read -r before <"$GIT_DIR/before"
+    environments >>"$GIT_DIR/info/exclude"
+    snapshot "$before" --all >/dev/null
+    # An ignored file counts after `git add --force`.
+    commands_git ls-files -z --cached --ignored --exclude-standard 2>/dev/null |
+        git update-index -z --add --remove --stdin
+    after=$(git write-tree)
+    staged | comm -13 "$GIT_DIR/staged-before" - >"$GIT_DIR/staged"
+    before=$(without_staged "$before")
+    tree=$(overlay "$carried" "$before" "$after")
+    describe "$tree"
+    rm -f "$GIT_DIR/untouched" "$GIT_DIR/stranded"
+    [ "$before" != "$after" ] || touch "$GIT_DIR/untouched"
+    left_out >"$GIT_DIR/left-out"
+    commands_git log --reverse --no-merges --no-show-signature --no-notes --format=%B HEAD "^$(start)" \
+        ${BASE_COMMIT:+"^$BASE_COMMIT"} -- >"$GIT_DIR/message" 2>/dev/null || true
+    edited_submodules | sort | comm -23 - "$GIT_DIR/submodules-before" >"$GIT_DIR/submodules"
+    ignored | grep -v __pycache__ |
+        sed -n '1,20s/^/devart: not proposed, because it is ignored or from --setup: /p'
+    git diff-tree -r --no-renames --name-only "$tree" "$after" |
+        sed -n '1,20s/^/devart: not proposed, because the command neither changed nor staged it: /p'
+    if [ "$before" = "$after" ]; then
+        git for-each-ref --format='^%(objectname)' |
+            commands_git rev-list -1 --all ^HEAD "^$COMMIT" --stdin >"$GIT_DIR/stranded" 2>/dev/null || true
+    fi
+}
+
+"$@"

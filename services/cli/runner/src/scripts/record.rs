@@ -1,0 +1,64 @@
+//! The record of a script that has run, for the verification of a change.
+
+use serde::{Deserialize, Serialize};
+
+use super::indented;
+use crate::output;
+use crate::shell::Ended;
+
+/// The room for the outputs of all scripts, and of one.
+const ALL_OUTPUT_BYTES: usize = 160_000;
+const OUTPUT_BYTES: usize = 16_000;
+
+#[derive(Serialize, Deserialize)]
+pub struct Run {
+    stage: String,
+    name: String,
+    command: String,
+    pub exit_code: Option<i32>,
+    /// Why it failed whatever its exit code. No later script runs.
+    pub problem: Option<String>,
+    seconds: f64,
+    output: String,
+}
+
+impl Run {
+    /// `key` is `setup`, `--setup`, `services` or `verify.NAME`. `count` scripts share the record.
+    pub fn new(key: &str, command: &str, ended: &Ended, count: usize) -> Self {
+        let (stage, name) = key
+            .split_once('.')
+            .unwrap_or((key.trim_start_matches('-'), key));
+        let refusal = ended.refusal.as_deref().unwrap_or_default();
+        let output = [&ended.printed.result, &ended.printed.errors, refusal].join("\n");
+        Self {
+            stage: stage.to_owned(),
+            name: name.to_owned(),
+            command: command.to_owned(),
+            exit_code: ended.status.as_ref().ok().and_then(|it| it.code()),
+            problem: match &ended.status {
+                Ok(status) => status.code().is_none().then(|| status.to_string()),
+                Err(timeout) => Some(timeout.clone()),
+            },
+            seconds: ended.duration.as_millis() as f64 / 1000.0,
+            output: output::end_of(
+                output.trim_matches('\n'),
+                OUTPUT_BYTES.min(ALL_OUTPUT_BYTES / count),
+            ),
+        }
+    }
+
+    pub fn has_passed(&self) -> bool {
+        self.exit_code == Some(0) && self.problem.is_none()
+    }
+
+    /// The result, for the agent.
+    pub fn report(&self) -> String {
+        let name = &self.name;
+        if self.has_passed() {
+            return format!("{name} passed.\n");
+        }
+        let code = format!("exit code {}", self.exit_code.unwrap_or_default());
+        let cause = self.problem.as_ref().unwrap_or(&code);
+        format!("{name} failed ({cause}):\n\n{}\n", indented(&self.output))
+    }
+}
