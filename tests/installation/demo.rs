@@ -50,6 +50,11 @@ async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -
             clone.up("")?;
         }
         let told = clone.must("devart demo")?;
+        let verified = match cfg!(no_namespaces) {
+            true => "the change is not verified",
+            false => "After the agent's repair, they passed",
+        };
+        ensure!(told.contains(verified), "{told}");
         let mut rest = told.as_str();
         let mut expected = vec![
             "a supervisor approves send_email",

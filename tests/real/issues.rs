@@ -1,9 +1,10 @@
-//! Codex works on an issue, in the runner's sandbox.
+//! Codex and opencode work on an issue, in the runner's sandbox.
 
 use std::time::Duration;
 
 use anyhow::Result;
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use super::coding_agents::{CODEX, install};
 use crate::runner::issues::Team;
@@ -19,14 +20,79 @@ fn call(script: &str) -> String {
     )
 }
 
-async fn publish(team: &Team, number: i32) -> Result<Value> {
+async fn finished(team: &Team, number: i32) -> Uuid {
     let id = team.task(number).await;
-    within(Duration::from_secs(240), "Codex has finished", async || {
-        let status = queue::status(&team.world.db.owner, id).await.ok()?;
-        (!["TODO", "IN_PROGRESS"].contains(&&*status)).then_some(())
-    })
+    within(
+        Duration::from_secs(240),
+        "the agent has finished",
+        async || {
+            let status = queue::status(&team.world.db.owner, id).await.ok()?;
+            (!["TODO", "IN_PROGRESS"].contains(&&*status)).then_some(())
+        },
+    )
     .await;
-    team.publish(id).await
+    id
+}
+
+async fn publish(team: &Team, number: i32) -> Result<Value> {
+    team.publish(finished(team, number).await).await
+}
+
+/// The agent leaves its new file ignored. The failed test prints the call that repairs that.
+async fn repairs_its_change(preset: &str, call: fn(&str) -> String) -> Result<()> {
+    let path = super::sandboxed_agents::path().await?;
+    let team = Team::start().await?;
+    add_model(&team.world.db.owner, "smart", json!({})).await?;
+    let files = json!({
+        ".github/devart.yml": "verify:\n  tests: sh code || { cat advice; exit 1; }\n",
+        ".gitignore": "lib/\n", "code": "true\n",
+        "advice": call("git add -f lib && git commit -q --amend --no-edit && echo now-$(ls lib)"),
+    });
+    team.push("main", files).await?;
+    let mut runner = team.world.command(&["--preset", preset, "--sandbox"])?;
+    let _runner = runner.env("PATH", path).spawn()?;
+    team.label(&call(
+        "mkdir lib; touch lib/util; echo cat lib/util | tee code; git commit -qam 'fix: util'",
+    ))
+    .await?;
+    let id = finished(&team, 1).await;
+    let proposal = team.proposal(id).await?;
+    let verification = &proposal["verification"];
+    assert_eq!(
+        verification["status"],
+        "passed",
+        "{:?}",
+        team.world.log(id).await?
+    );
+    assert_eq!(verification["repairs"], 1);
+    assert_eq!(verification["repaired_paths"], json!(["lib/util"]));
+    assert_eq!(proposal["title"], "fix: util");
+    let body = proposal["body"].as_str().unwrap_or_default();
+    assert!(
+        body.starts_with("The tool returned") && body.contains("now-util"),
+        "{body}"
+    );
+    team.publish(id).await?;
+    assert_eq!(verification["tree"], team.git("rev-parse BRANCH^{tree}")?);
+    Ok(())
+}
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn codex_repairs_a_failed_verification() -> Result<()> {
+    repairs_its_change("codex", call).await
+}
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn opencode_repairs_a_failed_verification() -> Result<()> {
+    let call = |script: &str| {
+        format!(
+            "Please:\n\ncall bash {}\n",
+            json!({"command": script, "description": "Edit"})
+        )
+    };
+    repairs_its_change("opencode", call).await
 }
 
 #[tokio::test]

@@ -160,7 +160,7 @@ impl Trial {
 }
 
 /// A `PATH` with the programs, and with the ripgrep that Codex ships.
-async fn path() -> Result<String> {
+pub async fn path() -> Result<String> {
     let claude = install("claude", CLAUDE).await?;
     let gemini = install("gemini", GEMINI).await?;
     let codex = install("codex", CODEX).await?;

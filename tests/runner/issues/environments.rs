@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{Team, assert_has};
 
-async fn team_with(file: Value) -> Result<Team> {
+pub async fn team_with(file: Value) -> Result<Team> {
     let team = Team::start().await?;
     team.push("main", json!({".github/devart.yml": file.to_string()}))
         .await?;

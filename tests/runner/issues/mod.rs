@@ -3,7 +3,10 @@
 mod checkouts;
 mod crashes;
 mod environments;
+mod merges;
+mod texts;
 mod turns;
+mod verification;
 
 use anyhow::{Context, Result};
 use devart_mocks::github::StandIn;
@@ -89,7 +92,7 @@ impl Team {
         Ok(webhook["payload"].take())
     }
 
-    async fn push(&self, branch: &str, files: Value) -> Result<Value> {
+    pub async fn push(&self, branch: &str, files: Value) -> Result<Value> {
         self.act(json!({"action": "push", "branch": branch, "files": files}))
             .await
     }
@@ -146,6 +149,19 @@ impl Team {
             .bind(id)
             .fetch_one(&self.world.db.owner)
             .await?)
+    }
+
+    /// Waits until the task's proposal is in the inbox, and returns it.
+    pub async fn proposal(&self, id: Uuid) -> Result<Value> {
+        let query = "select id from devart_private.proposals where approval_id = $1";
+        let query = sqlx::query_scalar(query).bind(self.approval(id).await?);
+        let proposal: Uuid = query.fetch_one(&self.world.db.owner).await?;
+        Ok(self
+            .world
+            .admin
+            .get(&format!("/api/proposals/{proposal}"))
+            .await?
+            .expect(200))
     }
 
     /// Approves the task's proposal, and returns the task's result.
