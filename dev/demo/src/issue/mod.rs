@@ -1,4 +1,4 @@
-//! A labelled issue becomes a diff in the inbox, through the real runner and a scripted agent.
+//! A labelled issue becomes a verified diff in the inbox, through the real runner and a scripted agent.
 
 use std::time::{Duration, Instant};
 
@@ -6,6 +6,7 @@ use anyhow::{Context, Result, ensure};
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
 use devart_operator::api::Api;
+use devart_stack::setup::has_namespaces;
 use rand::RngExt;
 use serde_json::json;
 use sqlx::PgConnection;
@@ -25,6 +26,7 @@ const CODE: &str = r#"def greet(name: str) -> str:
     """Returns the greeting for the shop's home page."""
     return f"Hello, {name}!"
 "#;
+const REPOSITORY_FILE: &str = "verify:\n  tests: python3 -m unittest\n";
 const TIMEOUT: Duration = Duration::from_secs(90);
 
 #[derive(sqlx::FromRow)]
@@ -68,6 +70,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     let proposed = await_proposal(database, number, &mut runner).await;
     runner.stop().await;
     let id = proposed?;
+    steps.say(&verification(database, id).await?);
     steps.say(&format!(
         "the agent has proposed a change: devart task diff {id}"
     ));
@@ -91,7 +94,8 @@ async fn open_issue(github: &MockGithub, number: i32) -> Result<()> {
     let issues = seen.as_object().into_iter().flatten();
     let names = Vec::from_iter(issues.filter(|it| it.1["issue"].is_object()).map(|it| it.0));
     if !names.iter().any(|it| it.starts_with(REPOSITORY)) {
-        let push = json!({"action": "push", "repository": REPOSITORY, "files": {"greet.py": CODE}});
+        let files = json!({"greet.py": CODE, ".github/devart.yml": REPOSITORY_FILE});
+        let push = json!({"action": "push", "repository": REPOSITORY, "files": files});
         github.post("_actions", &push).await?;
     }
     if !names.contains(&&format!("{REPOSITORY}#{number}")) {
@@ -115,18 +119,33 @@ async fn label(github: &MockGithub, number: i32) -> Result<Delivery> {
     })
 }
 
-/// The script ignores its prompt, so it needs no sandbox, and works without user namespaces.
+async fn verification(database: &mut PgConnection, task_id: Uuid) -> Result<String> {
+    let query = "select v ->> 'status', coalesce((v ->> 'repairs')::int, 0)
+        from devart_private.verification_of((devart_private.last_proposal($1)).id) v";
+    let (status, repairs): (String, i32) = sqlx::query_as(query)
+        .bind(task_id)
+        .fetch_one(database)
+        .await?;
+    Ok(match (status.as_str(), repairs) {
+        ("not_verified", _) => "the change is not verified, which needs a sandbox".to_owned(),
+        (_, 0) => format!("devart ran the tests, and they {status}"),
+        _ => format!(
+            "devart ran the tests, and they failed. After the agent's repair, they {status}"
+        ),
+    })
+}
+
+/// The script ignores its prompt, so it is safe on a machine without user namespaces too.
 async fn start_runner(layout: &Layout, api: &Api, steps: &Steps) -> Result<ExampleAgent> {
     let agent = registered::register(api, "demo-coder", CAPABILITY, steps).await?;
     let mut command = Command::new(std::env::current_exe()?.with_file_name("devart"));
+    let flags = match has_namespaces() {
+        true => ["--sandbox", "--cache-size=0"],
+        false => ["--allow-untrusted", "--env=SKIP_BUG=1"],
+    };
     command
-        .args([
-            "agent",
-            "run",
-            "--capability",
-            CAPABILITY,
-            "--allow-untrusted",
-        ])
+        .args(["agent", "run", "--capability", CAPABILITY])
+        .args(flags)
         .args(["--", "sh", "-ec", include_str!("agent.sh")]);
     ExampleAgent::spawn(layout, api, &agent, command, &[]).context("starting the runner")
 }

@@ -35,7 +35,8 @@ pub fn record(layout: &Layout) -> Result<((), String)> {
     Ok(((), summary))
 }
 
-fn has_namespaces() -> bool {
+/// Whether bubblewrap can create a sandbox here.
+pub fn has_namespaces() -> bool {
     Command::new("bwrap")
         .args([
             "--unshare-all",

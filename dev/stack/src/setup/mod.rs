@@ -32,6 +32,7 @@ use devart_common::progress::stage;
 
 use crate::lock;
 pub use compile::Changed;
+pub use lacking::has_namespaces;
 pub use tools::Tools;
 
 /// Runs the stages, with cargo in the background. Starts no server. Returns what changed, so that
