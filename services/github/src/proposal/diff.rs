@@ -1,5 +1,7 @@
 //! Derives the diff that an approver reads. It ignores `.gitattributes`, which could hide a file.
 
+mod renames;
+
 use std::time::{Duration, Instant};
 
 use futures::future::try_join_all;
@@ -31,6 +33,9 @@ pub struct DiffFile {
     deletions: usize,
     patch: Option<String>,
     omitted: Option<&'static str>,
+    blob: Option<String>,
+    was_binary: bool,
+    is_not_utf8: bool,
 }
 
 pub async fn derive(
@@ -39,7 +44,8 @@ pub async fn derive(
 ) -> Result<Vec<DiffFile>, Refusal> {
     lfs::refuse_tracked(remote, verified).await?;
     let mut files = Vec::new();
-    for batch in pair_renames(&verified.changes).chunks(CONCURRENT_READS) {
+    let pairs = renames::pair(remote, &verified.changes).await?;
+    for batch in pairs.chunks(CONCURRENT_READS) {
         files
             .extend(try_join_all(batch.iter().map(|(from, to)| describe(remote, from, to))).await?);
         if files
@@ -55,20 +61,6 @@ pub async fn derive(
         }
     }
     Ok(files)
-}
-
-/// Pairs each change with its source: a deleted file with the same content, or else itself.
-fn pair_renames<'a>(changes: &'a [Change<'a>]) -> Vec<(&'a Change<'a>, &'a Change<'a>)> {
-    let (mut deleted, kept): (Vec<_>, Vec<_>) = changes.iter().partition(|it| it.new.is_none());
-    let mut pairs = Vec::new();
-    for change in kept {
-        let source = deleted.iter().position(|it| it.old == change.new);
-        let source = source.filter(|_| change.old.is_none() && !change.content.is_empty());
-        pairs.push((source.map_or(change, |it| deleted.remove(it)), change));
-    }
-    pairs.extend(deleted.into_iter().map(|it| (it, it)));
-    pairs.sort_by_key(|(_, to)| to.path);
-    pairs
 }
 
 async fn describe(
@@ -90,6 +82,7 @@ async fn describe(
         old_mode: old.map(|it| it.mode.clone()),
         mode: new.map(|it| it.mode.clone()),
         size: new.or(old).map_or(0, |it| it.size),
+        blob: new.map(|it| it.id.clone()),
         ..DiffFile::default()
     };
     let before = match old {
@@ -107,13 +100,16 @@ async fn describe(
     };
     lfs::refuse_pointer(to.path, &before)?;
     let after = to.content.to_vec();
-    let compared =
-        tokio::task::spawn_blocking(move || file.compare(&decoded(before), &decoded(after))).await;
+    let compared = tokio::task::spawn_blocking(move || file.compare(before, after)).await;
     compared.map_err(|error| Refusal::invalid(format!("Cannot compare {:?}: {error}", to.path)))
 }
 
 impl DiffFile {
-    fn compare(mut self, before: &[u8], after: &[u8]) -> Self {
+    fn compare(mut self, before: Vec<u8>, after: Vec<u8>) -> Self {
+        let [was_utf8, is_utf8] = [&before, &after].map(|it| str::from_utf8(it).is_ok());
+        let (before, after) = (&decoded(before), &decoded(after));
+        self.was_binary = is_binary(before) && !is_binary(after) && self.mode.is_some();
+        self.is_not_utf8 = !(is_binary(after) || is_utf8 && (was_utf8 || is_binary(before)));
         let (old, new) = (text_lines(before), text_lines(after));
         let deadline = Some(Instant::now() + DIFF_TIMEOUT);
         let operations = capture_diff_slices_deadline(Algorithm::Myers, &old, &new, deadline);

@@ -191,6 +191,48 @@ async fn unusual_files_are_published_exactly_and_no_text_is_hidden() -> Result<(
     Ok(())
 }
 
+#[tokio::test]
+async fn a_moved_file_shows_its_edit_and_other_encodings_are_marked() -> Result<()> {
+    let work = Work::create().await?;
+    let lines = |from: u32| String::from_iter((from..from + 300).map(|it| format!("{it}\n")));
+    work.merge_files(&[
+        ("alike", "100644", lines(1100).as_bytes()),
+        ("old", "100644", lines(1000).as_bytes()),
+        ("image", "100644", b"\x89PNG\0\0\x01\xff"),
+    ])
+    .await?;
+    let edited = lines(1000).replace("1150", "edit");
+    let diff = work
+        .merge_files(&[
+            ("alike", "0", b""),
+            ("old", "0", b""),
+            ("new", "100755", edited.as_bytes()),
+            ("other", "100644", lines(1260).as_bytes()),
+            ("latin1", "100644", b"caf\xe9\n"),
+        ])
+        .await?;
+    let keys = [
+        "previous_path",
+        "additions",
+        "deletions",
+        "is_not_utf8",
+        "was_binary",
+    ];
+    let facts = |file: &Value| Value::from_iter(keys.map(|it| file[it].clone()));
+    assert_eq!(facts(&diff["new"]), json!(["old", 1, 1, false, false]));
+    assert_eq!(facts(&diff["other"]), json!([null, 300, 0, false, false]));
+    assert_eq!(facts(&diff["latin1"]), json!([null, 1, 0, true, false]));
+    assert_eq!(diff["new"]["blob"], work.git(&["rev-parse", "main:new"])?);
+    let turn = work.new_issue().await?;
+    let text = work.edit(&turn, &[("image", "100644", b"text\n")])?;
+    let proposal = work.publish(&turn, &text).await?;
+    assert_eq!(
+        facts(&proposal["files"][0]),
+        json!([null, 1, 0, false, true])
+    );
+    Ok(())
+}
+
 /// Publishes text files, and returns the number of writes to GitHub.
 async fn writes_for(count: usize, lines: usize) -> Result<usize> {
     let work = Work::create().await?;
