@@ -65,6 +65,20 @@ test("a replayed change is proposed without the folder's git configuration", asy
   assert.ok(!existsSync(`${origin}/ran`));
 });
 
+test("a new title is proposed without a change", async (t) => {
+  const { create, run, origin, source, proposals } = await repository(t);
+  await create();
+  await run(async (task) => {
+    const folder = await task.workspace({ setup: (it) => task.checkout(it) });
+    await task.propose(folder, { pullRequestTitle: "No pull request" });
+    source.pull_request_title = "Old";
+    await task.propose(folder, { pullRequestTitle: "Old" });
+    await task.propose(folder, { pullRequestTitle: "New", replacesBody: true });
+  });
+  const sent = proposals.map((it) => [it.tree, it.files, it.replaces_body, it.pull_request_title]);
+  assert.deepEqual(sent, [[sh(origin, "git write-tree"), [], true, "New"]]);
+});
+
 test("forced files are proposed, from an earlier turn and from an earlier attempt", async (t) => {
   const { create, run, origin, source, proposals } = await repository(t);
   const text = `${sh(origin, "echo 1 >earlier.log; git add -f earlier.log; git diff --cached --full-index")}\n`;

@@ -108,6 +108,19 @@ def test_a_proposal_has_the_tree_that_git_computes(repo: Repository) -> None:
     assert "dva_key" not in (folder / ".git/config").read_text()
 
 
+def test_a_new_title_is_proposed_without_a_change(repo: Repository) -> None:
+    task, folder = repo.edited("true")
+    repo.client.propose(task, folder, pull_request_title="No pull request")
+    repo.source["pull_request_title"] = "Old"
+    repo.client.propose(task, folder, pull_request_title="Old")
+    repo.script("proposal", json_answer(id="1", state="inspecting", error=None))
+    with pytest.raises(TaskWaits):
+        repo.client.propose(task, folder, replaces_body=True, pull_request_title="New")
+    [sent] = repo.asked("proposal")
+    assert (sent["files"], sent["replaces_body"], sent["pull_request_title"]) == ([], True, "New")
+    assert sent["tree"] == sh(folder, "git write-tree")
+
+
 def test_the_folders_git_configuration_is_not_used(repo: Repository, tmp_path: Path) -> None:
     repo.push("git init -q lib; git -C lib commit -q --allow-empty -m lib")
     task, folder = repo.edited(

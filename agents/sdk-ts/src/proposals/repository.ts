@@ -26,6 +26,13 @@ export interface ProposalOptions {
   title?: string;
   /** The summary for the approver and the pull request. */
   body?: string;
+  /**
+   * Whether `body` replaces the summary of an earlier turn's unpublished change. By default, it is
+   * appended if the files have changed.
+   */
+  replacesBody?: boolean;
+  /** Of the pull request, new or existing. A new title for an existing one is proposed even if no file has changed. */
+  pullRequestTitle?: string;
 }
 
 const COMMIT_MS = 20_000;
@@ -79,17 +86,23 @@ export class Repository {
     return result;
   }
 
-  async propose(folder: string, { title, body }: ProposalOptions): Promise<void> {
+  async propose(folder: string, { title, body, replacesBody, pullRequestTitle }: ProposalOptions): Promise<void> {
     const { lease } = this;
     await loadNode();
     this.#checkInHandler("propose");
     if (!lease.parallel.isIdle()) this.#refuse("call propose() after all tools and steps have finished");
     const root = fs.realpathSync(folder);
     const { baseline } = this.#checkouts.get(root) ?? this.#refuse(`call checkout() for ${root} before propose()`);
-    const change = await this.#withPrivateGit(root, (git) => this.#upload(git, baseline));
+    const change = await this.#withPrivateGit(root, (git) => this.#upload(git, baseline, pullRequestTitle));
     if (!change) return;
     await lease.workspace.complete();
-    const request = { ...change, title: title || undefined, body: body || undefined };
+    const request = {
+      ...change,
+      title: title || undefined,
+      body: body || undefined,
+      replaces_body: replacesBody || undefined,
+      pull_request_title: pullRequestTitle || undefined,
+    };
     const { error } = await lease.mayWait(() => lease.persist<{ error: string | null }>("proposal", request));
     if (error) lease.logger.warn(`the proposal of task ${lease.task.task_id} was refused: ${error}`);
     lease.leave("its proposal");
@@ -101,12 +114,15 @@ export class Repository {
     return work(new Git(this.lease, root, directory)).finally(remove);
   }
 
-  async #upload(git: Git, baseline: Baseline): Promise<Omit<Api["NewProposal"], "lease_token"> | undefined> {
-    const { commit: parent, is_turn, can_propose, max_files, max_bytes } = await this.#source();
+  async #upload(git: Git, baseline: Baseline, title?: string): Promise<Omit<Api["NewProposal"], "lease_token"> | undefined> {
+    const { commit: parent, is_turn, can_propose, max_files, max_bytes, pull_request_title } = await this.#source();
     if (!is_turn) this.#refuse("a review cannot propose changes: only a turn of an issue can");
     await prepare(git, parent, baseline);
     const tree = await writeTree(git, parent, baseline);
-    if (!tree) return undefined;
+    if (!tree) {
+      if (!can_propose || !title || !pull_request_title || title === pull_request_title) return undefined;
+      return { parent, tree: (await git.text("rev-parse", `${parent}^{tree}`)).trim(), files: [] };
+    }
     const patch = await readPatch(git, parent, tree);
     if (patch) await this.task.writeFile("proposal.patch", patch);
     const conflicts = this.#checkouts.get(git.folder)?.result.conflicts.join(", ");
@@ -122,7 +138,7 @@ export class Repository {
     return { parent, tree, files };
   }
 
-  async #source(): Promise<Api["Checkout"] & { commit: string }> {
+  async #source(): Promise<Api["Checkout"] & { commit: string; pull_request_title?: string | null }> {
     for (const deadline = performance.now() + COMMIT_MS; performance.now() < deadline; ) {
       const source = await this.lease.send<Api["Checkout"]>("checkout", {});
       if (source.commit) return { ...source, commit: source.commit };

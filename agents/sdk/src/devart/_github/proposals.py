@@ -109,6 +109,8 @@ class Proposals(Turns):
         *,
         title: str | None = None,
         body: str | None = None,
+        replaces_body: bool = False,
+        pull_request_title: str | None = None,
     ) -> None:
         """Propose the folder's changes as one commit, and end the attempt.
 
@@ -121,25 +123,30 @@ class Proposals(Turns):
             folder: the folder that this attempt passed to `checkout`.
             title: of the commit and a new pull request, up to 200 characters.
             body: the summary for the approver and the pull request.
+            replaces_body: whether `body` replaces the summary of an earlier turn's unpublished
+                change. By default, it is appended if the files have changed.
+            pull_request_title: of the pull request, new or existing. A new title for an existing
+                one is proposed even if no file has changed.
 
         Raises:
             TaskWaits: devart has the proposal. Let it propagate.
             TaskFailed: the change is over the limits or has conflict markers, or a tool runs.
         """
         root, attempt = Path(folder).resolve(), task.attempt_state
-        texts = {"title": title, "body": body}
+        texts = {"title": title, "body": body, "pull_request_title": pull_request_title}
         texts = {name: arguments.text(name, it) for name, it in texts.items() if it}
+        flags = {"replaces_body": True} if arguments.flag("replaces_body", replaces_body) else {}
         if attempt.interruption:
             raise attempt.interruption
         if attempt.enclosing() or attempt.running:
             raise _refusal(task, "call propose() in the handler, after all tools and steps")
         if root not in _checkouts(task):
             raise _refusal(task, f"call checkout() for {root} before propose()")
-        if (change := self._upload_change(task, root)) is None:
+        if (change := self._upload_change(task, root, pull_request_title)) is None:
             return
         if recorder := recorder_of(task):
             recorder.complete(self)
-        request = {"lease_token": task.lease_token, **change, **texts}
+        request = {"lease_token": task.lease_token, **change, **texts, **flags}
         with _between_steps():
             path = f"/api/tasks/{task.id}/proposal"
             error = self._call("POST", path, request, read=lambda it: it["error"])
@@ -147,14 +154,18 @@ class Proposals(Turns):
             _log.warning("the proposal of task %s was refused: %s", task.id, error)
         _leave(task, "for its proposal")
 
-    def _upload_change(self, task: Task[Any], root: Path) -> dict[str, Any] | None:
+    def _upload_change(
+        self, task: Task[Any], root: Path, title: str | None
+    ) -> dict[str, Any] | None:
         source = self._checkout_source(task)
         if not source["is_turn"]:
             raise _refusal(task, "a review cannot propose changes: only a turn of an issue can")
         with self._private_git(task, root, source["commit"]) as git:
             change = Change(git, source["commit"], _baseline(task, root))
+            request = {"parent": change.parent, "tree": change.tree, "files": change.files}
             if not change.files:
-                return None
+                is_new_title = title and source.get("pull_request_title") not in (None, title)
+                return request if is_new_title and source["can_propose"] else None
             if patch := change.patch():
                 self.write_file("proposal.patch", patch, task=task)
                 if (paths := _checkouts(task)[root].conflicts) and b"\n+<<<<<<< ours" in patch:
@@ -165,7 +176,7 @@ class Proposals(Turns):
                 return None
             blobs = change.blobs(source["max_files"], source["max_bytes"])
         self.write_file("proposal.blobs", blobs, task=task)
-        return {"parent": change.parent, "tree": change.tree, "files": change.files}
+        return request
 
     def _note_setup(self, task: Task[Any], root: Path, commit: str, carried: set[bytes]) -> None:
         with self._private_git(task, root, commit) as git:
