@@ -62,6 +62,7 @@ nav:
       - guides/github.md
       - guides/issues.md
       - guides/repositories.md
+      - guides/reviewing-proposals.md
       - guides/slack.md
       - guides/telegram.md
       - guides/webhooks.md

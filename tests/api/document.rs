@@ -242,7 +242,7 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/tasks/{id}/checkout", "post"),
         ("/api/tasks/{id}/proposal", "post"),
         ("/api/tasks/{id}/issue", "get"),
-        ("/api/proposals/{id}", "get"),
+        ("/api/proposals/{id}", "get patch"),
         ("/api/github/rules", "get post"),
         ("/api/github/rules/{id}", "delete"),
     ] {

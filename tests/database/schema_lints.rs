@@ -110,7 +110,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.confirm_step devart.decide_approval devart.end_grant devart.request_grant
-         devart.approve_budget devart.trust_task",
+         devart.approve_budget devart.trust_task devart.edit_proposal",
         "refuses all but people who supervise; nobody may write decisions by hand",
     ),
     (

@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use devart_mocks::telegram::StandIn;
 use serde_json::json;
 
-use super::{button, connect, message};
+use super::{button, connect, link, message, sql};
 use crate::runner::issues::Team;
 use crate::support::github::topics;
 use crate::support::notify::CONSOLE;
@@ -20,7 +20,7 @@ async fn slack_and_telegram_link_to_the_diff_and_cannot_approve_it() -> Result<(
         json!([topics(), &["telegram.alert"]].concat()),
     )
     .await?;
-    let (slack, _notify) = connect(db).await?;
+    let (mut slack, _notify) = connect(db).await?;
     let variables = [
         ("TELEGRAM_API_URL", &*telegram.url()),
         ("API_PUBLIC_URL", CONSOLE),
@@ -47,5 +47,26 @@ async fn slack_and_telegram_link_to_the_diff_and_cannot_approve_it() -> Result<(
     })
     .await;
     assert!(!format!("{:?}", sent.buttons).contains("Approve"));
+    assert!(posted.to_string().contains("Not verified") && sent.text.contains("Not verified"));
+
+    // An edit closes both messages, and their buttons no longer decide anything.
+    let edit = "select devart.edit_proposal(id, digest, 'New') from devart_private.proposals";
+    sql(db, edit).await?;
+    let renewed = team.approval(team.task(1).await).await?;
+    for text in ["closed: ".to_owned(), renewed.to_string()] {
+        message(&slack, &text).await;
+        eventually(&text, async || {
+            let mut messages = telegram.messages().into_iter();
+            messages.find(|it| it.text.contains(&text))
+        })
+        .await;
+    }
+    link(db, &mut slack, "U1", db.person("supervisor").await?).await?;
+    let stale = button(&posted, "Reject").context("a button")?;
+    slack.click("U1", &stale).await?;
+    let dialog = eventually("a dialog", async || slack.seen().dialogs.pop()).await;
+    slack.submit("U1", &dialog, "No").await?;
+    eventually("a refusal", async || slack.seen().ephemeral.pop()).await;
+    assert_eq!(team.approval(team.task(1).await).await?, renewed);
     Ok(())
 }

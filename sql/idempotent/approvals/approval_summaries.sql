@@ -125,8 +125,9 @@ begin
         'is_from_outside', devart.approval_trust(p_approval) = 'external')
         || case
             when p_approval.detail ? 'proposal_id' then jsonb_build_object(
-                'summary', devart_private.full_summary(p_approval), 'is_whole', false,
-                'proposal_id', p_approval.detail -> 'proposal_id')
+                'summary', concat_ws(e'\n', p_approval.detail #>> '{proposal,verification_text}',
+                    devart_private.full_summary(p_approval)),
+                'is_whole', false, 'proposal_id', p_approval.detail -> 'proposal_id')
             when p_approval.action is not null then devart_private.action_in_words(p_approval)
                 || jsonb_build_object('replay_question', devart_private.replay_question(
                     p_approval, devart_private.shows_prompts(v_task.id) is true))
@@ -173,8 +174,9 @@ begin
         return null;
     elsif p_approval.detail ? 'proposal_id' then
         return (
-            select format('%s (+%s -%s)', t.title, p.arguments -> 'added_lines',
-                p.arguments -> 'deleted_lines')
+            select format('%s (+%s -%s%s)', t.title, p.arguments -> 'added_lines',
+                p.arguments -> 'deleted_lines', ', verification '
+                    || nullif(p_approval.detail #>> '{proposal,verification}', 'not_verified'))
             from devart_private.proposals p join devart.tasks t on t.id = p.task_id
             where p.id = (p_approval.detail ->> 'proposal_id')::uuid);
     end if;

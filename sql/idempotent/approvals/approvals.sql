@@ -154,6 +154,10 @@ begin
         return devart_private.delegate_vote(
             v_approval, decide_approval.delegate_to, decide_approval.comment);
     end if;
+    -- Only the review of a proposal needs the room that the table allows.
+    perform devart_private.refuse_argument('comment', 'must have at most 2000 characters', '23514')
+    where char_length(decide_approval.comment) > 2000
+      and v_approval.detail -> 'proposal_id' is null;
     v_vote := devart_private.vote_of_answer(v_approval, decide_approval.decision);
     if v_vote is null then
         perform devart_private.check_decision_of(

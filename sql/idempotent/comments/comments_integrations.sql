@@ -35,7 +35,10 @@ comment on function devart.propose_change is
     'proposal.blobs, in the format of git cat-file --batch, and its patch as proposal.patch.';
 comment on function devart.task_issue is
     'Returns the issue of a task with its pull request, turns and cost, or null.';
-comment on function devart.proposal is 'Returns a proposal with its diff.';
+comment on function devart.proposal is 'Returns a proposal with its diff and verification.';
+comment on function devart.edit_proposal is
+    'Edits the texts of a pending proposal that still has this digest, and returns it. A new '
+    'approval request replaces the old one, whose votes no longer count.';
 comment on function devart.webhook_deliveries is
     'Lists GitHub webhook deliveries, newest first, with the reason for any that started no work.';
 comment on function devart.redeliver_github is

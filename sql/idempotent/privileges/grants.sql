@@ -392,6 +392,7 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
     to authenticator;
 
 -- Issues and proposals
+grant execute on function devart.edit_proposal to authenticated;
 grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket
     to devart_agent;
 grant execute on function devart.task_issue, devart.proposal to authenticated;

@@ -26,7 +26,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_call devart.tool_calls;
 begin
-    select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id, p.arguments::text
+    select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id,
+        (p.arguments || jsonb_build_object('digest', p.digest,
+            'verified', devart_private.verification_of(p.id) ->> 'status' = 'passed'))::text
     into v_call.task_id, v_call.agent_id, v_call.attempt, v_call.retry_count, v_call.project_id,
         v_call.arguments
     from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = p_id;
@@ -37,6 +39,36 @@ begin
     v_call.digest := devart_private.tool_digest(v_call);
     return v_call;
 end
+$$;
+
+-- Whether a user must approve it, whatever the policies say. An edit alone never publishes.
+create or replace function devart_private.proposal_needs_approval(p_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (devart_private.rule_of_issue(i)).needs_approval is not false
+        or p.edited_by is not null
+        or devart_private.commands_to_verify(p.task_id) <> '{}'
+            and devart_private.verification_of(p.id) ->> 'status' <> 'passed'
+        or devart_private.restored_at(p.task_id) is not null
+        or devart_private.ends_in_doubt(p.task_id)
+    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i where p.id = p_id
+$$;
+
+-- What the inbox's rows and chat messages show. Every member of the project can read it.
+create or replace function devart_private.proposal_in_short(p_id uuid)
+returns jsonb language sql
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
+        'verification_text', devart_private.verification_in_words(v),
+        'files', jsonb_array_length(p.diff),
+        'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
+        'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
+        -- The caller may be the bridge, which sees no costs.
+        'cost_usd', devart_private.as_devart(
+            'select to_jsonb(c.total_usd) from devart.task_costs(($1 ->> 0)::uuid) c',
+            jsonb_build_array(p.task_id)))
+    from devart_private.proposals p, devart_private.verification_of(p.id) v where p.id = p_id
 $$;
 
 -- p_kind is approval or policies, as for tool_approval_request.
@@ -60,7 +92,8 @@ begin
             case when devart_private.ends_in_doubt(p_call.task_id)
                 then ' The agent did not make a tool call that it had asked about.' end),
         v_request.quorum, p_call.agent_id,
-        v_request.detail || jsonb_build_object('proposal_id', p_id),
+        v_request.detail || jsonb_build_object(
+            'proposal_id', p_id, 'proposal', devart_private.proposal_in_short(p_id)),
         now() + make_interval(secs => greatest(
             devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8),
         'external')
@@ -73,8 +106,8 @@ begin
 end
 $$;
 
--- Runs when the diff is known, and again with its approval, since policies and their counts may
--- have changed. The caller has locked the task.
+-- Runs when the diff is known, after an edit, and again with its approval, since policies and their
+-- counts may have changed. The caller has locked the task.
 create or replace function devart_private.decide_proposal(p_id uuid, p_approval devart.approvals)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -92,10 +125,8 @@ declare
             'grant', devart_private.answer_facts(null, null),
             'call', jsonb_build_object(
                 'needs_confirmation', false, 'runs_each_attempt', false,
-                'has_task', true, 'is_once', true, 'is_under_policy', true, 'needs_approval',
-                (devart_private.rule_of_issue(v_issue)).needs_approval is not false
-                    or devart_private.restored_at(v_call.task_id) is not null
-                    or devart_private.ends_in_doubt(v_call.task_id)),
+                'has_task', true, 'is_once', true, 'is_under_policy', true,
+                'needs_approval', devart_private.proposal_needs_approval(p_id)),
             'approval', v_answer, 'policies', jsonb_build_object(
                 'answer', v_answer, 'cannot_wait', false, 'is_premature', false),
             'objections', devart_private.objections_among(v_verdicts)))));

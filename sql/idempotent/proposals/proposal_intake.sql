@@ -19,19 +19,13 @@ create or replace function devart_private.check_proposed_files(p_files jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_schema constant jsonb := '{"type": "array", "minItems": 1, "items": {
+    v_schema constant jsonb := '{"type": "array", "items": {
         "type": "object", "required": ["path"], "additionalProperties": false, "properties": {
             "path": {"type": "string", "minLength": 1, "maxLength": 4096},
             "mode": {"enum": ["100644", "100755", "120000", "160000", null]},
             "blob": {"type": ["string", "null"], "pattern": "^[0-9a-f]{40}$"}}}}';
-    v_misfit jsonb;
 begin
-    perform devart_private.check_json(p_files, 'files', 1 << 20);
-    v_misfit := devart_private.misfit(v_schema, coalesce(p_files, '[]'));
-    if v_misfit is not null then
-        perform devart_private.refuse_argument(
-            'files' || (v_misfit ->> 'path'), v_misfit ->> 'problem');
-    end if;
+    perform devart_private.check_proposed_json('files', coalesce(p_files, 'null'), v_schema);
     perform devart_private.refuse_argument(
         'files', 'must list each path once, with both a mode and a blob or with neither')
     from jsonb_array_elements(p_files) f
@@ -62,15 +56,22 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
--- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue.
+drop function if exists devart.propose_change(uuid, uuid, text, text, jsonb, text, text),
+    devart_private.store_proposal(uuid, uuid, text, text, jsonb, text, text);
+
+-- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue, 42501 a
+-- verification from a task token.
 create or replace function devart.propose_change(
     task_id uuid, lease_token uuid, parent text, tree text, files jsonb, title text default null,
-    body text default null
+    body text default null, verification jsonb default null, left_out text[] default null,
+    commit_message text default null, pull_request_title text default null,
+    replaces_body boolean default false, reply text default null, merge_commit text default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
+    v_new devart_private.proposals;
     v_id uuid := (
         select p.id from devart_private.proposals p
         where p.task_id = task_id and p.lease_digest = sha256(uuid_send(lease_token))
@@ -78,8 +79,15 @@ declare
 begin
     if v_id is null then
         perform devart_private.lock_lease(task_id, lease_token);
-        v_id := devart_private.store_proposal(
-            task_id, lease_token, parent, tree, files, title, left(coalesce(body, ''), 20000));
+        select task_id, parent, merge_commit, tree, files, title, pull_request_title,
+            commit_message, left(body, 100000), left(reply, 100000), array(select unnest(left_out))
+        into v_new.task_id, v_new.parent, v_new.merge_commit, v_new.tree, v_new.files, v_new.title,
+            v_new.pull_request_title, v_new.commit_message, v_new.body, v_new.reply, v_new.left_out;
+        v_new.verification := devart_private.checked_verification(verification);
+        perform devart_private.check_proposed_texts(title, pull_request_title, commit_message);
+        v_new := devart_private.with_all_texts(v_new, replaces_body);
+        perform devart_private.check_proposed_change(v_new);
+        v_id := devart_private.store_proposal(v_new, lease_token);
     end if;
     return (
         select jsonb_build_object('id', p.id, 'state', p.state, 'error', p.error)
@@ -87,83 +95,86 @@ begin
 end
 $$;
 
--- The text for the whole change: that of the continued proposal, and then the agent's new text,
--- with its reply as plain text.
-create or replace function devart_private.text_of_proposal(
-    p_turn devart_private.issue_turns, p_tree text, p_body text
-)
-returns text language sql stable
+-- Errors: 22023, 55000.
+create or replace function devart_private.check_proposed_change(p_new devart_private.proposals)
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select left(concat_ws(e'\n\n---\n\n', nullif(p.body, ''),
-        case when p.tree is distinct from p_tree then nullif(nullif(n.text, p.body), '') end
-    ), 20000)
-    from devart_private.last_proposal(p_turn.continues) l
-    left join devart_private.proposals p on p.id = l.id,
-        coalesce(regexp_replace(p_body, '(```[a-z]*[[:space:]]*)?[{][[:space:]]*"comment".*$', '')
-            || (devart_private.final_json_object(p_body) #>> '{comment,body}'), p_body) n (text)
+declare
+    v_turn constant devart_private.issue_turns :=
+        (select u from devart_private.issue_turns u where u.task_id = p_new.task_id);
+begin
+    if v_turn.subject is null then
+        perform devart_private.refuse_argument('task_id',
+            'Only a turn that a work rule started can propose a change.', '55000');
+    elsif (p_new.parent = v_turn.commit_id) is not true then
+        perform devart_private.refuse_argument('parent', 'must be the commit of the checkout');
+    elsif nullif(p_new.merge_commit, v_turn.merge_commit) is not null then
+        perform devart_private.refuse_argument('merge_commit', 'must be that of the checkout');
+    elsif coalesce(p_new.tree, '') !~ '^[0-9a-f]{40}$' then
+        perform devart_private.refuse_argument('tree', 'must be the id of a git tree');
+    elsif p_new.files = '[]' and p_new.merge_commit is null and (p_new.pull_request_title is null
+        or (devart_private.issue_of_task(p_new.task_id)).pull_state is distinct from 'open'
+    ) then
+        perform devart_private.refuse_argument('files',
+            'must not be empty, except for a merge or a new title of an open pull request');
+    end if;
+    perform devart_private.check_proposed_files(p_new.files);
+    perform devart_private.check_proposed_json('left_out', to_jsonb(p_new.left_out),
+        '{"maxItems": 100, "items": {"type": "string", "maxLength": 4096}}');
+end
+$$;
+
+-- Deletes the task's output file proposal.blobs, and returns its content. Null if there is none.
+create or replace function devart_private.take_proposed_blobs(p_task_id uuid)
+returns bytea language sql
+set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.files f
+    where f.task_id = p_task_id and f.kind = 'output' and f.is_complete
+      and f.name = 'proposal.blobs'
+    returning (
+        select coalesce(string_agg(p.content, '' order by p.start), '')
+        from devart_private.file_parts p where p.upload_id = f.upload_id)
 $$;
 
 create or replace function devart_private.store_proposal(
-    p_task_id uuid, p_lease_token uuid, p_parent text, p_tree text, p_files jsonb, p_title text,
-    p_body text
+    p_new devart_private.proposals, p_lease_token uuid
 )
 returns uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task_id);
-    v_turn constant devart_private.issue_turns :=
-        (select u from devart_private.issue_turns u where u.task_id = p_task_id);
-    v_upload devart_private.files;
-    v_blobs bytea;
     v_id uuid;
     v_objection text;
 begin
-    select f.* into v_upload from devart_private.files f
-    where f.task_id = p_task_id and f.kind = 'output' and f.is_complete
-      and f.name = 'proposal.blobs';
-    if v_turn.subject is null then
-        perform devart_private.refuse_argument('task_id',
-            'Only a turn that a work rule started can propose a change.', '55000');
-    elsif (p_parent = v_turn.commit_id) is not true then
-        perform devart_private.refuse_argument('parent', 'must be the commit of the checkout');
-    elsif coalesce(p_tree, '') !~ '^[0-9a-f]{40}$' then
-        perform devart_private.refuse_argument('tree', 'must be the id of a git tree');
-    elsif p_title ~ '[[:cntrl:]]|^ *$' or char_length(p_title) > 200 then
-        perform devart_private.refuse_argument('title', 'must be one line of 1 to 200 characters');
-    elsif v_upload.upload_id is null then
+    p_new.blobs := devart_private.take_proposed_blobs(p_new.task_id);
+    if p_new.files = '[]' then
+        p_new.blobs := '';
+    elsif p_new.blobs is null then
         perform devart_private.refuse_argument(
             'files', 'Upload the output file proposal.blobs first.');
     end if;
-    perform devart_private.check_proposed_files(p_files);
-    select coalesce(string_agg(p.content, '' order by p.start), '') into v_blobs
-    from devart_private.file_parts p where p.upload_id = v_upload.upload_id;
-    delete from devart_private.files f where f.upload_id = v_upload.upload_id;
-    p_title := coalesce(p_title, case
-        when v_issue.pull_number is null then left(v_issue.title, 200)
-        when v_turn.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end);
-    perform devart_private.post_reply(p_task_id, to_jsonb(p_body));
-    p_body := devart_private.text_of_proposal(v_turn, p_tree, p_body);
     insert into devart_private.proposals as p (
-        task_id, agent_id, lease_digest, parent, tree, files, blobs, title, body, digest,
+        task_id, agent_id, lease_digest, parent, merge_commit, tree, files, blobs, title,
+        pull_request_title, commit_message, body, reply, verification, left_out, digest,
         opens_pull_request, patch_file_id)
-    select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_parent, p_tree, p_files, v_blobs,
-        p_title, p_body, encode(sha256(sha256(v_blobs) || convert_to(jsonb_build_array(
-            p_parent, p_tree, p_files, p_title, p_body)::text, 'UTF8')), 'hex'),
-        v_issue.pull_number is null, devart_private.patch_of_turn(t.id)
-    from devart.tasks t where t.id = p_task_id
+    select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_new.parent, p_new.merge_commit,
+        p_new.tree, p_new.files, p_new.blobs, p_new.title, p_new.pull_request_title,
+        p_new.commit_message, p_new.body, p_new.reply, p_new.verification, p_new.left_out,
+        devart_private.digest_of_proposal(p_new),
+        (devart_private.issue_of_task(t.id)).pull_number is null, devart_private.patch_of_turn(t.id)
+    from devart.tasks t where t.id = p_new.task_id
     returning p.id into v_id;
-    v_objection := devart_private.objection_to_files(p_files, v_upload.size);
+    v_objection := devart_private.objection_to_files(p_new.files, octet_length(p_new.blobs));
     if v_objection is not null then
         perform devart_private.end_proposal(
             v_id, 'refused', 'The change was refused. ' || v_objection);
         return v_id;
     end if;
-    perform devart_private.withdraw_tool_request(p_task_id, null);
+    perform devart_private.withdraw_tool_request(p_new.task_id, null);
     -- The wait outlasts the retries of the bridge's messages.
     perform devart_private.begin_wait(
-        p_task_id, p_lease_token, 'time', null, now() + interval '31 days');
-    update devart.task_waits w set proposal_id = v_id where w.task_id = p_task_id;
-    perform devart_private.send_proposal('github.inspect', v_id, p_task_id);
+        p_new.task_id, p_lease_token, 'time', null, now() + interval '31 days');
+    update devart.task_waits w set proposal_id = v_id where w.task_id = p_new.task_id;
+    perform devart_private.send_proposal('github.inspect', v_id, p_new.task_id);
     return v_id;
 end
 $$;

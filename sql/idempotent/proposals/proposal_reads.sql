@@ -30,6 +30,32 @@ begin
 end
 $$;
 
+-- Errors: P0002.
+create or replace function devart_private.task_of_visible_proposal(p_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = p_id);
+begin
+    if v_id is null or not devart_private.may_see_task(v_id) then
+        perform devart_private.refuse_argument(
+            'id', format('No proposal has the id %s.', p_id), 'P0002');
+    end if;
+    return v_id;
+end
+$$;
+
+-- The paths in which a turn's files differ from the proposal that it revises. Null without one.
+create or replace function devart_private.paths_changed_since(p_task_id uuid, p_files jsonb)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select distinct f.path
+        from jsonb_to_recordset(p.files || p_files) f (path text, mode text, blob text)
+        group by f.path, f.mode, f.blob having count(*) = 1 order by f.path)
+    from devart_private.proposals p where p.id = (select devart_private.revised_proposal(p_task_id))
+$$;
+
 -- A change is as private as a task's files, except that those who can approve it can read it.
 -- Errors: P0002, 42501.
 create or replace function devart.proposal(id uuid)
@@ -37,13 +63,10 @@ returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = id);
+    v_task_id constant uuid := devart_private.task_of_visible_proposal(id);
     v_issue constant devart_private.issues := devart_private.issue_of_task(v_task_id);
 begin
-    if v_task_id is null or not devart_private.may_see_task(v_task_id) then
-        perform devart_private.refuse_argument(
-            'id', format('No proposal has the id %s.', id), 'P0002');
-    elsif devart_private.is_api_caller() and not devart.may_write('people') then
+    if devart_private.is_api_caller() and not devart.may_write('people') then
         perform devart.check_content_access(v_task_id);
     end if;
     return (
@@ -59,6 +82,11 @@ begin
             'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
             'cost_usd', coalesce((select c.total_usd from devart.task_costs(t.id) c), 0),
             'patch_file_id', p.patch_file_id, 'created_at', p.created_at,
+            'verification', devart_private.verification_of(p.id, devart.reads_prompts()),
+            'left_out', p.left_out, 'commit_message', p.commit_message, 'reply', p.reply,
+            'pull_request_title', p.pull_request_title, 'edited_by', p.edited_by,
+            'merge_commit', p.merge_commit, 'dropped_paths', p.dropped_paths,
+            'changed_paths', devart_private.paths_changed_since(p.task_id, p.files),
             'issue', devart_private.issue_json(v_issue), 'files', p.diff)
         from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = id);
 end

@@ -572,6 +572,7 @@ pub const CALLS: &[(&str, &str)] = &[
         where t.id operator(pg_catalog.=) '{turn}'"#),
     ("devart_owner", "select devart.task_issue(p.task_id), devart.proposal(p.id), devart_private.git_source('t'),
         (select 1 from devart_private.proposal_for_bridge(p.id)), devart_private.store_proposal_diff(p.id, '[]'),
+        devart.edit_proposal(p.id, p.digest),
         devart_private.keep_proposal_commit(p.id, 'c'), devart_private.finish_proposal(p.id, 'c', 1, 'u'),
         devart_private.abandon_proposal(p.id, 'closed', null, false) from devart_private.proposals p"),
     ("devart_owner", "insert into devart_private.github_changed_runs (run_id) values (gen_random_uuid())"),

@@ -104,6 +104,7 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("select devart.git_ticket('{own}')", "----+--+---"),
     ("select devart.task_issue('{own}')", "-+++----++-"),
+    ("select devart.edit_proposal('{own}', '')", "--++-------"),
     ("select devart.proposal('{own}')", "-+++----++-"),
     ("select devart.task_workspaces('{own}')", "-++++--+++-"),
     (

@@ -441,6 +441,12 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         "----+--+---",
     ),
     ("GET", "/api/tasks/{own}/issue", "", "-+++----++-"),
+    (
+        "PATCH",
+        "/api/proposals/{own}",
+        r#"{"digest": ""}"#,
+        "--++-------",
+    ),
     ("GET", "/api/proposals/{own}", "", "-+++----++-"),
     ("GET", "/api/tasks/{own}/pull-request", "", "-++++--+++-"),
     // Who manages tasks speaks without one: tests/api/github.rs.

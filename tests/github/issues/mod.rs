@@ -2,6 +2,7 @@
 
 mod comments;
 mod proposals;
+mod reviews;
 mod turns;
 
 use anyhow::{Context, Result};

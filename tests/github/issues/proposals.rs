@@ -272,7 +272,7 @@ async fn the_next_turn_gets_the_patch_of_one_that_failed_without_a_proposal() ->
 }
 
 #[tokio::test]
-async fn a_continued_change_keeps_its_text_and_a_question_about_it_is_answered() -> Result<()> {
+async fn a_continued_change_keeps_its_text_and_its_reply_waits_with_it() -> Result<()> {
     let mut it = Issues::create().await?;
     it.proposed(1, "a").await?;
     for (id, tree, text) in [(1, "b", "I did it."), (2, "c", "I did it.\n\n---\n\nSo.")] {
@@ -288,10 +288,10 @@ async fn a_continued_change_keeps_its_text_and_a_question_about_it_is_answered()
                  'head', repeat('{tree}', 40), '{files}', null, '{body}') ->> 'id')::uuid, '[]')"
         );
         it.run(&propose).await?;
-        let stored = "select body from devart_private.proposals where task_id = $1";
-        assert_eq!(it.read(stored, task).await?, text);
+        let stored = "select array[body, reply] from devart_private.proposals where task_id = $1";
+        assert_eq!(it.read(stored, task).await?, json!([text, "So."]));
         let comments = it.world.messages("comment").await?;
-        assert!(comments.iter().any(|it| it["body"] == "So."));
+        assert!(comments.iter().all(|it| it["body"] != "So."));
     }
     Ok(())
 }

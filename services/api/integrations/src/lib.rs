@@ -18,6 +18,7 @@ mod issues {
     mod data;
     mod model;
     pub mod routes;
+    mod verification;
 }
 mod outbox {
     mod data;

@@ -4,7 +4,7 @@ use sqlx::PgConnection;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::model::{Checkout, Issue, NewProposal, Proposal, StoredProposal};
+use super::model::{Checkout, Issue, NewProposal, Proposal, ProposalEdit, StoredProposal};
 
 pub async fn checkout(
     db: &mut PgConnection,
@@ -21,18 +21,39 @@ pub async fn propose(
     task_id: Uuid,
     new: &NewProposal,
 ) -> sqlx::Result<StoredProposal> {
-    let Json(stored) =
-        sqlx::query_scalar("select devart.propose_change($1, $2, $3, $4, $5, $6, $7)")
-            .bind(task_id)
-            .bind(new.lease_token)
-            .bind(&new.parent)
-            .bind(&new.tree)
-            .bind(Json(&new.files))
-            .bind(&new.title)
-            .bind(new.body.as_ref().map(|it| &it.0))
-            .fetch_one(db)
-            .await?;
+    let Json(stored) = sqlx::query_scalar(
+        "select devart.propose_change($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)",
+    )
+    .bind(task_id)
+    .bind(new.lease_token)
+    .bind(&new.parent)
+    .bind(&new.tree)
+    .bind(Json(&new.files))
+    .bind(&new.title)
+    .bind(new.body.as_ref().map(|it| &it.0))
+    .bind(new.verification.as_ref().map(Json))
+    .bind(&new.left_out)
+    .bind(new.commit_message.as_ref().map(|it| &it.0))
+    .bind(&new.pull_request_title)
+    .bind(new.replaces_body)
+    .bind(new.reply.as_ref().map(|it| &it.0))
+    .bind(&new.merge_commit)
+    .fetch_one(db)
+    .await?;
     Ok(stored)
+}
+
+pub async fn edit(db: &mut PgConnection, id: Uuid, edit: &ProposalEdit) -> sqlx::Result<Proposal> {
+    let Json(edited) = sqlx::query_scalar("select devart.edit_proposal($1, $2, $3, $4, $5, $6)")
+        .bind(id)
+        .bind(&edit.digest)
+        .bind(&edit.title)
+        .bind(&edit.body)
+        .bind(&edit.reply)
+        .bind(&edit.commit_message)
+        .fetch_one(db)
+        .await?;
+    Ok(edited)
 }
 
 pub async fn issue(db: &mut PgConnection, task_id: Uuid) -> sqlx::Result<Option<Issue>> {

@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::verification::{NewVerification, Verification};
+
 /// The attempt that needs a checkout.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -39,6 +41,13 @@ pub struct Checkout {
     /// remote `/api/tasks/{id}/git/submodules/N`.
     #[serde(default)]
     pub submodules: Vec<Submodule>,
+    /// The base's commit to merge, if the pull request conflicts with it.
+    pub merge_commit: Option<String>,
+    /// The current title. Null without a pull request.
+    pub pull_request_title: Option<String>,
+    /// Whether a proposal can have `verification`.
+    #[serde(default)]
+    pub accepts_verification: bool,
     /// The limit on a proposal's changed files.
     pub max_files: i64,
     /// The limit on their total size.
@@ -77,6 +86,8 @@ pub struct EarlierPatch {
     pub file_id: Uuid,
     /// The commit that it was made for.
     pub parent: String,
+    /// The checkout's `merge_commit`, if the patch already contains that merge.
+    pub merge_commit: Option<String>,
 }
 
 /// A change to the task's checkout.
@@ -95,6 +106,42 @@ pub struct NewProposal {
     /// The text of a new pull request. It is cut at 20,000 characters.
     #[schema(value_type = Option<String>)]
     pub body: Option<StorableText>,
+    /// Whether `body` replaces the text of the proposal that this one revises. By default it is
+    /// appended if the files have changed.
+    pub replaces_body: Option<bool>,
+    /// The commit's whole message, which takes the place of `title` there.
+    #[schema(value_type = Option<String>, max_length = 5000)]
+    pub commit_message: Option<StorableText>,
+    /// The title of the pull request, new or existing. If one is open, `files` may then be empty.
+    #[schema(max_length = 200)]
+    pub pull_request_title: Option<String>,
+    /// Posted where the request was made, once the change is published. It is cut like `body`.
+    #[schema(value_type = Option<String>)]
+    pub reply: Option<StorableText>,
+    /// The checkout's `merge_commit`, if the tree merges it. `files` are then relative to it.
+    pub merge_commit: Option<String>,
+    pub verification: Option<NewVerification>,
+    /// Up to 100 new files and folders of the agent that are not proposed.
+    pub left_out: Option<Vec<String>>,
+}
+
+/// New texts for a pending proposal. An omitted text is unchanged.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ProposalEdit {
+    /// The digest of the proposal that was read.
+    pub digest: String,
+    /// Replaces `pull_request_title` if the proposal has one, and otherwise `title`.
+    #[schema(max_length = 200)]
+    pub title: Option<String>,
+    /// Also replaces a reply that equals the old body.
+    #[schema(max_length = 20000)]
+    pub body: Option<String>,
+    /// An empty text removes the reply.
+    #[schema(max_length = 20000)]
+    pub reply: Option<String>,
+    #[schema(max_length = 5000)]
+    pub commit_message: Option<String>,
 }
 
 /// A changed path. A deletion has no mode and no blob.
@@ -174,13 +221,30 @@ pub struct Proposal {
     pub title: String,
     /// The agent's summary.
     pub body: String,
+    /// The commit's whole message, if the agent wrote one.
+    pub commit_message: Option<String>,
+    /// The title that the pull request gets. Without it, a new pull request gets `title`.
+    pub pull_request_title: Option<String>,
+    /// Posted where the request was made, unless it is the text of a new pull request.
+    pub reply: Option<String>,
+    /// The user who last edited the texts. The nil UUID stands for an operator.
+    pub edited_by: Option<Uuid>,
+    pub verification: Verification,
+    /// New files and folders of the agent that are not proposed.
+    pub left_out: Vec<String>,
+    /// The base's commit that it merges. `files` are then relative to that commit.
+    pub merge_commit: Option<String>,
+    /// The paths that the pull request changed before this merge, and no longer does.
+    pub dropped_paths: Vec<String>,
+    /// The paths that differ from the proposal that it revises. Null if it revises none.
+    pub changed_paths: Option<Vec<String>>,
     /// The message of its turn.
     pub message: Option<String>,
     /// The message of the first turn.
     pub issue_text: Option<String>,
     pub parent: String,
     pub commit: Option<String>,
-    /// The SHA-256 of the change, its title and its body.
+    /// The SHA-256 of the change and its texts.
     pub digest: String,
     pub approval_id: Option<Uuid>,
     pub opens_pull_request: bool,
@@ -212,7 +276,19 @@ pub struct DiffFile {
     pub patch: Option<String>,
     /// `binary` or `too_large`. Added text is never omitted.
     pub omitted: Option<String>,
+    /// The id of the new content. Null for a deletion.
+    pub blob: Option<String>,
+    /// Whether text replaces binary content, which `patch` does not show.
+    #[serde(default)]
+    pub was_binary: bool,
+    /// Whether the old or the new text is not UTF-8, so that `patch` may not show its exact bytes.
+    #[serde(default)]
+    pub is_not_utf8: bool,
 }
 
 impl Validate for CheckoutRequest {}
-impl Validate for NewProposal {}
+impl Validate for ProposalEdit {}
+
+impl Validate for NewProposal {
+    const BODY_MEBIBYTES: usize = 4;
+}

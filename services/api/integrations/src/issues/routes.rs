@@ -13,10 +13,18 @@ use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
-use super::model::{Checkout, CheckoutRequest, Issue, NewProposal, Proposal, StoredProposal};
+use super::model::{
+    Checkout, CheckoutRequest, Issue, NewProposal, Proposal, ProposalEdit, StoredProposal,
+};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    routes![task_checkout, propose_change, task_issue, proposal]
+    routes![
+        task_checkout,
+        propose_change,
+        task_issue,
+        proposal,
+        edit_proposal
+    ]
 }
 
 /// Get a task's checkout
@@ -74,4 +82,18 @@ async fn proposal(session: Session, Id(id): Id) -> ApiResult<Json<Proposal>> {
     Ok(Json(
         data::proposal(&mut *session.begin().await?, id).await?,
     ))
+}
+
+/// Edit a proposal's texts
+///
+/// For users who may approve it. The proposal gets a new `digest` and a new `approval_id`, so earlier
+/// votes no longer count. Returns 409 if `digest` is stale or the proposal is not pending.
+#[utoipa::path(
+    patch, path = "/api/proposals/{id}", tag = "github", params(("id" = Uuid, Path)),
+    request_body = ProposalEdit, responses((status = 200, body = Proposal), Problems),
+)]
+async fn edit_proposal(Id(id): Id, change: Change<ProposalEdit>) -> ApiResult<Response> {
+    change
+        .run(async |db, edit| Reply::ok(&data::edit(db, id, &edit).await?))
+        .await
 }

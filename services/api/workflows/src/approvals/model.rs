@@ -314,8 +314,9 @@ pub enum Vote {
 #[serde(deny_unknown_fields)]
 pub struct Decision {
     pub decision: Vote,
-    /// Must say why something is rejected, or has to be revised.
-    #[schema(max_length = 2000)]
+    /// Must say why something is rejected, or has to be revised. Only for a proposal may it have
+    /// more than 2,000 characters.
+    #[schema(max_length = 20000)]
     pub comment: Option<String>,
     /// Only with `substitute`: the fallback service to charge.
     pub service_id: Option<Uuid>,

@@ -41,7 +41,7 @@ pub(super) async fn of_task(given: &GivenId, format: Format) -> Result<()> {
     Ok(())
 }
 
-/// Prints the issue, the summary, the cost and the diff.
+/// Prints the issue, the cost, the verification and everything that would be published.
 pub(super) fn print(proposal: &Value) {
     let issue = &proposal["issue"];
     let [repository, number, title, url, branch, pull_url] =
@@ -55,19 +55,101 @@ pub(super) fn print(proposal: &Value) {
     let [own, all] =
         [proposal, issue].map(|it| decimal(&it["cost_usd"]).unwrap_or_default().normalize());
     say!("cost: ${own} for this turn, ${all} for all turns");
+    print_verification(&proposal["verification"]);
     print_text("error", &proposal["error"]);
     print_text("the issue", &proposal["issue_text"]);
     if proposal["message"] != proposal["issue_text"] {
         print_text("this turn's message", &proposal["message"]);
     }
-    print_text("the commit's title", &proposal["title"]);
-    print_text("the agent's summary", &proposal["body"]);
+    print_published_texts(proposal);
+    if let Some(commit) = proposal["merge_commit"].as_str() {
+        say!("\nThis merges the base's commit {commit}, and the diff is relative to it.");
+    }
+    for (label, key) in [
+        ("no longer changed by the pull request", "dropped_paths"),
+        ("changed since the last proposal", "changed_paths"),
+        ("new files that were left out", "left_out"),
+    ] {
+        print_paths(label, &proposal[key]);
+    }
     match proposal["files"].as_array() {
+        Some(files) if files.is_empty() => say!("\nNo file changes."),
         Some(files) => files.iter().for_each(print_file),
         None => say!(
             "\nThere is no diff. For the agent's own patch, see `devart task files {}`.",
             plain(&proposal["task_id"])
         ),
+    }
+}
+
+fn print_published_texts(proposal: &Value) {
+    if let Some(editor) = proposal["edited_by"].as_str() {
+        say!("\nThe texts were edited by user {editor}.");
+    }
+    let is_new = proposal["opens_pull_request"] == true;
+    let title = match &proposal["pull_request_title"] {
+        Value::Null if is_new => &proposal["title"],
+        title => title,
+    };
+    print_text("the pull request's title", title);
+    let has_files = proposal["files"].as_array().is_none_or(|it| !it.is_empty());
+    if has_files || proposal["merge_commit"].is_string() {
+        match &proposal["commit_message"] {
+            Value::Null => print_text("the commit's title", &proposal["title"]),
+            message => print_text("the commit's message", message),
+        }
+    }
+    print_text("the agent's summary", &proposal["body"]);
+    if proposal["reply"] != proposal["body"] {
+        print_text("the reply on GitHub", &proposal["reply"]);
+    } else if !is_new {
+        say!("\nThe summary is also the reply on GitHub.");
+    }
+}
+
+fn print_verification(verification: &Value) {
+    // A server of 0.9.0 sends none.
+    let Some(status) = verification["status"].as_str() else {
+        return;
+    };
+    let [reason, agent, tree] =
+        ["reason", "agent", "tree"].map(|it| one_line(&plain(&verification[it])));
+    if status == "not_verified" {
+        return say!("\nNot verified. {reason}");
+    }
+    say!("\nVerification {status}, run by {agent} on the tree {tree}");
+    let runs = verification["commands"].as_array();
+    runs.into_iter().flatten().for_each(print_run);
+    if verification["also_fails_without_change"] == true {
+        say!("It also fails without this change.");
+    }
+    if verification["repairs"] != 0 {
+        say!("repairs: {}", verification["repairs"]);
+        print_paths("changed by repairs", &verification["repaired_paths"]);
+    }
+}
+
+/// Prints the output only of a command that failed.
+fn print_run(run: &Value) {
+    let [name, command] = ["name", "command"].map(|it| one_line(&plain(&run[it])));
+    let seconds = run["seconds"].as_f64().unwrap_or_default();
+    let problem = match (run["problem"].as_str(), run["exit_code"].as_i64()) {
+        (None, Some(0)) => return say!("  {name} passed in {seconds:.1} s: {command}"),
+        (None, Some(code)) => format!("exit code {code}"),
+        (problem, _) => one_line(problem.unwrap_or("no exit code")),
+    };
+    say!("  {name} FAILED in {seconds:.1} s ({problem}): {command}");
+    for line in run["output"].as_str().unwrap_or_default().lines() {
+        print_exactly(&format!("  > {line}"));
+    }
+}
+
+fn print_paths(label: &str, paths: &Value) {
+    if let Some(paths) = paths.as_array().filter(|it| !it.is_empty()) {
+        say!("\n{label}:");
+        for path in paths {
+            print_exactly(&format!("  {path}"));
+        }
     }
 }
 
@@ -95,6 +177,12 @@ fn print_file(file: &Value) {
         _ => (),
     }
     print_exactly(&heading);
+    if file["was_binary"] == true {
+        say!("WAS BINARY: the old content is not shown");
+    }
+    if file["is_not_utf8"] == true {
+        say!("NOT UTF-8: the diff may not show the exact bytes");
+    }
     if let Some(reason) = file["omitted"].as_str() {
         let size = file["size"].as_u64().map(|it| format!(", {it} bytes"));
         say!(

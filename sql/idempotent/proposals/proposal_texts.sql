@@ -1,0 +1,77 @@
+-- The texts that are published with a change: its titles, commit message, summary and reply.
+
+-- The proposal that a turn revises. Turns between them may have failed before they proposed.
+create or replace function devart_private.revised_proposal(p_task_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive earlier (task_id, proposal_id) as (
+        select p_task_id, null::uuid
+        union
+        select u.continues, (devart_private.last_proposal(u.continues)).id
+        from earlier e join devart_private.issue_turns u on u.task_id = e.task_id
+        where e.proposal_id is null
+    )
+    select e.proposal_id from earlier e where e.proposal_id is not null
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_proposed_texts(
+    p_title text, p_pull_request_title text, p_commit_message text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_argument(t.field, 'must be one line of 1 to 200 characters')
+    from (values ('title', p_title), ('pull_request_title', p_pull_request_title)) t (field, text)
+    where t.text ~ '[[:cntrl:]]|^ *$' or char_length(t.text) > 200;
+    perform devart_private.refuse_argument('commit_message', 'must have 1 to 5000 characters')
+    where p_commit_message !~ '[^[:space:]]' or char_length(p_commit_message) > 5000;
+end
+$$;
+
+drop function if exists devart_private.text_of_proposal;
+
+-- Completes the texts that an agent gave, from the proposal that it revises or with defaults.
+create or replace function devart_private.with_all_texts(
+    p_new devart_private.proposals, p_replaces_body boolean
+)
+returns devart_private.proposals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_comment constant text := devart_private.reply_in(to_jsonb(p_new.body));
+    v_text constant text := coalesce(regexp_replace(
+        p_new.body, '(```[a-z]*[[:space:]]*)?[{][[:space:]]*"comment".*$', '') || v_comment,
+        p_new.body, '');
+    v_old record;
+begin
+    select p.tree, p.title, p.body, p.commit_message, p.pull_request_title into v_old
+    from devart_private.proposals p
+    where p.id = (select devart_private.revised_proposal(p_new.task_id));
+    select coalesce(p_new.title, v_old.title, case
+        when i.pull_number is null then left(i.title, 200)
+        when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
+    into p_new.title
+    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    where u.task_id = p_new.task_id;
+    -- The old message would override a new title.
+    p_new.commit_message := coalesce(
+        p_new.commit_message, case when p_new.title = v_old.title then v_old.commit_message end);
+    p_new.pull_request_title := coalesce(p_new.pull_request_title, v_old.pull_request_title);
+    p_new.reply := left(
+        coalesce(devart_private.reply_in(to_jsonb(p_new.reply)), p_new.reply, v_comment), 20000);
+    p_new.reply := case when p_new.reply ~ '[^[:space:]]' then p_new.reply end;
+    p_new.body := left(case when p_replaces_body then v_text
+        when v_old.tree = p_new.tree or v_old.body = v_text then v_old.body
+        else concat_ws(e'\n\n---\n\n', nullif(v_old.body, ''), nullif(v_text, '')) end, 20000);
+    return p_new;
+end
+$$;
+
+-- Covers everything of the proposal that is published.
+create or replace function devart_private.digest_of_proposal(p_it devart_private.proposals)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select encode(sha256(sha256(p_it.blobs) || convert_to(jsonb_build_array(
+        p_it.parent, p_it.merge_commit, p_it.tree, p_it.files, p_it.title, p_it.body,
+        p_it.commit_message, p_it.pull_request_title, p_it.reply)::text, 'UTF8')), 'hex')
+$$;
