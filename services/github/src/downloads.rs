@@ -1,5 +1,6 @@
 //! Streams responses that are too large to buffer: git's packs and the logs of GitHub Actions.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use devart_kit::http_client::{self, HttpOptions, root_cause};
@@ -52,12 +53,12 @@ impl Downloads {
         if status != StatusCode::OK {
             return Err(Refusal::of_status(status));
         }
-        let mut tail = Vec::new();
+        let mut tail = VecDeque::<u8>::new();
         while let Some(chunk) = response.chunk().await.map_err(failed)? {
-            tail.extend_from_slice(&chunk);
+            tail.extend(&chunk[..]);
             tail.drain(..tail.len().saturating_sub(most));
         }
-        Ok(String::from_utf8_lossy(&tail).into_owned())
+        Ok(String::from_utf8_lossy(tail.make_contiguous()).into_owned())
     }
 }
 

@@ -24,10 +24,20 @@ set search_path = pg_catalog, pg_temp as $$
           and devart_private.budget_digest(w) = p_approval.digest)
 $$;
 
+-- How long a proposal, or the budget request of an issue's turn, waits for a decision.
+create or replace function devart_private.proposal_lifetime()
+returns interval language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select make_interval(secs => greatest(
+        devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8)
+$$;
+
+drop function if exists devart_private.budget_question_ends(uuid);
+
 -- The expiry time of a budget request. The usual approval lifetime starts at the next reset of the
 -- limit that refused (a service or a budgets row), since the reset may make the request
 -- unnecessary.
-create or replace function devart_private.budget_question_ends(p_scope_id uuid)
+create or replace function devart_private.budget_question_ends(p_scope_id uuid, p_task_id uuid)
 returns timestamptz language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select greatest(now(), (
@@ -36,7 +46,10 @@ set search_path = pg_catalog, pg_temp as $$
             union all
             select l.window_end from devart.budgets l
             where l.id = p_scope_id and l.window_end < 'infinity'))
-        + make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8)
+        + case when exists (select from devart_private.issue_turns u where u.task_id = p_task_id)
+            then devart_private.proposal_lifetime()
+            else make_interval(
+                secs => devart_private.setting_number('approval_expiry_seconds')::float8) end
 $$;
 
 drop function if exists devart_private.approval_interested_budget(devart.approvals);

@@ -65,12 +65,18 @@ begin
 end
 $$;
 
+create or replace function devart_private.is_work_command(p_text text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select coalesce(p_text ~* '^\s*/devart([\s:,]|$)', false)
+$$;
+
 -- Reads the request for a turn in an event, or returns null. Its id identifies the event.
 create or replace function devart_private.turn_request(
     p_event text, p_payload jsonb, p_label text
 )
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+set search_path = pg_catalog, pg_temp as $$
 declare
     v_event constant text := concat_ws('.', p_event, p_payload ->> 'action');
     v_head constant text := coalesce(p_payload #>> array[p_event, 'head_sha'], p_payload ->> 'sha');
@@ -86,13 +92,14 @@ begin
             'kind', 'label', 'id', p_payload #> '{issue,updated_at}', 'issue', v_issue,
             'at', p_payload #> '{issue,updated_at}')
         when v_event = 'issue_comment.created'
-            and p_payload #>> '{comment,body}' ~* '^\s*/devart([\s:,]|$)'
+            and devart_private.is_work_command(p_payload #>> '{comment,body}')
         then jsonb_build_object(
             'kind', 'comment', 'id', p_payload #> '{comment,id}', 'issue', v_issue,
             'at', p_payload #> '{comment,created_at}', 'comment', jsonb_build_object(
                 'id', p_payload #> '{comment,id}', 'body', p_payload #> '{comment,body}'))
         when v_event = 'pull_request_review.submitted'
-            and lower(p_payload #>> '{review,state}') in ('changes_requested', 'commented')
+            and (lower(p_payload #>> '{review,state}') in ('changes_requested', 'commented')
+                or devart_private.is_work_command(p_payload #>> '{review,body}'))
             -- With a token instead of an App, devart's own reviews come from a writer.
             and not coalesce(p_payload #>> '{review,body}', '') ^@ '<!-- devart:'
         then jsonb_build_object(
@@ -122,7 +129,8 @@ declare
     v_rule constant devart.github_rules := devart_private.rule_of_repository(v_name, 'work');
     v_request constant jsonb := devart_private.turn_request(p_event, p_payload, v_rule.label);
     v_is_on_issue constant boolean := v_request ->> 'issue' is not null;
-    v_number constant int := devart_private.github_integer(p_payload #> '{issue,number}');
+    v_number constant int := devart_private.github_integer(
+        coalesce(p_payload #> '{issue,number}', p_payload #> '{pull_request,number}'));
     v_issue devart_private.issues;
     v_subject text;
     v_task_id uuid;
@@ -139,6 +147,12 @@ begin
         v_issue.number := v_number;
     else
         v_issue := devart_private.issue_of_pull_event(p_payload);
+        -- On any other pull request, a command gets an explanation if its sender is a writer.
+        if v_issue.id is null and devart_private.is_work_command(
+            v_request #>> array[v_request ->> 'kind', 'body']
+        ) then
+            v_issue.number := v_number;
+        end if;
     end if;
     if v_issue.number is null or v_issue.project_id <> v_rule.project_id then
         return devart_private.github_answer(
@@ -150,7 +164,7 @@ begin
     v_subject := devart_private.github_name(
         concat_ws(' ', v_key, v_issue.number, v_request ->> 'kind', v_request ->> 'id'));
     select u.task_id into v_task_id from devart_private.issue_turns u where u.subject = v_subject;
-    if found then
+    if found and v_request ->> 'kind' <> 'checks' then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
     end if;
     perform devart_private.note_installation(p_payload);
@@ -161,6 +175,7 @@ begin
             'id', v_subject, 'delivery_id', p_delivery_id, 'repository_key', v_key,
             'login', left(p_payload #>> '{sender,login}', 100),
             'at', coalesce(devart_private.github_moment(v_request -> 'at'), now()),
+            'known', devart_private.included_in_turns(v_issue.id, v_request ->> 'head_sha'),
             'since', (
                 select max(u.event_at) from devart_private.issue_turns u
                 where u.issue_id = v_issue.id and u.kind in ('label', 'comment')

@@ -66,7 +66,7 @@ set search_path = pg_catalog, pg_temp as $$
     where t.id = p_task_id and t.status <> all (devart_private.finished_statuses())
 $$;
 
--- Creates a turn. p_turn has its message, and the columns of issue_turns that describe its event.
+-- Creates a turn. p_turn has its message and logs, and the columns of issue_turns for its event.
 create or replace function devart_private.insert_issue_turn(p_turn jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -95,6 +95,9 @@ begin
     v_turn.event_at := coalesce(v_turn.event_at, now());
     v_turn.is_on_issue := v_turn.is_on_issue is true;
     insert into devart_private.issue_turns values (v_turn.*);
+    perform devart_private.attach_log(v_task, l)
+    from jsonb_array_elements(nullif(p_turn -> 'logs', 'null')) l;
+    perform devart_private.inherit_logs(v_turn) where v_turn.kind <> 'checks';
     perform devart_private.give_task_budget(v_task.id, v_rule.budget_usd);
     perform devart_private.report_turn(v_task);
     return to_jsonb(v_task.id);
@@ -140,6 +143,29 @@ begin
 end
 $$;
 
+-- The outcome of a request on a pull request that has no conversation. A command gets a reply.
+create or replace function devart_private.refuse_turn_request(p_event jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_place devart_private.issues;
+begin
+    if p_event ->> 'branch' is not null then
+        return devart_private.github_answer('ignored', 'its conversation was deleted');
+    end if;
+    v_place.name := p_event ->> 'repository';
+    v_place.number := p_event ->> 'issue_number';
+    v_place.installation_id := p_event ->> 'installation_id';
+    perform devart_private.message_about_issue('github.comment', v_place, jsonb_build_object(
+        'pull_number', v_place.number,
+        'kind', 'devart/refusal/' || (p_event #>> array[p_event ->> 'kind', 'id']),
+        'body', 'Nothing was started, because devart changes only its own pull requests, for the '
+            'issues that it is working on. Comment `/devart` on an issue instead.'));
+    return devart_private.github_answer(
+        'ignored', 'devart works only on issues, and on the pull requests that it opened');
+end
+$$;
+
 -- Starts the turn of a message that the bridge has checked. Returns the outcome of its delivery.
 create or replace function devart_private.take_turn_request(
     p_event jsonb, p_title text, p_message text
@@ -151,11 +177,12 @@ declare
         devart_private.rule_of_repository(p_event ->> 'repository', 'work');
     v_is_for_checks constant boolean := p_event ->> 'kind' = 'checks';
     v_issue devart_private.issues;
+    v_checks jsonb;
     v_task_id uuid;
 begin
     perform devart_private.lock_check_names(p_event ->> 'repository_key');
     select u.task_id into v_task_id from devart_private.issue_turns u
-    where u.subject = p_event ->> 'id';
+    where u.subject = p_event ->> 'id' and not p_event ? 'checks';
     if found then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
     elsif v_rule.label is null or devart_private.is_archived(v_rule.project_id) then
@@ -168,12 +195,12 @@ begin
     where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
       and p_event ->> 'pull_state' in ('closed', 'merged') and i.pull_state = 'open';
     v_issue := devart_private.issue_for_request(v_rule.project_id, p_event, p_title);
+    v_checks := devart_private.turn_for_checks(v_issue.id, p_event);
     if v_issue.id is null then
-        return devart_private.github_answer('ignored', 'its conversation was deleted');
-    elsif v_is_for_checks and '{checks,checks,checks}' = array(
-        select u.kind from devart_private.issue_turns u
-        where u.issue_id = v_issue.id and u.subject is not null order by u.created_at desc limit 3
-    ) then
+        return devart_private.refuse_turn_request(p_event);
+    elsif p_event ? 'checks' and v_checks is null then
+        return devart_private.github_answer('ignored', 'each failed check already has a turn');
+    elsif v_is_for_checks and devart_private.checks_have_used_their_turns(v_issue.id) then
         return devart_private.github_answer(
             'ignored', 'checks have started three turns in a row: comment /devart to continue');
     end if;
@@ -191,11 +218,13 @@ begin
             'issue_id', v_issue.id, 'kind', p_event -> 'kind', 'subject', p_event -> 'id',
             'sender', p_event -> 'login', 'event_at', p_event -> 'at', 'message', p_message,
             'is_on_issue', p_event ->> 'issue' is not null,
-            'checked_commit', p_event -> 'head_sha')));
+            'checked_commit', p_event -> 'head_sha', 'thread_id', p_event -> 'thread_id',
+            'included', p_event -> 'included') || coalesce(v_checks, '{}')));
 end
 $$;
 
--- For the bridge. event is the message from request_turn. problem says why no turn starts.
+-- For the bridge. event is the message from request_turn, to which it may add pull_state,
+-- thread_id, included and checks (issue_checks.sql). problem says why no turn starts.
 create or replace function devart_private.start_issue_turn(
     event jsonb, title text, message text, problem text
 )
@@ -242,19 +271,26 @@ set search_path = pg_catalog, pg_temp as $$
             '(larger than 64 KiB|not a regular file)'),
         '`' || m.parts[1] || '` in `.github/devart.yml` '
             || coalesce(m.parts[2], 'failed'),
-        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed' end)
+        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
+            when devart_private.names_outage(p_error)
+                then 'The model''s provider was still unavailable after a day' end)
     from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
         '(?: [(]it (changed tracked files))?') m (parts)
 $$;
 
 -- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
--- it has lasted longer than the runner waits for a checkout.
+-- it has lasted longer than the runner waits for a checkout. After an outage, the provider must
+-- also have answered.
 create or replace function devart_private.may_be_declined_again(p_task devart.tasks)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_task.status = 'IN_PROGRESS' and p_task.claimed_at > now() - interval '30 seconds'
-        and exists (
+    select p_task.status = 'IN_PROGRESS' and exists (
             select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
+        and (p_task.claimed_at > now() - interval '30 seconds'
+            or devart_private.outage_deadline(p_task.id) is not null and not exists (
+                select from devart.model_calls c
+                where c.task_id = p_task.id and c.attempt = p_task.attempt
+                  and c.outcome = 'succeeded' and c.replay_of is null))
 $$;
 
 -- Updates the comment on the issue. It is public, so it has no costs and no errors.
@@ -267,6 +303,8 @@ declare
     v_is_declined constant boolean :=
         devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
     v_text constant text := case
+        when v_is_declined and devart_private.outage_deadline(p_task.id) is not null
+            then 'The model''s provider is unavailable. devart keeps trying for up to a day.'
         when v_is_declined then format('This issue is waiting for an agent that can work on it. '
             '`devart why %s` has the reason.', p_task.id)
         when p_task.status = 'TODO' and p_task.attempt = 0 then 'devart has queued this issue.'
@@ -361,6 +399,9 @@ begin
         devart_private.concurrency_key_id(new.project_id, new.concurrency_key))
     where old.status in ('WAITING', 'AWAITING_APPROVAL')
       and new.status = any (devart_private.finished_statuses());
+    update devart_private.issue_turns u set outage_since = null
+    where u.task_id = new.id and u.outage_since is not null
+      and new.status not in ('TODO', 'SCHEDULED', 'IN_PROGRESS');
     perform devart_private.report_turn(new);
     perform devart_private.post_reply(new.id, new.result) where new.status = 'DONE';
     return null;

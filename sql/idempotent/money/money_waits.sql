@@ -79,7 +79,7 @@ begin
     where t.id = p_task_id;
     return devart_private.request_approval(
         'budget', p_task_id, devart_private.budget_digest(v_wait), p_agent_id,
-        devart_private.budget_question_ends(v_wait.scope_id),
+        devart_private.budget_question_ends(v_wait.scope_id, p_task_id),
         p_detail => p_verdict - 'usage' - 'headroom_usd' || jsonb_strip_nulls(jsonb_build_object(
             'needed_usd', v_wait.needed_usd + coalesce((p_verdict ->> 'headroom_usd')::numeric, 0),
             'call_usd', v_wait.call_usd)));

@@ -94,9 +94,7 @@ begin
         v_request.quorum, p_call.agent_id,
         v_request.detail || jsonb_build_object(
             'proposal_id', p_id, 'proposal', devart_private.proposal_in_short(p_id)),
-        now() + make_interval(secs => greatest(
-            devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8),
-        'external')
+        now() + devart_private.proposal_lifetime(), 'external')
     returning a.* into v_request;
     p_call.approval_id := v_request.id;
     perform devart_private.record_tool_call(p_call, 'waiting', 'waiting');

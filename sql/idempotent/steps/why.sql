@@ -399,7 +399,8 @@ begin
             'why', concat_ws(' ', v_why ->> 'why', devart_private.explain_verdict(v_task.id)));
     end if;
     v_why := v_why || jsonb_build_object(
-        'why', concat_ws(' ', v_why ->> 'why', devart_private.why_declined(v_task)));
+        'why', concat_ws(' ', v_why ->> 'why', devart_private.why_declined(v_task),
+            devart_private.why_outage(v_task)));
     v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
                     else devart_private.stops_of_task(v_task) end;
     if v_stops <> '[]' then

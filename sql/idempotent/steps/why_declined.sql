@@ -20,3 +20,13 @@ set search_path = pg_catalog, pg_temp as $$
               select from devart_private.declined_tasks d
               where d.task_id = p_task.id and d.agent_id = a.id)))
 $$;
+
+-- Null unless the task is a turn that waits for its provider (tasks/provider_outages.sql).
+create or replace function devart_private.why_outage(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format('It waits for its model''s provider until %s, without using retries.',
+        devart_private.minute(d.deadline))
+    from devart_private.outage_deadline(p_task.id) d (deadline)
+    where d.deadline is not null and devart_private.is_declined(p_task)
+$$;

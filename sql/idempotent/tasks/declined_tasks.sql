@@ -92,7 +92,8 @@ drop function if exists devart.decline_task(uuid, uuid, text);
 -- Declines a task that the agent cannot handle. A task without required capabilities could have
 -- gone to any agent, so it is offered to others immediately, and to this agent after a backoff
 -- (offer_later). A task with required capabilities was meant for this agent, so it fails
--- permanently. for_now means that the agent is only temporarily unable, and always requeues.
+-- permanently. for_now means that the agent is only temporarily unable, and requeues the task,
+-- unless it is a turn that has waited a day for its provider (provider_outages.sql).
 -- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023 an
 -- argument is missing.
 create or replace function devart.decline_task(
@@ -124,6 +125,15 @@ begin
         left(substring(decline_task.error from '[^[:space:][:cntrl:]][^[:cntrl:]]*'), 500))
     on conflict on constraint declined_tasks_pkey
         do update set attempt = excluded.attempt, reason = excluded.reason;
+    if devart_private.names_outage(decline_task.error) then
+        if devart_private.note_outage(v_task.id) then
+            return query
+            select f.status, f.run_at
+            from devart.report_task_failure(
+                decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
+            return;
+        end if;
+    end if;
     perform devart_private.offer_later(decline_task.task_id, format(
         case when decline_task.for_now then '%s cannot continue it at the moment'
             else '%s has no handler for it' end,

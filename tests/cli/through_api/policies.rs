@@ -89,6 +89,15 @@ async fn a_policy_is_applied_explained_tested_reset_and_removed() -> Result<()> 
     let http = api.anonymous.with_token(&admin.token);
     let direct = |line: &str| anyhow::Ok(devart(&db.url(), &words(line))?.ok().stdout);
 
+    let mut blocks = include_str!("../../../docs/guides/issues.md").split("```");
+    let guide = blocks.find_map(|it| {
+        it.strip_prefix("yaml\n")
+            .filter(|it| it.contains("policies:"))
+    });
+    let diff = with_file(&admin, "config diff", guide.unwrap_or_default())?.ok();
+    assert_has(&diff.stdout, &["no-migrations"]);
+    assert!(!diff.stderr.contains("publish_change"), "{}", diff.stderr);
+
     let diff = with_file(&admin, "config diff", FILE)?.ok();
     assert_has(&diff.stderr, &["line 13: ", "wire matches no tool"]);
     with_file(&admin, "config apply", FILE)?.ok();

@@ -8,12 +8,12 @@ use crate::support::queue::make_due;
 
 impl Issues {
     /// The texts that comments have got since the last call.
-    async fn comments(&self) -> Result<Vec<String>> {
+    pub(super) async fn comments(&self) -> Result<Vec<String>> {
         let messages = self.world.messages("comment").await?;
         Ok(messages.iter().map(|it| it["body"].to_string()).collect())
     }
 
-    async fn requeue(&self, task: Uuid) -> Result<()> {
+    pub(super) async fn requeue(&self, task: Uuid) -> Result<()> {
         make_due(&self.world.db.owner, task).await?;
         self.world.db.maintain().await?;
         Ok(())

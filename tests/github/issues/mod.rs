@@ -4,6 +4,7 @@ mod comments;
 mod proposals;
 mod reviews;
 mod turns;
+mod waits;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};

@@ -5,6 +5,7 @@ mod crashes;
 mod environments;
 mod merges;
 mod texts;
+mod to_a_merge;
 mod turns;
 mod verification;
 

@@ -57,16 +57,35 @@ impl World {
                     json!({"action": "created", "issue": issue, "comment": comment}),
                 )
             }
+            "edit_comment" => self.edit_comment(name, &action)?,
             "permissions" => self.accept(name, &fields["permissions"]),
             _ => bail!(
                 "action must be push, open_issue, open_pull, label, comment, close, review, check, \
-                 status or permissions"
+                 edit_comment, status or permissions"
             ),
         };
         payload["repository"] = repository;
         payload["sender"] = user(sender);
         payload["installation"]["id"] = json!(1);
         Ok(json!({"event": event, "payload": payload}))
+    }
+
+    fn edit_comment(&mut self, repository: &str, action: &Action) -> Result<Webhook> {
+        let about = format!("{repository}#{}", action.number());
+        let mut comments = self
+            .pulls
+            .get_mut(&about)
+            .context(NO_ISSUE)?
+            .comments
+            .iter_mut();
+        let comment = comments
+            .find(|it| action.fields["id"] == it.id)
+            .context("no comment has this id")?;
+        comment.edit(action.text("body", "").to_owned());
+        Ok((
+            "issue_comment",
+            json!({"action": "edited", "comment": comment.json(&about)}),
+        ))
     }
 
     fn accept(&mut self, repository: &str, changes: &Value) -> Webhook {
@@ -165,23 +184,13 @@ impl Action<'_> {
             format!("{}#{}", hosted.name, self.number()),
             &pull["head"]["sha"],
         );
-        let comments = self.fields["comments"].as_array().into_iter().flatten();
-        for (id, it) in (self.id * 1000..).zip(comments) {
-            let known = json!({
-                "id": id, "pull_request_review_id": self.id, "user": user(self.sender),
-                "path": it["path"], "line": it["line"], "body": it["body"], "position": 1,
-                "original_position": 1, "commit_id": head, "original_commit_id": head,
-            });
-            hosted
-                .line_comments
-                .push(answer("line_comment", &about, known));
-        }
         let known = json!({
             "id": self.id, "body": self.fields["body"], "user": user(self.sender),
             "state": self.text("state", "changes_requested"), "commit_id": head,
             "submitted_at": now(),
         });
         let review = answer("review", &about, known);
+        hosted.add_review(&about, &review, &self.fields["comments"])?;
         Ok((
             "pull_request_review",
             json!({"action": "submitted", "review": review, "pull_request": pull}),

@@ -18,6 +18,7 @@ pub struct Hosted {
     /// Whether git can fetch it without a token.
     pub is_public: bool,
     pub issues: BTreeMap<u64, Issue>,
+    pub reviews: Vec<Value>,
     /// The line comments of users' reviews.
     pub line_comments: Vec<Value>,
     /// The check runs of GitHub Actions, with their logs.
@@ -45,6 +46,7 @@ impl Hosted {
             bare: Bare::create()?,
             is_public: false,
             issues: BTreeMap::new(),
+            reviews: Vec::new(),
             line_comments: Vec::new(),
             jobs: Vec::new(),
             statuses: Vec::new(),
@@ -160,14 +162,6 @@ impl Hosted {
                     Ok(number) => Reply::new(201, self.describe("pull", number)?),
                     Err(error) => Reply::invalid(&error.to_string()),
                 }
-            }
-            ("GET", ["pulls", _, "reviews", id, "comments"]) => {
-                let (id, all) = (id.parse::<u64>().ok()?, self.line_comments.iter());
-                asked.page(
-                    all.filter(|it| it["pull_request_review_id"] == id)
-                        .cloned()
-                        .collect(),
-                )
             }
             ("GET", ["commits", sha, "status"]) => {
                 let statuses: Vec<_> = self

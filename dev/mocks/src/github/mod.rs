@@ -15,6 +15,7 @@ mod lines;
 mod pull;
 mod seen;
 mod smart_http;
+mod user_reviews;
 mod world;
 
 use std::io;

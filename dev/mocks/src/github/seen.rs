@@ -18,6 +18,8 @@ pub struct Comment {
     pub author: String,
     #[serde(skip)]
     pub written_at: String,
+    #[serde(skip)]
+    pub edited_at: Option<String>,
     /// With what is hidden.
     #[serde(skip)]
     pub source: String,
@@ -92,15 +94,24 @@ impl Comment {
             id,
             author: author.to_owned(),
             written_at: now(),
+            edited_at: None,
             source,
         }
+    }
+
+    pub fn edit(&mut self, source: String) {
+        self.body = visible(&source);
+        self.source = source;
+        self.edits += 1;
+        self.edited_at = Some(now());
     }
 
     /// On this pull request.
     pub fn json(&self, pull: &str) -> Value {
         let known = json!({
             "id": self.id, "body": self.source, "user": user(&self.author),
-            "created_at": self.written_at, "updated_at": self.written_at,
+            "created_at": self.written_at,
+            "updated_at": self.edited_at.as_ref().unwrap_or(&self.written_at),
         });
         answer("comment", pull, known)
     }

@@ -10,6 +10,7 @@ use super::grants::Grants;
 use super::hosted::Hosted;
 use super::pull::Pull;
 use super::seen::{Check, Comment};
+use super::user_reviews::on_pull;
 
 /// The App's number, and its name as an author.
 pub const APP: u64 = 1;
@@ -40,7 +41,7 @@ pub struct Reply {
 pub struct World {
     pub hosted: BTreeMap<String, Hosted>,
     pub grants: Grants,
-    pulls: BTreeMap<String, Pull>,
+    pub pulls: BTreeMap<String, Pull>,
     /// By repository.
     checks: BTreeMap<String, Vec<Check>>,
     /// The commit of each repository that was named last.
@@ -180,6 +181,7 @@ impl World {
         let id = self.next_id();
         let pull = format!("{repository}#{number}");
         let it = self.pulls.entry(pull.clone()).or_default();
+        let hosted = self.hosted.get(repository);
         let named = self.named.get(repository);
         let head = it.commits.last().or(named).cloned().unwrap_or_default();
         match (asked.method.as_str(), rest) {
@@ -195,15 +197,18 @@ impl World {
                 asked.page(files.map(|it| answer("file", &pull, it.clone())).collect())
             }
             ("GET", ["comments"]) if asked.path.contains("/pulls/") => {
-                let reviews = it.reviews.iter();
-                asked.page(reviews.flat_map(|it| it.threads(&pull, &head)).collect())
+                let mut all = on_pull(hosted.map(|it| &it.line_comments[..]), number);
+                all.extend(it.reviews.iter().flat_map(|it| it.threads(&pull, &head)));
+                asked.page(all)
             }
             ("PUT", ["reviews", id, "dismissals"]) => it.dismiss(id, &pull, asked),
             ("GET", ["comments"]) => {
                 asked.page(it.comments.iter().map(|it| it.json(&pull)).collect())
             }
             ("GET", ["reviews"]) => {
-                asked.page(it.reviews.iter().map(|it| it.json(&pull)).collect())
+                let mut all = on_pull(hosted.map(|it| &it.reviews[..]), number);
+                all.extend(it.reviews.iter().map(|it| it.json(&pull)));
+                asked.page(all)
             }
             ("POST", ["comments"]) => {
                 let body = asked.text("body");
@@ -249,11 +254,7 @@ impl World {
         if let Some(refusal) = unfit(&body) {
             return refusal;
         }
-        let edits = comment.edits + 1;
-        *comment = Comment {
-            edits,
-            ..Comment::new(comment.id, &comment.author, body)
-        };
+        comment.edit(body);
         self.news = Some(format!("a comment on {pull} says now:\n{}", comment.body));
         Reply::new(200, comment.json(pull))
     }

@@ -2,6 +2,7 @@
 
 mod checkout;
 mod execution;
+mod outage;
 mod setup;
 mod turn;
 
@@ -196,6 +197,9 @@ impl Attempt<'_> {
         }
         let calls = self.model_calls().await.unwrap_or_default();
         let call = calls.into_iter().next().unwrap_or_default();
+        if let Some(reason) = outage::reason(&self.task, &call) {
+            return Outcome::Deferred(explained(&reason));
+        }
         if let Some(error) = call["error"].as_str() {
             cause.push_str("\nits last model call failed: ");
             cause.extend(error.chars().take(ERROR_BYTES));

@@ -1,6 +1,9 @@
 //! `github.turn`: checks that an event may start a turn, and composes the turn's message.
 
 mod checks;
+mod comments;
+mod line_comment;
+mod reviews;
 
 use std::collections::HashMap;
 
@@ -11,7 +14,6 @@ use time::serde::rfc3339;
 
 use super::work::{Stage, Work, invalid_message};
 use crate::hidden_text::{printable, visible};
-use crate::markdown;
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 use crate::repository::encoded;
@@ -37,11 +39,14 @@ struct Event {
     since: Option<OffsetDateTime>,
     issue: Option<Text>,
     comment: Option<Text>,
-    review: Option<Text>,
+    review: Option<reviews::Review>,
     head_sha: Option<String>,
+    /// The keys of the checks and reviews that earlier turns have.
+    #[serde(default)]
+    known: Vec<String>,
 }
 
-/// An issue, comment or review, as the webhook has it.
+/// An issue or a comment, as the webhook has it.
 #[derive(Deserialize)]
 struct Text {
     id: Option<u64>,
@@ -50,29 +55,9 @@ struct Text {
 }
 
 #[derive(Deserialize)]
-struct Comment {
-    id: u64,
-    body: Option<String>,
-    user: Option<User>,
-    #[serde(with = "rfc3339")]
-    created_at: OffsetDateTime,
-    #[serde(with = "rfc3339")]
-    updated_at: OffsetDateTime,
-}
-
-#[derive(Deserialize)]
-struct User {
+pub struct User {
     login: String,
     r#type: String,
-}
-
-#[derive(Deserialize)]
-struct LineComment {
-    path: String,
-    line: Option<u32>,
-    original_line: Option<u32>,
-    diff_hunk: String,
-    body: String,
 }
 
 impl Stage for Turn {
@@ -92,11 +77,20 @@ impl Stage for Turn {
                 remote.repository
             )));
         }
+        if event.issue.is_none() && work.branch.is_none() {
+            // The pull request is not devart's. The database posts the explanation.
+            return store.start_turn(&work.message, None, Ok("")).await;
+        }
         let on_pull = work.pull_number.filter(|_| event.issue.is_none());
         if let Some(problem) = work.closed(remote, on_pull).await? {
             return Err(Refusal::invalid(problem));
         }
         let mut message = work.message.clone();
+        if event.kind == "checks" {
+            message["checks"] = json!(checks::failures(remote, work, &event).await?);
+            return store.start_turn(&message, None, Ok("")).await;
+        }
+        let mut open_pull = work.pull_number;
         if let (Some(number), None) = (work.pull_number, on_pull) {
             let pull: Value = remote.get(&format!("/pulls/{number}")).await?;
             // The webhook for its end was lost, so this turn begins a new conversation.
@@ -106,7 +100,7 @@ impl Stage for Turn {
                 } else {
                     "closed"
                 });
-                event.since = None;
+                (event.since, open_pull) = (None, None);
             }
         }
         let title = event
@@ -123,13 +117,17 @@ impl Stage for Turn {
                 issue.visible()
             ));
         }
-        parts.extend(match &event.review {
-            _ if event.kind == "checks" => {
-                checks::failures(remote, work, event.head_sha.as_deref()).await?
-            }
-            Some(text) => review(remote, work, login, text).await?,
-            None => self.comments(remote, work, &event).await?,
-        });
+        if event.review.is_none() {
+            parts.extend(self.comments(remote, work, &event).await?);
+        }
+        if let Some(number) = open_pull {
+            let reviews = self.reviews(remote, number, &event).await?;
+            parts.extend(reviews.parts);
+            message["included"] = json!(reviews.keys);
+            message["thread_id"] = json!(reviews.thread_id);
+        } else if event.review.is_some() {
+            return Err(Refusal::invalid("The review names no pull request."));
+        }
         parts.extend(
             event
                 .comment
@@ -159,37 +157,15 @@ impl Turn {
         Ok(is_writer)
     }
 
-    /// The writers' comments that the sender could see and that no earlier turn has.
-    async fn comments(
+    async fn is_by_writer(
         &mut self,
         remote: &Remote<'_>,
-        work: &Work,
-        event: &Event,
-    ) -> Result<Vec<String>, Refusal> {
-        let number = work
-            .pull_number
-            .filter(|_| event.issue.is_none())
-            .unwrap_or(work.issue_number);
-        let trigger = event.comment.as_ref().and_then(|it| it.id);
-        let mut parts = Vec::new();
-        for it in remote
-            .list::<Comment>(&format!("/issues/{number}/comments"))
-            .await?
-        {
-            let body = it.body.unwrap_or_default();
-            let is_new = event.since.is_none_or(|since| it.created_at > since);
-            let is_earlier = it.updated_at <= event.at && trigger.is_none_or(|id| it.id < id);
-            // With a personal token, the bridge's own comments come from a writer.
-            if is_new
-                && is_earlier
-                && !body.starts_with("<!-- devart:")
-                && let Some(user) = it.user.filter(|it| it.r#type != "Bot")
-                && self.is_writer(remote, &user.login).await?
-            {
-                parts.push(format!("Comment by {}:\n\n{}", user.login, visible(&body)));
-            }
+        user: Option<&User>,
+    ) -> Result<bool, Refusal> {
+        match user {
+            Some(user) if user.r#type != "Bot" => self.is_writer(remote, &user.login).await,
+            _ => Ok(false),
         }
-        Ok(parts)
     }
 }
 
@@ -199,62 +175,27 @@ impl Text {
     }
 }
 
-async fn review(
-    remote: &Remote<'_>,
-    work: &Work,
-    login: &str,
-    review: &Text,
-) -> Result<Vec<String>, Refusal> {
-    let ids = work.pull_number.zip(review.id);
-    let (number, id) = ids.ok_or_else(|| Refusal::invalid("The review names no pull request."))?;
-    let comments: Vec<LineComment> = remote
-        .list(&format!("/pulls/{number}/reviews/{id}/comments"))
-        .await?;
-    let text = review.visible();
-    if text.is_empty() && comments.is_empty() {
-        return Err(Refusal::invalid(
-            "The review has neither a text nor line comments.",
-        ));
-    }
-    let mut parts = vec![format!("Review by {login}:\n\n{text}")];
-    for it in comments {
-        let line = it
-            .line
-            .or(it.original_line)
-            .map(|it| format!(":{it}"))
-            .unwrap_or_default();
-        // GitHub may give no line number here, but the hunk ends with the line.
-        let code = it
-            .diff_hunk
-            .lines()
-            .last()
-            .map(|it| format!("    {}\n\n", markdown::short(it, 200)));
-        let place = format!("On {}{line}:\n\n{}", it.path, code.unwrap_or_default());
-        parts.push(printable(&place) + &visible(&it.body));
-    }
-    Ok(parts)
-}
-
-/// Joins the parts of a message. The longest are truncated, so that none displaces the others.
+/// Joins the parts of a message.
 fn fit(mut parts: Vec<String>) -> String {
-    const NOTE: &str = "\n\n(Truncated: the rest is on GitHub.)";
     if parts.len() > MOST_PARTS {
         let count = parts.drain(1..=parts.len() - MOST_PARTS).count();
         parts.insert(1, format!("({count} earlier comments are left out.)"));
     }
+    shorten(parts.iter_mut().collect());
+    parts.join("\n\n")
+}
+
+/// Truncates the longest parts of a message, so that none displaces the others.
+fn shorten(mut parts: Vec<&mut String>) {
+    const NOTE: &str = "\n\n(Truncated: the rest is on GitHub.)";
     let mut room = LONGEST_MESSAGE - 2 * parts.len();
-    let mut by_length: Vec<&mut String> = parts.iter_mut().collect();
-    by_length.sort_by_key(|it| it.len());
-    for (left, part) in (1..=by_length.len()).rev().zip(by_length) {
+    parts.sort_by_key(|it| it.len());
+    for (left, part) in (1..=parts.len()).rev().zip(parts) {
+        part.truncate(part.trim_end().len());
         if part.len() > room / left {
             part.truncate(part.floor_char_boundary(room / left - NOTE.len()));
             part.push_str(NOTE);
         }
         room -= part.len();
     }
-    parts
-        .iter()
-        .map(|it| it.trim_end())
-        .collect::<Vec<_>>()
-        .join("\n\n")
 }

@@ -6,6 +6,7 @@ mod permissions;
 mod proxy;
 mod refusals;
 mod replay;
+mod requests;
 mod turns;
 
 use std::ops::Deref;

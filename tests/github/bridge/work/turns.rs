@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{Work, assert_has};
 
 impl Work {
-    async fn message_of(&self, webhook: Value) -> Result<String> {
+    pub(super) async fn message_of(&self, webhook: Value) -> Result<String> {
         let delivery = self.deliver(webhook).await?;
         let task = delivery["task_id"]
             .as_str()
@@ -31,7 +31,7 @@ impl Work {
 }
 
 #[tokio::test]
-async fn only_writers_start_a_turn_or_add_to_its_message() -> Result<()> {
+async fn only_writers_start_a_turn_and_only_the_author_also_adds_to_its_message() -> Result<()> {
     let work = Work::create().await?;
     work.act(
         "open_issue",
@@ -58,7 +58,11 @@ async fn only_writers_start_a_turn_or_add_to_its_message() -> Result<()> {
     let later = comment("ada", "/devart again")?;
     assert_eq!(
         work.message_of(command).await?,
-        "Issue #1: Greet\n\nPlease.\n\nComment by ada:\n\nIn French.\n\nComment by bob:\n\n/devart go"
+        "Issue #1: Greet\n\nPlease.\n\n\
+         Comment by stranger (the issue's author, without write access):\n\n/devart no\n\n\
+         Comment by ada:\n\nIn French.\n\n\
+         (1 other comment is left out: not by a writer, or edited after the request.)\n\n\
+         Comment by bob:\n\n/devart go"
     );
     work.act("close", json!({"number": 1}))?;
     assert_has(&work.deliver(later).await?["reason"], "is closed");

@@ -1,0 +1,50 @@
+//! Tells a provider's outage, for which an issue's turn waits, from other failures of a command.
+
+use devart_common::output::one_line;
+use serde_json::Value;
+
+/// The database recognizes these words, and ends the wait after a day (provider_outages.sql).
+const UNAVAILABLE: &str = "the model's provider is unavailable";
+
+/// The reason to decline a task whose command failed after this model call, if it should wait.
+pub fn reason(task: &Value, last_call: &Value) -> Option<String> {
+    let payload = &task["payload"];
+    let is_turn = payload["source"] == "github" && payload["event"] == "work";
+    let error = last_call["error"].as_str().unwrap_or_default();
+    let is_temporary = match last_call["status_code"].as_u64() {
+        // Without a status, the provider is unreachable or has asked the gateway to wait.
+        None | Some(408 | 429 | 500 | 502..) => true,
+        // An error within a stream may also be about the request, such as its length.
+        Some(200) => error.to_lowercase().contains("overloaded"),
+        Some(_) => false,
+    };
+    (is_turn && is_temporary && last_call["outcome"] == "provider_error")
+        .then(|| format!("{UNAVAILABLE} ({})", one_line(error)))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_turn_waits_and_only_for_an_error_that_passes() {
+        let turn = json!({"payload": {"source": "github", "event": "work"}});
+        for (outcome, status, error, waits) in [
+            ("provider_error", Some(529), "", true),
+            ("provider_error", Some(429), "", true),
+            ("provider_error", None, "", true),
+            ("provider_error", Some(200), "Overloaded", true),
+            ("provider_error", Some(200), "The input is too long", false),
+            ("provider_error", Some(400), "", false),
+            ("provider_error", Some(402), "", false),
+            ("refused", None, "", false),
+        ] {
+            let call = json!({"outcome": outcome, "status_code": status, "error": error});
+            assert_eq!(reason(&turn, &call).is_some(), waits, "{call}");
+            assert_eq!(reason(&json!({}), &call), None);
+        }
+        assert_eq!(reason(&turn, &Value::Null), None);
+    }
+}
