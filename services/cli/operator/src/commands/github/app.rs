@@ -113,10 +113,15 @@ fn add_work(manifest: &mut Value) -> Option<()> {
     Some(())
 }
 
-/// The URL of GitHub's website for an API URL. An Enterprise Server has its API below `/api/v3`.
+/// The URL of GitHub's website for an API URL. An Enterprise Server has its API below `/api/v3`,
+/// and GHE.com on the subdomain `api`.
 fn pages(api: Option<&str>) -> String {
-    let server = api.and_then(|api| api.trim_end_matches('/').strip_suffix("/api/v3"));
-    server.unwrap_or("https://github.com").to_owned()
+    let api = api.unwrap_or_default().trim().trim_end_matches('/');
+    match api.strip_suffix("/api/v3") {
+        Some(server) => server.to_owned(),
+        None if api.ends_with(".ghe.com") => api.replacen("://api.", "://", 1),
+        None => "https://github.com".to_owned(),
+    }
 }
 
 /// The URL of the form for a new App, prefilled from the manifest.
@@ -213,6 +218,8 @@ mod tests {
         assert_eq!(pages(Some("https://api.github.com/")), "https://github.com");
         let server = pages(Some("https://git.example.org/api/v3"));
         assert_eq!(server, "https://git.example.org");
+        let tenant = pages(Some("https://api.acme.ghe.com/"));
+        assert_eq!(tenant, "https://acme.ghe.com");
     }
 
     #[test]
