@@ -78,6 +78,8 @@ comment on column devart.github_rules.needs_approval is
     'For work, whether each proposal needs approval. Policies apply regardless.';
 comment on column devart.github_rules.checkout is
     'For pull requests, whether a review may fetch the repository.';
+comment on column devart.github_rules.ready is
+    'For work, whether a pull request opens ready for review, unless its verification failed.';
 comment on column devart.github_rules.submodules is
     'For work, the private repositories that turns may fetch as submodules, in lowercase.';
 comment on column devart.github_rules.priority is

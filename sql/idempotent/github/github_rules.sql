@@ -53,7 +53,7 @@ $$;
 --   CRITICAL, and MEDIUM for work.
 -- - trust: internal to trust users with push access. Events that others can cause are always
 --   external.
--- - label, budget_usd, needs_approval, checkout, submodules: see the columns of github_rules.
+-- - label, budget_usd, needs_approval, checkout, submodules, ready: as in github_rules.
 --
 -- The work is created in the current project. Only admins of the installation may call this, since
 -- a rule gives its project access to the repository.
@@ -64,12 +64,15 @@ drop function if exists
 drop function if exists devart.set_github_rule(
     text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
     boolean);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean, text[]);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default null,
     trust devart.task_trust default 'external', label text default null,
     budget_usd numeric default null, needs_approval boolean default true,
-    checkout boolean default false, submodules text[] default null
+    checkout boolean default false, submodules text[] default null, ready boolean default false
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -110,6 +113,8 @@ begin
     ) then
         perform devart_private.refuse_argument(
             'submodules', 'must be at most 200 repositories, each as owner/name without .git');
+    elsif ready and v_event <> 'work' then
+        perform devart_private.refuse_argument('ready', 'requires the event work');
     elsif checkout and v_event not in ('pull_request', 'work') then
         perform devart_private.refuse_argument('checkout', 'requires the event pull_request');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
@@ -133,7 +138,7 @@ begin
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
         repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
-        needs_approval, checkout, submodules)
+        needs_approval, checkout, ready, submodules)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
         coalesce(set_github_rule.priority,
@@ -141,14 +146,14 @@ begin
         coalesce(set_github_rule.trust, 'external'),
         case v_event when 'work' then coalesce(set_github_rule.label, 'devart') end,
         set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
-        set_github_rule.checkout is true,
+        set_github_rule.checkout is true, set_github_rule.ready is true,
         array(select distinct lower(s) from unnest(set_github_rule.submodules) s order by 1))
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
             trust = excluded.trust, label = excluded.label, budget_usd = excluded.budget_usd,
             needs_approval = excluded.needs_approval, checkout = excluded.checkout,
-            submodules = excluded.submodules, updated_at = now()
+            submodules = excluded.submodules, ready = excluded.ready, updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then

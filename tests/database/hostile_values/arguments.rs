@@ -185,6 +185,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("set_github_rule.event", "'pull_request'"),
     ("set_github_rule.label", "null"),
     ("set_github_rule.submodules", "null"),
+    ("set_github_rule.ready", "false"),
     ("set_github_rule.budget_usd", "null"),
     ("set_github_rule.needs_approval", "true"),
     ("set_github_rule.workflow", "null"),

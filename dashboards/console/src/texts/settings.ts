@@ -52,6 +52,8 @@ export const texts = {
     approval: "Require approval of each proposal",
     approvalHint: "Without approval, the agent's code runs unread in CI, with the repository's secrets. Policies still apply.",
     noApproval: "No approval",
+    ready: "Open pull requests ready for review",
+    readyHint: "GitHub then notifies code owners. A pull request whose verification failed is still a draft.",
     checkout: "Let the agent clone the repository",
     checkoutHint: "The agent can read the whole repository and its history, but cannot push.",
     hasCheckout: "Checkout",

@@ -222,10 +222,11 @@ pub const GITHUB_RULES: List = List {
         ("APPROVAL", "needs_approval"),
         ("CHECKOUT", "checkout"),
         ("SUBMODULES", "submodules"),
+        ("READY", "ready"),
     ],
     sql: as_json!(
         "select id, repository, event, workflow, required_capabilities, priority, trust, label,
-                budget_usd, needs_approval, checkout, submodules
+                budget_usd, needs_approval, checkout, submodules, ready
          from devart.github_rules where project_id = (select devart.current_project())
          order by lower(repository), event"
     ),

@@ -36,7 +36,7 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
     () => [...capabilities].map(([value, label]) => ({ value, label })),
     [capabilities],
   );
-  const flag = (name: "isTrusted" | "needs_approval" | "checkout", label: string, hint: string) => (
+  const flag = (name: "isTrusted" | "needs_approval" | "checkout" | "ready", label: string, hint: string) => (
     <div className="flex flex-col gap-1">
       <Checkbox label={label} value={form.values[name]} onChange={(value) => form.set({ [name]: value })} />
       <p className="text-xs text-muted">{hint}</p>
@@ -107,6 +107,7 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
         {(bind) => <Select {...bind} options={priorities} />}
       </Field>
       {isWork(form.values) ? flag("needs_approval", words.approval, words.approvalHint) : flag("isTrusted", words.trust, words.trustHint)}
+      {isWork(form.values) && flag("ready", words.ready, words.readyHint)}
       {form.values.event.trim() === "pull_request" && flag("checkout", words.checkout, words.checkoutHint)}
     </FormDialog>
   );

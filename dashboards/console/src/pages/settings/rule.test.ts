@@ -14,6 +14,7 @@ const rule = (changes: Partial<Rule>): Rule => ({
   needs_approval: true,
   checkout: false,
   submodules: [],
+  ready: false,
   created_at: "2026-01-31T12:00:00Z",
   updated_at: "2026-01-31T12:00:00Z",
   ...changes,
@@ -39,7 +40,7 @@ test("a rule that is edited is sent as it was", () => {
 });
 
 test("an edit keeps the options of work and checkouts", () => {
-  const work = { event: "work", label: "agent", budget_usd: 2, needs_approval: false, submodules: ["acme/data"] };
+  const work = { event: "work", label: "agent", budget_usd: 2, needs_approval: false, submodules: ["acme/data"], ready: true };
   expect(bodyOf(valuesOf(rule({ ...work, workflow: null })))).toMatchObject(work);
   expect(bodyOf(valuesOf(rule({ checkout: true }))).checkout).toBe(true);
 });

@@ -17,6 +17,7 @@ export interface RuleValues {
   needs_approval: boolean;
   checkout: boolean;
   submodules: string[];
+  ready: boolean;
 }
 
 export function valuesOf(rule: Rule | null): RuleValues {
@@ -33,6 +34,7 @@ export function valuesOf(rule: Rule | null): RuleValues {
     needs_approval: rule?.needs_approval ?? true,
     checkout: rule?.checkout ?? false,
     submodules: rule?.submodules ?? [],
+    ready: rule?.ready ?? false,
   };
 }
 
@@ -73,7 +75,7 @@ export function bodyOf(values: RuleValues): Schemas["NewGithubRule"] {
     ...(becomes === "workflow" ? { workflow } : { required_capabilities }),
     priority,
     trust: isTrusted ? "internal" : "external",
-    ...(isWork(values) && { label: label.trim(), budget_usd, needs_approval, submodules: values.submodules }),
+    ...(isWork(values) && { label: label.trim(), budget_usd, needs_approval, submodules: values.submodules, ready: values.ready }),
     ...(event.trim() === "pull_request" && checkout && { checkout }),
   };
 }

@@ -11,8 +11,8 @@ use super::model::{FeedbackTaken, GithubRule, NewGithubRule, PullRequest, PullRe
 macro_rules! rule_columns {
     () => {
         "id, repository, event, workflow, required_capabilities, priority::text as priority,
-         trust::text as trust, label, budget_usd, needs_approval, checkout, submodules, created_at,
-         updated_at"
+         trust::text as trust, label, budget_usd, needs_approval, checkout, submodules, ready,
+         created_at, updated_at"
     };
 }
 
@@ -28,7 +28,8 @@ const SET_RULE: &str = concat!(
     " from devart.set_github_rule(
         repository => $1, event => $2, workflow => $3, required_capabilities => $4,
         priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust,
-        label => $7, budget_usd => $8, needs_approval => $9, checkout => $10, submodules => $11)"
+        label => $7, budget_usd => $8, needs_approval => $9, checkout => $10, submodules => $11,
+        ready => $12)"
 );
 
 const FEEDBACK: &str = r#"
@@ -99,6 +100,7 @@ pub async fn set_rule(db: &mut PgConnection, rule: &NewGithubRule) -> sqlx::Resu
         .bind(rule.needs_approval)
         .bind(rule.checkout)
         .bind(&rule.submodules)
+        .bind(rule.ready)
         .fetch_one(db)
         .await
 }

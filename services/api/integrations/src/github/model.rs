@@ -265,6 +265,8 @@ pub struct GithubRule {
     pub checkout: bool,
     /// For `work`: the private repositories that turns may fetch as submodules, as `owner/name`.
     pub submodules: Vec<String>,
+    /// For `work`: whether a pull request opens ready for review, unless its verification failed.
+    pub ready: bool,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
 }
@@ -304,6 +306,8 @@ pub struct NewGithubRule {
     pub checkout: Option<bool>,
     /// For `work`: the private repositories that turns may fetch as submodules, as `owner/name`.
     pub submodules: Option<Vec<String>>,
+    /// For `work`: whether a pull request opens ready for review, unless its verification failed.
+    pub ready: Option<bool>,
 }
 
 /// Deserializes a count, treating null as 0.

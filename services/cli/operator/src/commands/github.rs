@@ -99,6 +99,9 @@ pub struct SetRule {
     /// With --event work: publish changes without approval, so CI runs code that no user has read
     #[arg(long)]
     no_approval: bool,
+    /// With --event work: open pull requests ready for review, unless their verification failed
+    #[arg(long)]
+    ready: bool,
     /// With --event work: a private repository that turns may fetch as a submodule; may be repeated
     #[arg(long = "submodule", value_name = "OWNER/NAME", value_parser = names::name)]
     submodules: Vec<String>,
@@ -163,6 +166,7 @@ struct Rule {
     label: Option<String>,
     budget_usd: Option<Decimal>,
     needs_approval: bool,
+    ready: bool,
     submodules: Vec<String>,
     checkout: bool,
 }
@@ -190,6 +194,7 @@ impl Rule {
                 "  no approval"
             };
         }
+        line.extend(self.ready.then_some("  ready for review"));
         line.extend(self.submodules.iter().map(|it| format!("  submodule {it}")));
         line.extend(self.checkout.then_some("  with a checkout"));
         output::one_line(&line)
@@ -199,7 +204,7 @@ impl Rule {
 async fn list_rules(db: &mut PgConnection) -> Result<()> {
     let rules: Vec<Rule> = sqlx::query_as(
         "select repository, event, workflow, required_capabilities, priority::text, trust::text,
-                label::text, budget_usd::numeric, needs_approval, checkout, submodules
+                label::text, budget_usd::numeric, needs_approval, checkout, submodules, ready
          from devart.github_rules where project_id = (select devart.current_project())
          order by lower(repository), event",
     )
@@ -216,12 +221,12 @@ async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
     let capabilities = it.workflow.is_none().then_some(&it.capabilities);
     let rule: Rule = sqlx::query_as(
         "select repository, event, workflow, required_capabilities, priority::text, trust::text,
-                label::text, budget_usd::numeric, needs_approval, checkout, submodules
+                label::text, budget_usd::numeric, needs_approval, checkout, submodules, ready
          from devart.set_github_rule(
             repository => $1, event => $2, workflow => $3, required_capabilities => $4,
             priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust,
             label => $7, budget_usd => $8, needs_approval => $9, checkout => $10,
-            submodules => $11)",
+            submodules => $11, ready => $12)",
     )
     .bind(&it.repository)
     .bind(&it.event)
@@ -234,6 +239,7 @@ async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
     .bind(!it.no_approval)
     .bind(it.checkout)
     .bind(&it.submodules)
+    .bind(it.ready)
     .fetch_one(db)
     .await
     .map_err(refusal)?;
