@@ -29,6 +29,10 @@ impl World {
             id: self.next_id(),
         };
         let kind = action.text("action", "");
+        if self.hosted.is_empty() {
+            // Only an App that works on issues asks for this.
+            self.grants.permissions["workflows"] = json!("write");
+        }
         if kind == "push" && !self.hosted.contains_key(name) {
             self.hosted.insert(name.to_owned(), Hosted::create(name)?);
         }
@@ -40,6 +44,10 @@ impl World {
             "open_issue" | "open_pull" => {
                 let number = hosted.open(sender, fields, fields["branch"].as_str())?;
                 changed(hosted, number, "opened")
+            }
+            "merge" => {
+                hosted.merge(action.number())?;
+                changed(hosted, action.number(), "closed")
             }
             "label" => action.label(hosted)?,
             "close" => action.close(hosted)?,
@@ -61,7 +69,7 @@ impl World {
             "permissions" => self.accept(name, &fields["permissions"]),
             _ => bail!(
                 "action must be push, open_issue, open_pull, label, comment, close, review, check, \
-                 edit_comment, status or permissions"
+                 edit_comment, status, merge or permissions"
             ),
         };
         payload["repository"] = repository;
@@ -126,9 +134,11 @@ impl Action<'_> {
     }
 
     /// Each of `files` is a text, null to delete it, or `{"commit": ID}` for a submodule. `tag` adds
-    /// an annotated tag, and `public` sets the repository's visibility.
+    /// an annotated tag, and `public` sets the repository's visibility. `merge_delay` is the number of
+    /// reads for which pull requests do not know whether they conflict.
     fn push(&self, hosted: &mut Hosted) -> Result<Webhook> {
         hosted.is_public = self.fields["public"].as_bool().unwrap_or(hosted.is_public);
+        hosted.merge_delay = self.fields["merge_delay"].as_u64().unwrap_or_default();
         let (bare, branch) = (&hosted.bare, self.text("branch", "main"));
         let before = bare.head(branch);
         let parent = before.clone().or_else(|| bare.head("main"));

@@ -66,6 +66,33 @@ impl Bare {
             .is_ok()
     }
 
+    /// The merged tree, or `None` after a conflict.
+    pub fn merge(&self, base: &str, head: &str) -> Result<Option<String>> {
+        let output = self
+            .command()
+            .args(["merge-tree", "--write-tree", base, head])
+            .output()?;
+        ensure!(
+            !output.stdout.is_empty(),
+            "cannot merge (the mock needs git 2.38): {}",
+            text(&output.stderr)
+        );
+        Ok(output.status.success().then(|| text(&output.stdout)))
+    }
+
+    pub fn differ_in_workflows(&self, from: &str, to: &str) -> bool {
+        let listed = self.git(&[
+            "diff-tree",
+            "-r",
+            "--end-of-options",
+            from,
+            to,
+            "--",
+            ".github/workflows",
+        ]);
+        listed.is_ok_and(|it| !it.is_empty())
+    }
+
     pub fn write_blob(&self, content: &[u8]) -> Result<String> {
         Ok(text(&self.run(&["hash-object", "-w", "--stdin"], content)?))
     }

@@ -7,23 +7,23 @@ use serde_json::{Value, json};
 
 use super::answers::answer;
 use super::bare::{Bare, NO_OBJECT};
-use super::grants::forbidden;
-use super::world::{Asked, Reply};
+use super::world::{APP, Asked, Reply, author};
 
 const URL: &str = "https://api.github.example/git";
 
 /// GitHub documents no limit, but has been seen to fail near this size.
 const LARGEST_TREE_REQUEST: usize = 2_500_000;
 
+/// Whether a request needs the permission for workflows. GitHub compares a new branch with the
+/// default branch.
+pub fn changes_workflows(bare: &Bare, path: &[&str], asked: &Asked) -> bool {
+    let entries = asked.body["tree"].as_array().into_iter().flatten();
+    let mut paths = entries.filter_map(|it| it["path"].as_str());
+    paths.any(|it| it.starts_with(".github/workflows/"))
+        || matches!(path, ["git", "refs"]) && bare.differ_in_workflows("main", &asked.text("sha"))
+}
+
 pub fn respond(bare: &Bare, path: &[&str], asked: &Asked) -> Reply {
-    let mut entries = asked.body["tree"].as_array().into_iter().flatten();
-    if entries.any(|it| {
-        it["path"]
-            .as_str()
-            .is_some_and(|it| it.starts_with(".github/workflows/"))
-    }) {
-        return forbidden();
-    }
     let outcome = match (asked.method.as_str(), path) {
         ("GET", ["git", "ref", "heads", branch @ ..]) => reference(bare, &branch.join("/")),
         ("GET", ["git", "commits", id]) => commit(bare, id),
@@ -104,7 +104,7 @@ fn blob(bare: &Bare, id: &str) -> Result<Value> {
 
 fn compare(bare: &Bare, range: &str) -> Result<Value> {
     let (base, head) = range.split_once("...").context("not a range")?;
-    bare.git(&["merge-base", object(base)?, object(head)?])?;
+    let fork = bare.git(&["merge-base", object(base)?, object(head)?])?;
     let counts = bare.git(&["rev-list", "--count", "--left-right", range])?;
     let (behind, ahead) = counts.split_once('\t').context("two counts")?;
     let (behind, ahead): (u64, u64) = (behind.parse()?, ahead.parse()?);
@@ -114,7 +114,9 @@ fn compare(bare: &Bare, range: &str) -> Result<Value> {
         (_, 0) => "behind",
         _ => "diverged",
     };
-    let known = json!({"status": status, "ahead_by": ahead, "behind_by": behind});
+    let known = json!({
+        "status": status, "ahead_by": ahead, "behind_by": behind, "merge_base_commit": {"sha": fork},
+    });
     Ok(answer("comparison", "", known))
 }
 
@@ -147,11 +149,23 @@ fn create_tree(bare: &Bare, body: &Value) -> Result<Value> {
 }
 
 fn create_commit(bare: &Bare, asked: &Asked) -> Result<Value> {
-    let (tree, parent) = (asked.text("tree"), asked.body["parents"][0].as_str());
-    commit(
-        bare,
-        &bare.write_commit(object(&tree)?, parent, &asked.text("message"))?,
-    )
+    let (tree, message) = (asked.text("tree"), asked.text("message"));
+    let (name, email) = (
+        author(),
+        format!("{APP}+{}@users.noreply.github.example", author()),
+    );
+    let identity = [
+        format!("author.name={name}"),
+        format!("author.email={email}"),
+    ];
+    let mut arguments: Vec<&str> = vec!["-c", &identity[0], "-c", &identity[1]];
+    arguments.extend(["commit-tree", object(&tree)?, "-m", message.as_str()]);
+    for parent in asked.body["parents"].as_array().into_iter().flatten() {
+        arguments.extend(["-p", object(parent.as_str().unwrap_or_default())?]);
+    }
+    let mut created = commit(bare, &bare.git(&arguments)?)?;
+    created["author"] = answer("git_user", "", json!({"name": name, "email": email}));
+    Ok(created)
 }
 
 fn create_ref(bare: &Bare, asked: &Asked) -> Result<Value> {

@@ -9,8 +9,11 @@ use super::world::Reply;
 
 pub struct Grants {
     pub permissions: Value,
-    /// A token keeps the permissions and repositories with which it was issued.
-    tokens: HashMap<String, (Value, Value)>,
+    /// A token keeps the permissions and repositories with which it was issued, and the time
+    /// from which it works.
+    tokens: HashMap<String, (Value, Value, Instant)>,
+    /// How long GitHub takes to replicate a new token.
+    pub delay: Duration,
     /// The most writes in each period.
     pub limits: Vec<(usize, Duration)>,
     writes: Vec<Instant>,
@@ -24,6 +27,7 @@ impl Default for Grants {
                 "metadata": "read", "pull_requests": "write", "statuses": "read",
             }),
             tokens: HashMap::new(),
+            delay: Duration::ZERO,
             limits: vec![(80, Duration::from_mins(1)), (500, Duration::from_hours(1))],
             writes: Vec::new(),
         }
@@ -38,20 +42,30 @@ impl Grants {
         if !each.all(|(name, level)| covers(&self.permissions[name], level == "write")) {
             return None;
         }
-        let scope = (wanted.clone(), request["repositories"].clone());
+        let scope = (
+            wanted.clone(),
+            request["repositories"].clone(),
+            Instant::now() + self.delay,
+        );
         self.tokens.insert(token.to_owned(), scope);
         Some(wanted.clone())
     }
 
     /// A token that the mock did not issue has the installation's current permissions.
     pub fn allows(&self, token: &str, repository: &str, permission: &str, writes: bool) -> bool {
-        let Some((permissions, repositories)) = self.tokens.get(token) else {
+        let Some((permissions, repositories, _)) = self.tokens.get(token) else {
             return covers(&self.permissions[permission], writes);
         };
         let name = json!(repository.rsplit('/').next());
         repositories.as_array().is_none_or(|it| it.contains(&name))
             && covers(&permissions[permission], writes)
             && covers(&self.permissions[permission], writes)
+    }
+
+    pub fn is_replicated(&self, token: &str) -> bool {
+        self.tokens
+            .get(token)
+            .is_none_or(|it| it.2 <= Instant::now())
     }
 
     /// Counts a write, or returns its refusal.

@@ -22,6 +22,18 @@ impl World {
         {
             return failure(Some("FORBIDDEN"), "Resource not accessible by integration");
         }
+        let text = |name: &str| input["refUpdates"][0][name].as_str().unwrap_or_default();
+        if !self
+            .grants
+            .allows(&asked.token, &hosted.name, "workflows", true)
+            && hosted
+                .bare
+                .differ_in_workflows(text("name"), text("afterOid"))
+        {
+            let message = "refusing to allow a GitHub App to create or update workflow without \
+                           `workflows` permission";
+            return failure(None, message);
+        }
         let respond = || match update_ref(&hosted.bare, &input["refUpdates"][0]) {
             Ok(()) => Reply::new(
                 200,

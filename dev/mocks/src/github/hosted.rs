@@ -24,6 +24,8 @@ pub struct Hosted {
     /// The check runs of GitHub Actions, with their logs.
     pub jobs: Vec<(Value, String)>,
     pub statuses: Vec<Value>,
+    /// How many more reads of a pull request do not know whether it conflicts.
+    pub merge_delay: u64,
 }
 
 /// An issue, or a pull request if it has a branch.
@@ -37,6 +39,10 @@ pub struct Issue {
     pub branch: Option<String>,
     pub draft: bool,
     pub merged: bool,
+    /// One entry for each request for a review.
+    pub reviewers: Vec<String>,
+    /// The App's replies in review threads.
+    pub replies: Vec<Value>,
 }
 
 impl Hosted {
@@ -50,6 +56,7 @@ impl Hosted {
             line_comments: Vec::new(),
             jobs: Vec::new(),
             statuses: Vec::new(),
+            merge_delay: 0,
         })
     }
 
@@ -107,6 +114,7 @@ impl Hosted {
                 known[side] = json!({"ref": branch, "sha": sha, "repo": self.json()});
             }
             known["merged"] = json!(it.merged);
+            known["requested_reviewers"] = it.reviewers.iter().map(|it| user(it)).collect();
         } else if it.branch.is_some() {
             known["pull_request"] = answer("pull_links", &about, json!({}));
         }
@@ -145,7 +153,10 @@ impl Hosted {
             (_, ["git" | "compare", ..]) => git_data::respond(&self.bare, path, asked),
             ("GET", []) => ok(self.json()),
             ("GET", ["issues", number]) => ok(self.describe("issue", number.parse().ok()?)?),
-            ("GET", ["pulls", number]) => ok(self.describe("pull", number.parse().ok()?)?),
+            ("GET", ["pulls", number]) => ok(self.read_pull(number.parse().ok()?)?),
+            ("PATCH" | "POST", ["pulls", number, rest @ ..]) => {
+                self.write_pull(number.parse().ok()?, rest, asked)?
+            }
             ("GET", ["pulls"]) => {
                 let mut pulls = self.pulls_from(asked.parameter("head")?.split_once(':')?.1);
                 let state = asked
@@ -197,6 +208,16 @@ impl World {
         asked: &Asked,
     ) -> Option<Reply> {
         let hosted = self.hosted.get_mut(repository)?;
+        if !self.grants.is_replicated(&asked.token) {
+            return Some(Reply::refusal(404, "Not Found"));
+        }
+        if !self
+            .grants
+            .allows(&asked.token, repository, "workflows", true)
+            && git_data::changes_workflows(&hosted.bare, path, asked)
+        {
+            return Some(forbidden());
+        }
         let (permission, writes) = (hosted.permission_for(path), asked.method != "GET");
         if permission.is_some_and(|it| !self.grants.allows(&asked.token, repository, it, writes)) {
             return Some(forbidden());

@@ -11,6 +11,7 @@ mod git_data;
 mod grants;
 mod graphql;
 mod hosted;
+mod hosted_pulls;
 mod lines;
 mod pull;
 mod seen;
@@ -204,6 +205,11 @@ impl StandIn {
     /// Replaces GitHub's limits on writes to hosted repositories.
     pub fn limit_writes(&self, most: usize, period: Duration) {
         lock(&self.book.world).grants.limits = vec![(most, period)];
+    }
+
+    /// From now on, a new token gets 404 from hosted repositories for this long.
+    pub fn delay_tokens(&self, delay: Duration) {
+        lock(&self.book.world).grants.delay = delay;
     }
 
     /// From now on every request is answered properly.

@@ -21,7 +21,10 @@ use super::world::World;
 pub fn serve(world: &World, head: &Parts, body: &[u8]) -> io::Result<Response> {
     let (repository, route) = head.uri.path()[1..].split_once(".git/").unwrap_or_default();
     let token = token(&text(&head.headers, "authorization"));
-    let may_read = |token: &str| world.grants.allows(token, repository, "contents", false);
+    let may_read = |token: &str| {
+        world.grants.is_replicated(token)
+            && world.grants.allows(token, repository, "contents", false)
+    };
     let hosted = match world.hosted.get(repository) {
         Some(hosted) if hosted.is_public || token.as_deref().is_some_and(may_read) => hosted,
         _ if token.is_none() => {
