@@ -123,6 +123,10 @@ impl Hosted {
             .as_str()
             .with_context(|| delivery["reason"].to_string())?
             .parse()?;
+        self.claim(task).await
+    }
+
+    pub async fn claim(&self, task: Uuid) -> Result<Turn> {
         let claim = queue::start(&self.pool, task, self.agent)
             .await?
             .context("no claim")?;
@@ -204,6 +208,16 @@ impl Hosted {
 
     /// Returns the proposal's id without waiting for the bridge.
     pub async fn propose(&self, turn: &Turn, change: &Change) -> Result<String> {
+        self.propose_with(turn, change, "body => 'Done.'").await
+    }
+
+    /// Like [`Self::propose`], with these optional arguments in SQL.
+    pub async fn propose_with(
+        &self,
+        turn: &Turn,
+        change: &Change,
+        arguments: &str,
+    ) -> Result<String> {
         let Claim {
             task_id,
             lease_token,
@@ -215,9 +229,9 @@ impl Hosted {
             .bind(lease_token)
             .execute(&self.pool)
             .await?;
-        let propose = sqlx::query_scalar(
-            "select devart.propose_change($1, $2, $3, $4, $5, null, 'Done.') ->> 'id'",
-        )
+        let propose = sqlx::query_scalar(AssertSqlSafe(format!(
+            "select devart.propose_change($1, $2, $3, $4, $5, {arguments}) ->> 'id'"
+        )))
         .bind(task_id)
         .bind(lease_token)
         .bind(&turn.parent)

@@ -2,8 +2,8 @@
 //! authentication and rate limits.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
-use chrono::TimeDelta;
 use http_body_util::BodyExt;
 use hyper::header::LOCATION;
 use hyper::http::request::Builder;
@@ -11,25 +11,22 @@ use hyper::{HeaderMap, Method, StatusCode};
 use octocrab::{Octocrab, map_github_error};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio::sync::{Mutex, MutexGuard};
+use tokio::sync::MutexGuard;
 
 use crate::health::Health;
 use crate::limit::Limit;
 use crate::refusal::{Kind, Refusal};
-
-/// How long before its expiry an installation token is renewed. Tokens are valid for an hour.
-const RENEWAL_MARGIN: TimeDelta = TimeDelta::minutes(5);
+use crate::tokens::{Installation, REPLICATION_POLL, Tokens};
 
 /// GitHub's maximum page size.
 pub const PAGE: usize = 100;
 
 /// An authenticated GitHub client with its own rate limit.
 pub struct Access {
+    /// For an installation, this is the App's client, which issues its tokens.
     client: Octocrab,
-    is_installation: bool,
+    installation: Option<Installation>,
     limit: Limit,
-    /// Lets concurrent callers share one token renewal.
-    renewing: Mutex<()>,
     health: Arc<Health>,
 }
 
@@ -42,39 +39,37 @@ pub struct Response {
 impl Access {
     /// Authenticates as the App itself, or with the configured token.
     pub fn own(client: Octocrab, health: Arc<Health>) -> Self {
-        Self::new(client, false, health)
-    }
-
-    /// Authenticates as an installation of the App.
-    pub fn installation(client: Octocrab, health: Arc<Health>) -> Self {
-        Self::new(client, true, health)
-    }
-
-    fn new(client: Octocrab, is_installation: bool, health: Arc<Health>) -> Self {
         Self {
             client,
-            is_installation,
+            installation: None,
             limit: Limit::default(),
-            renewing: Mutex::default(),
             health,
         }
     }
 
-    /// The underlying client. Installation clients are derived from the App's.
-    pub fn client(&self) -> &Octocrab {
-        &self.client
+    /// Authenticates as an installation of this App.
+    pub fn installation(&self, id: u64) -> Self {
+        Self {
+            installation: Some(Installation::new(id)),
+            ..Self::own(self.client.clone(), Arc::clone(&self.health))
+        }
     }
 
-    /// Ensures that an installation has a token that is valid for a few more minutes.
-    pub async fn log_in(&self) -> Result<(), Refusal> {
-        if !self.is_installation {
-            return Ok(());
-        }
+    /// Returns an installation's tokens, which it renews if necessary.
+    pub async fn log_in(&self) -> Result<Option<Arc<Tokens>>, Refusal> {
+        let Some(installation) = &self.installation else {
+            return Ok(None);
+        };
         self.limit.check()?;
-        let _renewing = self.renewing.lock().await;
-        let token = self.client.installation_token_with_buffer(RENEWAL_MARGIN);
-        let outcome = token.await.map(drop).map_err(Refusal::from);
+        let outcome = installation.tokens(&self.client).await.map(Some);
         outcome.map_err(|refusal| self.refused(refusal.of("logging in as an installation")))
+    }
+
+    pub async fn has_new_tokens(&self) -> bool {
+        match &self.installation {
+            Some(installation) => installation.has_new_tokens().await,
+            None => false,
+        }
     }
 
     /// Sends a GET request and parses the response.
@@ -132,16 +127,62 @@ impl Access {
             .ok_or_else(|| Refusal::invalid("GitHub named no download."))
     }
 
-    /// Sends a request, and records its outcome in the metrics, rate limit and health.
     pub async fn send(
         &self,
         method: Method,
         path: &str,
         body: Option<&Value>,
     ) -> Result<Response, Refusal> {
+        self.send_as(|it| &it.general, method, path, body).await
+    }
+
+    /// Sends a request that creates or moves a ref. No other has the permission for workflows.
+    pub async fn move_ref(&self, path: &str, body: &Value) -> Result<Response, Refusal> {
+        self.send_as(|it| &it.for_refs, Method::POST, path, Some(body))
+            .await
+    }
+
+    async fn send_as(
+        &self,
+        client: fn(&Tokens) -> &Octocrab,
+        method: Method,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<Response, Refusal> {
+        let (Some(tokens), Some(installation)) = (self.log_in().await?, &self.installation) else {
+            return self.send_once(&self.client, method, path, body).await;
+        };
+        loop {
+            let may_lag = tokens.are_new() && !tokens.has_worked.load(Ordering::Relaxed);
+            let outcome = self
+                .send_once(client(&tokens), method.clone(), path, body)
+                .await;
+            match &outcome {
+                Ok(_) => tokens.has_worked.store(true, Ordering::Relaxed),
+                Err(it) if it.is_missing() && may_lag => {
+                    tokio::time::sleep(REPLICATION_POLL).await;
+                    continue;
+                }
+                Err(it) if it.kind == Kind::Unauthenticated && !tokens.are_new() => {
+                    installation.forget_tokens().await;
+                }
+                Err(_) => {}
+            }
+            return outcome;
+        }
+    }
+
+    /// Sends a request, and records its outcome in the metrics, rate limit and health.
+    async fn send_once(
+        &self,
+        client: &Octocrab,
+        method: Method,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<Response, Refusal> {
         self.limit.check()?;
         let request = format!("{method} {path}");
-        match self.exchange(method, path, body).await {
+        match Self::exchange(client, method, path, body).await {
             Ok(answer) => {
                 count("accepted");
                 self.limit.accepted(&answer.headers);
@@ -153,14 +194,14 @@ impl Access {
     }
 
     async fn exchange(
-        &self,
+        client: &Octocrab,
         method: Method,
         path: &str,
         body: Option<&Value>,
     ) -> octocrab::Result<Response> {
         let request = Builder::new().method(method).uri(path);
-        let request = self.client.build_request(request, body)?;
-        let mut response = self.client.execute(request).await?;
+        let request = client.build_request(request, body)?;
+        let mut response = client.execute(request).await?;
         let is_download = response.status() == StatusCode::FOUND && path.ends_with("/logs");
         if !is_download {
             response = map_github_error(response).await?;

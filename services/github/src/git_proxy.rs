@@ -16,6 +16,7 @@ use crate::downloads::failed;
 use crate::github::{Github, NOT_CONFIGURED};
 use crate::refusal::Refusal;
 use crate::store::GitSource;
+use crate::tokens::REPLICATION_POLL;
 use crate::topics::Bridge;
 
 /// The connection limits, in total and per address. All fetches come from the API's addresses.
@@ -108,7 +109,17 @@ async fn forward(
         let token = github.read_token(repository).await?;
         request = request.basic_auth("x-access-token", Some(token.expose_secret()));
     }
-    let response = request.send().await.map_err(failed)?;
+    let response = loop {
+        let attempt = request
+            .try_clone()
+            .ok_or_else(|| Refusal::invalid("Its URL is invalid"))?;
+        let response = attempt.send().await.map_err(failed)?;
+        let is_refused = matches!(response.status().as_u16(), 401 | 403 | 404);
+        if !is_refused || !github.has_new_read_token(source.repository()) {
+            break response;
+        }
+        tokio::time::sleep(REPLICATION_POLL).await;
+    };
     if response.status() != StatusCode::OK {
         match source {
             GitSource::WithToken { repository } => github.forget_read_token(repository),

@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use hyper::Method;
-use octocrab::models::InstallationId;
 use secrecy::SecretString;
 use serde::Deserialize;
 use serde_json::json;
@@ -16,6 +15,7 @@ use crate::downloads::Downloads;
 use crate::health::Health;
 use crate::refusal::Refusal;
 use crate::repository::Repository;
+use crate::tokens::REPLICATION_TIME;
 
 /// At this size, unused installations are evicted. They only cache a token and rate limits.
 const MOST_INSTALLATIONS: usize = 1000;
@@ -155,6 +155,12 @@ impl Github {
         Ok(token)
     }
 
+    pub fn has_new_read_token(&self, repository: &Repository) -> bool {
+        lock(&self.read_tokens)
+            .get(repository)
+            .is_some_and(|(_, issued)| issued.elapsed() < REPLICATION_TIME)
+    }
+
     pub fn forget_read_token(&self, repository: &Repository) {
         lock(&self.read_tokens).remove(repository);
     }
@@ -179,23 +185,22 @@ impl Github {
     }
 
     async fn installation(&self, id: u64) -> Result<Arc<Access>, Refusal> {
-        let access = self.open(id)?;
+        let access = self.open(id);
         access.log_in().await?;
         Ok(access)
     }
 
-    fn open(&self, id: u64) -> Result<Arc<Access>, Refusal> {
+    fn open(&self, id: u64) -> Arc<Access> {
         let mut open = lock(&self.installations);
         if let Some(access) = open.get(&id) {
-            return Ok(Arc::clone(access));
+            return Arc::clone(access);
         }
         if open.len() >= MOST_INSTALLATIONS {
             open.retain(|_, access| Arc::strong_count(access) > 1);
         }
-        let client = self.own.client().installation(InstallationId(id))?;
-        let access = Arc::new(Access::installation(client, Arc::clone(&self.health)));
+        let access = Arc::new(self.own.installation(id));
         open.insert(id, Arc::clone(&access));
-        Ok(access)
+        access
     }
 }
 

@@ -9,7 +9,7 @@ use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEn
 const MOST_PASSES: usize = 20;
 
 /// A part of a text and its replacement.
-type Edit = (Range<usize>, String);
+pub type Edit = (Range<usize>, String);
 
 /// Removes HTML comments and attributes, alt texts, link titles and definitions, unused footnotes,
 /// surplus table cells and invisible characters. Code loses only its invisible characters.
@@ -151,7 +151,7 @@ fn url(destination: &str) -> &str {
     parts.next().unwrap_or_default()
 }
 
-fn apply(text: &str, mut edits: Vec<Edit>) -> String {
+pub fn apply(text: &str, mut edits: Vec<Edit>) -> String {
     edits.sort_by_key(|(range, _)| range.start);
     let (mut result, mut position) = (String::new(), 0);
     for (range, replacement) in edits {

@@ -10,9 +10,11 @@
 //! state.
 
 mod access;
+mod agent_text;
 mod base_branch;
 mod code_fence;
 pub mod config;
+mod conflicts;
 mod diff;
 mod downloads;
 mod files;
@@ -30,6 +32,7 @@ mod refusal;
 mod remote;
 mod repository;
 mod store;
+mod tokens;
 mod topics;
 mod transport;
 

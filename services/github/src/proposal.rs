@@ -1,5 +1,5 @@
 //! A change that an agent proposes. Its list of files and its blobs are untrusted input, and
-//! `verify` checks them against the parent commit on GitHub.
+//! `verify` checks them against the parent commit on GitHub, or against the commit that it merges.
 
 pub mod diff;
 mod lfs;
@@ -9,6 +9,7 @@ pub mod upload;
 
 use serde::Deserialize;
 
+use crate::conflicts;
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 use objects::Entry;
@@ -25,6 +26,15 @@ pub struct Proposal {
     files: Option<Vec<File>>,
     pub title: Option<String>,
     pub body: Option<String>,
+    pub commit_message: Option<String>,
+    pub pull_request_title: Option<String>,
+    /// The base's commit, which becomes the second parent.
+    merge_commit: Option<String>,
+    pub verification: Option<Verification>,
+    /// Whether the rule asks for pull requests that are not drafts.
+    pub is_ready: bool,
+    /// The user who started the work.
+    pub reviewer: Option<String>,
     pub branch: String,
     pub base_ref: String,
     /// Whether the parent came from the conversation's branch, or else from `base_ref`.
@@ -35,6 +45,14 @@ pub struct Proposal {
     /// The output of `git cat-file --batch`.
     #[serde(skip)]
     pub blobs: Vec<u8>,
+}
+
+/// The outcome of a verification, with the names of its commands.
+#[derive(Deserialize)]
+pub struct Verification {
+    pub has_passed: bool,
+    pub passed: Vec<String>,
+    pub failed: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -69,6 +87,30 @@ pub enum Branch {
 }
 
 impl Proposal {
+    pub fn parents(&self) -> Vec<&String> {
+        [&self.parent]
+            .into_iter()
+            .chain(&self.merge_commit)
+            .collect()
+    }
+
+    /// Whether it changes only the title. Its parent then counts as its commit.
+    pub fn is_only_title(&self) -> bool {
+        self.merge_commit.is_none() && self.files.as_ref().is_none_or(Vec::is_empty)
+    }
+
+    /// The files that the pull request changed before this merge, and no longer does.
+    pub async fn dropped_paths(&self, remote: &Remote<'_>) -> Result<Vec<String>, Refusal> {
+        let Some(base) = &self.merge_commit else {
+            return Ok(Vec::new());
+        };
+        let mut paths = conflicts::changes_of_branch(remote, base, &self.parent).await?;
+        for file in self.files.iter().flatten() {
+            paths.remove(&file.path);
+        }
+        Ok(paths.into_keys().collect())
+    }
+
     pub async fn verify(&self, remote: &Remote<'_>) -> Result<Verified<'_>, Refusal> {
         let blobs = objects::parse_batch(&self.blobs)?;
         let mut changes = Vec::new();
@@ -82,7 +124,8 @@ impl Proposal {
                 pair[0].path
             )));
         }
-        let root = remote.commit(&self.parent).await?.tree.sha;
+        let base = self.merge_commit.as_ref().unwrap_or(&self.parent);
+        let root = remote.commit(base).await?.tree.sha;
         let paths: Vec<&str> = changes.iter().map(|it| it.path).collect();
         let trees = Trees::read(remote, root, &paths).await?;
         for change in &mut changes {
@@ -120,17 +163,15 @@ impl Proposal {
                     self.branch
                 )));
             }
-            // A new branch must not bring back commits that a user removed from its base.
-            return Ok(match remote.head(&self.base_ref).await? {
-                Some(base) if remote.contains(&base, &self.parent).await? => Branch::Missing,
-                _ => Branch::Outdated(format!(
-                    "The branch {} no longer contains {}.",
-                    self.base_ref, self.parent
-                )),
-            });
+            return self
+                .if_base_has(remote, &self.parent, Branch::Missing)
+                .await;
         };
         if head == self.parent {
-            return Ok(Branch::AtParent);
+            return match &self.merge_commit {
+                Some(merged) => self.if_base_has(remote, merged, Branch::AtParent).await,
+                None => Ok(Branch::AtParent),
+            };
         }
         if let Some(commit) = commit
             && remote.contains(&head, commit).await?
@@ -138,11 +179,26 @@ impl Proposal {
             return Ok(Branch::Pushed(commit.to_owned()));
         }
         let found = remote.commit(&head).await?;
-        Ok(match &found.parents[..] {
-            [parent] if parent.sha == self.parent && found.tree.sha == self.tree => {
-                Branch::Pushed(head)
-            }
-            _ => Branch::Outdated(format!("The branch {} has moved to {head}.", self.branch)),
+        let has_parents = found.parents.iter().map(|it| &it.sha).eq(self.parents());
+        Ok(match has_parents && found.tree.sha == self.tree {
+            true => Branch::Pushed(head),
+            false => Branch::Outdated(format!("The branch {} has moved to {head}.", self.branch)),
+        })
+    }
+
+    /// A new branch or a merge must not bring back commits that a user removed from the base.
+    async fn if_base_has(
+        &self,
+        remote: &Remote<'_>,
+        commit: &str,
+        state: Branch,
+    ) -> Result<Branch, Refusal> {
+        Ok(match remote.head(&self.base_ref).await? {
+            Some(base) if remote.contains(&base, commit).await? => state,
+            _ => Branch::Outdated(format!(
+                "The branch {} no longer contains {commit}.",
+                self.base_ref
+            )),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! Creates and moves a branch. The caller holds the lock on writes.
 
-use hyper::{Method, StatusCode};
+use hyper::StatusCode;
 use serde_json::{Value, json};
 
 use crate::refusal::{Kind, Refusal};
@@ -14,11 +14,8 @@ const UPDATE_REFS: &str =
 pub async fn create(remote: &Remote<'_>, branch: &str, commit: &str) -> Result<(), Refusal> {
     let body = json!({"ref": format!("refs/heads/{branch}"), "sha": commit});
     let path = remote.path("/git/refs");
-    remote
-        .access
-        .send(Method::POST, &path, Some(&body))
-        .await
-        .map(drop)
+    let outcome = remote.access.move_ref(&path, &body).await;
+    outcome.map(drop).map_err(advise)
 }
 
 /// Fails unless the branch is at `from`. The REST API would accept any fast-forward, even one that
@@ -33,11 +30,23 @@ pub async fn advance(
     let update = json!({"name": format!("refs/heads/{branch}"), "beforeOid": from, "afterOid": to});
     let input = json!({"repositoryId": repository_id, "refUpdates": [update]});
     let body = json!({"query": UPDATE_REFS, "variables": {"input": input}});
-    let response = remote
-        .access
-        .send(Method::POST, GRAPHQL, Some(&body))
-        .await?;
-    outcome(&response.json()?).map_err(|it| it.of(&format!("moving the branch {branch}")))
+    let response = remote.access.move_ref(GRAPHQL, &body).await?;
+    outcome(&response.json()?).map_err(|it| advise(it.of(&format!("moving the branch {branch}"))))
+}
+
+/// The same credentials have created the commit, so they do not lack the permission for contents.
+fn advise(refusal: Refusal) -> Refusal {
+    let is_about_workflows = refusal.words.contains("without `workflow")
+        || refusal.is_forbidden() && refusal.words.contains("not accessible");
+    if !is_about_workflows {
+        return refusal;
+    }
+    let words = format!(
+        "{refusal}. When a workflow has changed on the base branch, GitHub requires the permission \
+         \"Workflows: write\" to move a branch. Give it to the App or token, accept it for the \
+         installation, and retry the task."
+    );
+    Refusal::permanent(StatusCode::FORBIDDEN, words)
 }
 
 /// GraphQL reports its errors with the status 200.

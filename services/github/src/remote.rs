@@ -74,6 +74,14 @@ impl Remote<'_> {
             .json()
     }
 
+    pub async fn patch(&self, path: &str, body: &Value) -> Result<(), Refusal> {
+        let outcome = self
+            .access
+            .change(Method::PATCH, &self.path(path), body)
+            .await;
+        outcome.map_err(|it| it.needs(permission(path), "write"))
+    }
+
     /// The head of a branch, or `None` if the branch does not exist.
     pub async fn head(&self, branch: &str) -> Result<Option<String>, Refusal> {
         let path = format!("/git/ref/heads/{}", encoded(branch).replace("%2F", "/"));

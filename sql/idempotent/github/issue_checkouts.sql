@@ -33,13 +33,50 @@ create or replace function devart_private.outcome_of_turn(p_task devart.tasks)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select concat_ws(e'\n\n', case
+            when p.state = 'published' and p.commit_id = p.parent then 'Your title was published.'
             when p.state = 'published' then 'Your change was published as ' || p.commit_id || '.'
             when p_task.status = 'DONE' then 'You made no change.'
             when p.id is not null then concat('Your change was not published. ', p.error)
             else concat('The turn did not finish. ', left(p_task.last_error, 500)) end,
-        'Your reply was: ' || left(nullif(coalesce(p.body, p_task.result #>> '{}'), ''), 4000))
+        'Your reply was: ' || left(
+            nullif(coalesce(p.reply, p.body, p_task.result #>> '{}'), ''), 4000))
     from devart_private.last_proposal(p_task.id) l
     left join devart_private.proposals p on p.id = l.id
+$$;
+
+-- For the prompt and the comment on the issue. Null unless the turn leaves a conflict.
+create or replace function devart_private.why_not_merged(p_task_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select 'A user must resolve the conflicts with the base branch, because '
+        || u.merge_problem || '.'
+    from devart_private.issue_turns u where u.task_id = p_task_id
+$$;
+
+-- The proposal that a turn revises. Turns between them may have failed before they proposed.
+create or replace function devart_private.revised_proposal(p_task_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive earlier (task_id, proposal_id) as (
+        select p_task_id, null::uuid
+        union
+        select u.continues, (devart_private.last_proposal(u.continues)).id
+        from earlier e join devart_private.issue_turns u on u.task_id = e.task_id
+        where e.proposal_id is null
+    )
+    select e.proposal_id from earlier e where e.proposal_id is not null
+$$;
+
+-- The texts of the proposal that a turn continues, which an approver may have edited.
+create or replace function devart_private.continued_texts(p_turn devart_private.issue_turns)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(e'\n\n', '## The unpublished change that you continue',
+        'Its title is: ' || coalesce(p.pull_request_title, p.title),
+        e'Its commit message is:\n\n' || p.commit_message,
+        e'Its text is:\n\n' || nullif(p.body, ''))
+    from devart_private.proposals p
+    where p.id = (select devart_private.revised_proposal(p_turn.task_id))
 $$;
 
 -- The first turn has the issue, so it stays when a long conversation is shortened.
@@ -64,26 +101,47 @@ set search_path = pg_catalog, pg_temp as $$
             e'\n\n' order by s.place)
             || case when p_has_patch then ''
                 else e'\n\nThe checkout has only the changes that were published.' end
+            || coalesce(e'\n\n' || devart_private.continued_texts(p_turn), '')
             || e'\n\n## This turn',
-        p_task.description)
+        p_task.description, devart_private.why_not_merged(p_turn.task_id))
     from sized s
 $$;
 
+-- Whether a turn has failed, or was cancelled because its request for more budget was not granted.
+create or replace function devart_private.was_cut_short(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status = 'FAILED' or p_task.status = 'CANCELLED' and exists (
+        select from devart.approvals a
+        where a.subject = 'budget' and a.subject_id = p_task.id
+          and a.decision in ('reject', 'expire') and a.decided_at >= p_task.finished_at)
+$$;
+
 -- The turn whose patch this one starts with: the last that made a change, if that change was sent
--- back or failed. A turn that only replied leaves it to the next one.
+-- back or cut short. A turn that only replied leaves it to the next one.
 create or replace function devart_private.turn_to_continue(p_turn devart_private.issue_turns)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.state in ('returned', 'outdated')
-        or t.status = 'FAILED' and p_turn.kind <> 'checks' then t.id end
+        or devart_private.was_cut_short(t) and p_turn.kind <> 'checks' then t.id end
     from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
       and u.subject is not null and (p.state <> 'withdrawn'
           or t.status = 'DONE'
               and (devart_private.reply_in(t.result) is null or p_turn.kind = 'checks')
-          or t.status = 'FAILED' and devart_private.patch_of_turn(t.id) is not null)
+          or devart_private.was_cut_short(t) and devart_private.patch_of_turn(t.id) is not null)
     order by u.created_at desc limit 1
+$$;
+
+-- The commit that a turn's patch has merged, or null. An agent may ignore its checkout's merge.
+create or replace function devart_private.merge_in_patch(p_task_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p.id is null then u.merge_commit else p.merge_commit end
+    from devart_private.issue_turns u
+    left join devart_private.proposals p on p.id = (devart_private.last_proposal(p_task_id)).id
+    where u.task_id = p_task_id
 $$;
 
 -- Errors: those of lock_lease.
@@ -115,17 +173,21 @@ begin
           and o.buried_at is null and o.payload ->> 'id' = task_id::text
     ) then
         if not devart_private.message_about_issue(
-            'github.checkout', v_issue, jsonb_build_object('id', task_id)
+            'github.checkout', v_issue, jsonb_build_object('id', task_id, 'inherited_merge',
+                devart_private.merge_in_patch(devart_private.turn_to_continue(v_turn)))
         ) then
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
         end if;
     end if;
-    select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id)
+    select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id,
+        'merge_commit', devart_private.merge_in_patch(u.task_id))
     into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || jsonb_build_object(
         'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
+        'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
+        'accepts_verification', true,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),
@@ -134,13 +196,16 @@ end
 $$;
 
 drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
+drop function if exists devart_private.set_turn_commit(
+    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb);
 
 -- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
 -- diff that approvers see is relative to it.
 create or replace function devart_private.set_turn_commit(
     task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
     is_closed boolean, base_commit text default null, environment jsonb default null,
-    submodules jsonb default null
+    submodules jsonb default null, merge_commit text default null, merge_problem text default null,
+    pull_request_title text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -165,7 +230,12 @@ begin
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
             base_commit = base_commit, environment = environment, submodules = submodules,
-            continues = devart_private.turn_to_continue(v_turn)
+            merge_commit = merge_commit, merge_problem = merge_problem,
+            pull_request_title = pull_request_title, continues = (
+                -- Without its merge, a patch would propose the base's changes as the agent's own.
+                select c from devart_private.turn_to_continue(v_turn) c,
+                    devart_private.merge_in_patch(c) m
+                where m is null or m = merge_commit)
         where u.task_id = task_id;
     end if;
 end

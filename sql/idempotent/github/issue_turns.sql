@@ -252,12 +252,6 @@ begin
 end
 $$;
 
-create or replace function devart_private.reply_in(p_result jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select left(devart_private.decoded_result(p_result) #>> '{comment,body}', 60000)
-$$;
-
 -- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
 -- secrets, so only fixed words and a line number are taken from it.
 create or replace function devart_private.public_cause(p_error text)
@@ -325,7 +319,8 @@ declare
         when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
         when v_state = 'rejected' then 'The agent''s change was not approved.'
         else 'The work was cancelled.'
-    end || coalesce(' Pull request: #' || v_issue.pull_number, '');
+    end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
+        || coalesce(' Pull request: #' || v_issue.pull_number, '');
 begin
     update devart_private.issue_turns u set is_declined = v_is_declined
     where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
@@ -359,19 +354,6 @@ begin
     end loop;
     return v_count;
 end
-$$;
-
--- Posts the comment in a turn's result, where its message was written.
-create or replace function devart_private.post_reply(p_task_id uuid, p_result jsonb)
-returns void language sql
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.message_about_issue('github.comment', i, jsonb_build_object(
-        'pull_number',
-            case when u.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
-        'kind', 'devart/reply/' || p_task_id, 'body', r.body))
-    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
-        devart_private.reply_in(p_result) r (body)
-    where u.task_id = p_task_id and r.body <> ''
 $$;
 
 -- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn.

@@ -11,6 +11,19 @@ begin
 end
 $$;
 
+-- What a pull request may say about a verification: the names of its commands, but no output.
+-- Null if the proposal is not verified.
+create or replace function devart_private.public_verification(p_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('has_passed', v ->> 'status' = 'passed',
+        'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
+            && @.exit_code == 0 && @.problem == null).name'),
+        'failed', jsonb_path_query_array(
+            v, '$.commands[*] ? (!(@.exit_code == 0) || @.problem != null).name'))
+    from devart_private.verification_of(p_id) v where v ->> 'status' in ('passed', 'failed')
+$$;
+
 -- Returns no row if there is nothing to do. A withdrawn proposal with a commit may be on GitHub.
 -- Errors: 55000 the work is stopped.
 create or replace function devart_private.proposal_for_bridge(id uuid)
@@ -25,7 +38,13 @@ begin
             'state', p.state, 'parent', p.parent, 'tree', p.tree, 'files', p.files,
             'title', p.title, 'body', p.body, 'branch', i.branch, 'base_ref', u.base_ref,
             'is_on_branch', u.is_on_branch, 'pull_number', i.pull_number,
-            'issue_number', i.number, 'commit', p.commit_id),
+            'issue_number', i.number, 'commit', p.commit_id, 'commit_message', p.commit_message,
+            'pull_request_title', p.pull_request_title, 'merge_commit', p.merge_commit,
+            'verification', devart_private.public_verification(p.id),
+            'is_ready', (devart_private.rule_of_issue(i)).ready is true, 'reviewer', (
+                select f.sender from devart_private.issue_turns f
+                where f.issue_id = i.id and f.is_on_issue and f.subject is not null
+                order by f.created_at limit 1)),
         coalesce(p.blobs, '')
     from devart_private.proposals p
     join devart_private.issue_turns u on u.task_id = p.task_id
@@ -35,8 +54,12 @@ begin
 end
 $$;
 
--- files is the diff against GitHub's parent, as devart.proposal returns it.
-create or replace function devart_private.store_proposal_diff(id uuid, files jsonb)
+drop function if exists devart_private.store_proposal_diff(uuid, jsonb);
+
+-- files is the diff against GitHub's parent or the merged commit, as devart.proposal returns it.
+create or replace function devart_private.store_proposal_diff(
+    id uuid, files jsonb, dropped_paths text[] default '{}'
+)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -44,11 +67,11 @@ begin
     if devart_private.lock_proposal(id) is distinct from 'inspecting' then
         return;
     end if;
-    update devart_private.proposals p set diff = files, arguments = (
+    update devart_private.proposals p set diff = files, dropped_paths = dropped_paths, arguments = (
         select jsonb_build_object(
             'repository', i.name, 'branch', i.branch,
             'paths', jsonb_path_query_array(p.files, '$[*].path'),
-            'added_lines', l.added, 'deleted_lines', l.deleted,
+            'added_lines', coalesce(l.added, 0), 'deleted_lines', coalesce(l.deleted, 0),
             'opens_pull_request', p.opens_pull_request, 'digest', p.digest)
         from devart_private.issue_of_task(p.task_id) i, (
             select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
@@ -131,9 +154,13 @@ begin
         perform devart_private.end_proposal(
             id, 'withdrawn', 'The issue or its pull request is closed.', is_pushed);
     elsif outcome is distinct from 'outdated' then
-        perform devart_private.end_proposal(id, 'refused', concat(case when is_pushed
-            then 'The commit was pushed, but it has no pull request. Retry the task to open one: '
-            else 'The change was refused: ' end, problem), is_pushed);
+        perform devart_private.end_proposal(id, 'refused', concat(case
+            when is_pushed is not true then 'The change was refused: '
+            when p.opens_pull_request then
+                'The commit was pushed, but it has no pull request. Retry the task to open one: '
+            else 'The commit was pushed, but its pull request was not updated: ' end, problem),
+            is_pushed)
+        from devart_private.proposals p where p.id = id;
     elsif exists (
         select from devart_private.proposals p
         join devart_private.issue_turns u on u.task_id = p.task_id

@@ -1,19 +1,5 @@
 -- The texts that are published with a change: its titles, commit message, summary and reply.
 
--- The proposal that a turn revises. Turns between them may have failed before they proposed.
-create or replace function devart_private.revised_proposal(p_task_id uuid)
-returns uuid language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    with recursive earlier (task_id, proposal_id) as (
-        select p_task_id, null::uuid
-        union
-        select u.continues, (devart_private.last_proposal(u.continues)).id
-        from earlier e join devart_private.issue_turns u on u.task_id = e.task_id
-        where e.proposal_id is null
-    )
-    select e.proposal_id from earlier e where e.proposal_id is not null
-$$;
-
 -- Errors: 22023.
 create or replace function devart_private.check_proposed_texts(
     p_title text, p_pull_request_title text, p_commit_message text

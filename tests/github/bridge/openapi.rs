@@ -227,6 +227,14 @@ async fn the_requests_and_responses_of_work_on_an_issue_are_described() -> Resul
         .await?;
     let turn = work.second_turn().await?;
     work.publish(&turn, &work.greeting(&turn)?).await?;
+    let comments = json!([{"path": "README.md", "line": 1, "body": "/devart Retitle it"}]);
+    let review = json!({"number": 4, "state": "commented", "comments": comments});
+    let turn = work.begin("review", review).await?;
+    let texts = "pull_request_title => 'Hello', reply => 'Done.'";
+    work.propose_with(&turn, &work.greeting(&turn)?, texts)
+        .await?;
+    work.settle().await;
+    assert_eq!(work.requests("/replies"), 1);
     work.act("status", json!({"branch": turn.branch}))?;
     work.begin("check", json!({"branch": turn.branch, "log": "{}"}))
         .await?;

@@ -4,6 +4,7 @@ use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
 use super::{Issues, RULE, comment, event, issue_event};
+use crate::support::budget::service;
 use crate::support::queue::complete;
 use crate::support::sqlstate;
 
@@ -246,5 +247,40 @@ async fn a_checkout_is_fixed_and_is_served_only_to_its_own_running_task() -> Res
     it.run("select devart.set_github_rule('*', null, null, '{r}', checkout => true)")
         .await?;
     assert_eq!(it.checkout(&review).await?["commit"], "a");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_patch_outlives_a_refused_budget_but_not_a_cancellation() -> Result<()> {
+    let mut it = Issues::create().await?;
+    let model = service(&it.world.db.owner, "model", "100").await?;
+    for (number, end) in [(1, "reject"), (2, "expire"), (3, "cancel")] {
+        let task = it.label(number).await?;
+        let token = it.begin(task).await?.lease_token;
+        it.run(&format!(
+            "select devart.upload_file('proposal.patch', 'x', null, '{task}', '{token}');
+             select devart.dispatch_task('{model}', 6, task_id => '{task}')"
+        ))
+        .await?;
+        it.run(&match end {
+            "reject" => format!(
+                "select devart.decide_approval(id, 'reject', 'No.') from devart.approvals
+                 where subject_id = '{task}'"
+            ),
+            "expire" => format!(
+                "update devart.approvals set expires_at = now() where subject_id = '{task}'"
+            ),
+            _ => format!("select devart.cancel_task('{task}')"),
+        })
+        .await?;
+        it.world.db.maintain().await?;
+        assert_eq!(it.status(task).await?, "CANCELLED");
+        let mut again = comment(number, "/devart");
+        again["issue"]["number"] = json!(number);
+        let next = it.send("issue_comment", again).await?;
+        let claim = it.begin(next.context("no turn")?).await?;
+        let is_carried = it.checkout(&claim).await?["patch"]["task_id"] == json!(task);
+        assert_eq!(is_carried, end != "cancel", "{end}");
+    }
     Ok(())
 }

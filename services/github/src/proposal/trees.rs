@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::future::try_join_all;
 use serde::Deserialize;
 
-use super::objects::{Entry, FOLDER, Tree, tree_id};
+use super::objects::{Entry, FOLDER, SUBMODULE, Tree, tree_id};
 use super::{CONCURRENT_READS, Change};
 use crate::refusal::Refusal;
 use crate::remote::Remote;
@@ -102,6 +102,40 @@ impl Trees {
             }
         }
     }
+}
+
+/// The paths that differ between two commits, each with whether it is a submodule in either. GitHub's
+/// own comparison has no modes, and stops at 300 files.
+pub async fn differences(
+    remote: &Remote<'_>,
+    from: &str,
+    to: &str,
+) -> Result<BTreeMap<String, bool>, Refusal> {
+    let roots = [
+        Some(remote.commit(from).await?.tree.sha),
+        Some(remote.commit(to).await?.tree.sha),
+    ];
+    let (mut pending, mut found) = (vec![(String::new(), roots)], BTreeMap::new());
+    while let Some((folder, ids)) = pending.pop() {
+        let mut entries = BTreeMap::<String, [Option<Entry>; 2]>::new();
+        for (side, id) in ids.into_iter().enumerate() {
+            let Some(id) = id else { continue };
+            for (name, entry) in list(remote, &folder, &id).await? {
+                entries.entry(join(&folder, &name)).or_default()[side] = Some(entry);
+            }
+        }
+        for (path, pair) in entries.into_iter().filter(|(_, it)| it[0] != it[1]) {
+            if pair.iter().flatten().any(|it| it.mode != FOLDER) {
+                found.insert(
+                    path.clone(),
+                    pair.iter().flatten().any(|it| it.mode == SUBMODULE),
+                );
+            }
+            let folders = pair.map(|it| it.filter(|it| it.mode == FOLDER).map(|it| it.id));
+            pending.push((path, folders));
+        }
+    }
+    Ok(found)
 }
 
 fn insert(folders: &mut BTreeMap<String, Tree>, path: &str, entry: Entry) -> Result<(), Refusal> {

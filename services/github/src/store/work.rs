@@ -11,6 +11,7 @@ use sqlx::{Postgres, Row, query};
 
 use super::Store;
 use crate::base_branch::BaseBranch;
+use crate::conflicts::Merge;
 use crate::proposal::Proposal;
 use crate::proposal::diff::DiffFile;
 use crate::refusal::Refusal;
@@ -77,9 +78,11 @@ impl Store {
         task: &str,
         head: Option<&str>,
         base: &BaseBranch,
+        merge: Option<&Merge>,
+        pull_title: Option<&str>,
     ) -> Result<(), Refusal> {
-        const SQL: &str =
-            "select devart_private.set_turn_commit($1::uuid, $2, $3, $4, null, false, $5, $6, $7)";
+        const SQL: &str = "select devart_private.set_turn_commit(
+            $1::uuid, $2, $3, $4, null, false, $5, $6, $7, $8, $9, $10)";
         let call = || {
             query(SQL)
                 .bind(task)
@@ -89,6 +92,9 @@ impl Store {
                 .bind(&base.commit)
                 .bind(base.environment.as_ref().map(Json))
                 .bind(Json(&base.submodules))
+                .bind(merge.and_then(|it| it.as_deref().ok()))
+                .bind(merge.and_then(|it| it.as_ref().err().copied()))
+                .bind(pull_title)
         };
         self.call(&call).await.map(drop)
     }
@@ -122,11 +128,17 @@ impl Store {
         Ok(Some(proposal))
     }
 
-    pub async fn store_proposal_diff(&self, id: &str, files: &[DiffFile]) -> Result<(), Refusal> {
+    pub async fn store_proposal_diff(
+        &self,
+        id: &str,
+        files: &[DiffFile],
+        dropped_paths: &[String],
+    ) -> Result<(), Refusal> {
         let call = || {
-            query("select devart_private.store_proposal_diff($1::uuid, $2)")
+            query("select devart_private.store_proposal_diff($1::uuid, $2, $3)")
                 .bind(id)
                 .bind(Json(files))
+                .bind(dropped_paths)
         };
         self.call(&call).await.map(drop)
     }

@@ -1,9 +1,10 @@
-//! `github.checkout`: fixes the commit from which a turn starts, and its environment.
+//! `github.checkout`: fixes the commit from which a turn starts, its merge and its environment.
 
 use serde_json::Value;
 
 use super::work::{Stage, Work};
 use crate::base_branch::BaseBranch;
+use crate::conflicts;
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 use crate::store::Store;
@@ -34,8 +35,15 @@ impl Stage for Checkout {
         let base = repository["default_branch"].as_str().unwrap_or_default();
         let head = work.head(remote).await?;
         let base = BaseBranch::read(remote, base).await?;
+        let (mut pull, mut merge) = (Value::Null, None);
+        if let (Some(number), Some(head)) = (work.pull_number, &head) {
+            pull = remote.get(&format!("/pulls/{number}")).await?;
+            let inherited = work.message["inherited_merge"].as_str();
+            merge = conflicts::plan(remote, &pull, head, &base, inherited).await?;
+        }
+        let title = pull["title"].as_str();
         store
-            .set_turn_commit(work.id(), head.as_deref(), &base)
+            .set_turn_commit(work.id(), head.as_deref(), &base, merge.as_ref(), title)
             .await
     }
 

@@ -39,7 +39,8 @@ impl Stage for Inspect {
                 .await;
         }
         let files = diff::derive(remote, &proposal.verify(remote).await?).await?;
-        store.store_proposal_diff(id, &files).await
+        let dropped = proposal.dropped_paths(remote).await?;
+        store.store_proposal_diff(id, &files, &dropped).await
     }
 
     async fn report(&self, store: &Store, work: &Work, problem: &str) -> Result<(), Refusal> {

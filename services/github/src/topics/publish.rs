@@ -1,31 +1,24 @@
-//! `github.publish`: turns an approved proposal into one commit and a draft pull request.
+//! `github.publish`: turns an approved proposal into one commit and a pull request.
 //!
 //! Each attempt first reads what earlier ones have done. The commit's id is stored before the branch
 //! moves, because a second commit would get another id.
 
-use serde::Deserialize;
-use serde_json::json;
+mod commit;
+mod pull;
 
 use super::work::{Stage, Work};
-use crate::markdown::{self, LONGEST};
-use crate::proposal::{Branch, Proposal, upload};
+use crate::agent_text::Destination;
+use crate::proposal::{Branch, Proposal};
 use crate::refs;
 use crate::refusal::Refusal;
-use crate::remote::{Object, Remote};
-use crate::repository::encoded;
+use crate::remote::Remote;
 use crate::store::Store;
+use pull::Pull;
 
 #[derive(Default)]
 pub struct Publish {
     /// Whether the branch has the commit. `None` until GitHub has said so.
     is_pushed: Option<bool>,
-}
-
-#[derive(Deserialize)]
-struct Pull {
-    number: i32,
-    html_url: String,
-    state: String,
 }
 
 enum Outcome {
@@ -72,7 +65,7 @@ impl Stage for Publish {
         let has_commit = store
             .proposal(work.id())
             .await?
-            .is_some_and(|it| it.commit.is_some());
+            .is_some_and(|it| it.commit.is_some() && !it.is_only_title());
         let problem = match self.is_pushed {
             None if has_commit => format!("Check the branch, which may have the commit. {problem}"),
             _ => problem.to_owned(),
@@ -91,9 +84,13 @@ impl Publish {
         work: &Work,
         proposal: &Proposal,
     ) -> Result<Outcome, Refusal> {
-        let branch = proposal.locate(remote, proposal.commit.as_deref()).await?;
+        let to = Destination {
+            url: remote.text("", "/html_url").await?,
+            issue_number: work.issue_number,
+        };
+        let branch = locate(remote, &to, proposal).await?;
         self.is_pushed = Some(matches!(branch, Branch::Pushed(_)));
-        let pull = find_pull(remote, proposal).await?;
+        let pull = pull::find(remote, proposal).await?;
         let closed = work
             .closed(remote, pull.as_ref().map(|it| it.number))
             .await?;
@@ -113,17 +110,24 @@ impl Publish {
             (Branch::Pushed(commit), _) => {
                 store.keep_commit(work.id(), &commit).await?.map(|_| commit)
             }
+            _ if proposal.is_only_title() => {
+                self.is_pushed = None;
+                store.keep_commit(work.id(), &proposal.parent).await?
+            }
             (Branch::Missing | Branch::AtParent, _) => {
-                self.push(store, remote, work, proposal).await?
+                self.push(store, remote, work, &to, proposal).await?
             }
         };
         let Some(commit) = commit else {
             return Ok(Outcome::Changed);
         };
         let pull = match pull {
-            Some(pull) => pull,
-            None => open_pull(remote, work, proposal).await?,
+            Some(pull) => pull::update(remote, &to, proposal, &commit, pull.number).await?,
+            None => pull::open(remote, &to, proposal, &commit).await?,
         };
+        if let (None, Some(login)) = (proposal.pull_number, &proposal.reviewer) {
+            pull::request_review(remote, &pull, login).await?;
+        }
         Ok(Outcome::Finished(commit, Some(pull)))
     }
 
@@ -133,11 +137,12 @@ impl Publish {
         store: &Store,
         remote: &Remote<'_>,
         work: &Work,
+        to: &Destination,
         proposal: &Proposal,
     ) -> Result<Option<String>, Refusal> {
         let commit = match &proposal.commit {
             Some(commit) => commit.clone(),
-            None => create_commit(remote, work, proposal).await?,
+            None => commit::create(remote, to, proposal).await?,
         };
         let Some(commit) = store.keep_commit(work.id(), &commit).await? else {
             return Ok(None);
@@ -169,61 +174,23 @@ impl Publish {
         if exists && outcome.is_err() && remote.head(branch).await?.as_ref() != Some(parent) {
             return Ok(None);
         }
-        outcome
-            .map(|()| Some(commit))
-            .map_err(|it| it.needs("Contents", "write"))
+        outcome.map(|()| Some(commit))
     }
 }
 
-async fn create_commit(
+/// A change of only the title counts as pushed once the pull request has that title.
+async fn locate(
     remote: &Remote<'_>,
-    work: &Work,
+    to: &Destination,
     proposal: &Proposal,
-) -> Result<String, Refusal> {
-    let tree = upload::tree(remote, &proposal.verify(remote).await?).await?;
-    if tree != proposal.tree {
-        return Err(Refusal::invalid(format!(
-            "GitHub built the tree {tree} instead of the approved {}, so nothing was published. \
-             Download the patch and apply it with git.",
-            proposal.tree
-        )));
+) -> Result<Branch, Refusal> {
+    if !proposal.is_only_title() {
+        return proposal.locate(remote, proposal.commit.as_deref()).await;
     }
-    let title = proposal.title.as_deref().unwrap_or_default();
-    let message = format!("{title}\n\nRefs #{}", work.issue_number);
-    // GitHub signs an App's commit only if it names no author.
-    let body = json!({"message": message, "tree": tree, "parents": [proposal.parent]});
-    Ok(remote.post::<Object>("/git/commits", &body).await?.sha)
-}
-
-/// Also finds a closed pull request, so that one whose response was lost is never opened again.
-async fn find_pull(remote: &Remote<'_>, proposal: &Proposal) -> Result<Option<Pull>, Refusal> {
-    if let Some(number) = proposal.pull_number {
-        return remote.get(&format!("/pulls/{number}")).await.map(Some);
-    }
-    // The owner may have been renamed, and GitHub does not apply a filter that it cannot resolve.
-    let owner = remote.text("", "/owner/login").await?;
-    let head = encoded(&format!("{owner}:{}", proposal.branch));
-    let pulls: Vec<Pull> = remote.get(&format!("/pulls?state=all&head={head}")).await?;
-    Ok(pulls.into_iter().min_by_key(|it| it.state != "open"))
-}
-
-async fn open_pull(remote: &Remote<'_>, work: &Work, proposal: &Proposal) -> Result<Pull, Refusal> {
-    let reference = format!("\n\nCloses #{}", work.issue_number);
-    let text = markdown::closed(proposal.body.as_deref().unwrap_or_default());
-    let text = markdown::cut(&text, LONGEST - reference.len()) + &reference;
-    let mut body = json!({
-        "title": proposal.title, "body": text.trim_start_matches('\n'), "head": proposal.branch,
-        "base": proposal.base_ref, "draft": true,
-    });
-    match remote.post("/pulls", &body).await {
-        Err(refusal)
-            if refusal
-                .words
-                .contains("Draft pull requests are not supported") =>
-        {
-            body["draft"] = json!(false);
-            remote.post("/pulls", &body).await
+    match pull::find(remote, proposal).await? {
+        Some(it) if it.title == pull::title(to, proposal) => {
+            Ok(Branch::Pushed(proposal.parent.clone()))
         }
-        outcome => outcome,
+        _ => proposal.locate(remote, None).await,
     }
 }

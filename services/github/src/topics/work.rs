@@ -84,7 +84,9 @@ impl<S: Stage> Handler<S> {
             .as_ref()
             .ok_or_else(|| Refusal::invalid(NOT_CONFIGURED))?;
         let remote = work.remote(github).await?;
+        let is_new = remote.access.has_new_tokens().await;
         match stage.run(&self.0.store, &remote, work).await {
+            Err(it) if it.is_missing() && is_new => {}
             Err(it) if it.is_forbidden() || it.is_missing() => github.log_out(&remote.access),
             Err(it) if it.is_unprocessable() => {}
             outcome => return outcome,

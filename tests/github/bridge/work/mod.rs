@@ -1,9 +1,11 @@
 //! From an issue to a pull request, through the real bridge and real git repositories.
 
+mod conflicts;
 mod crashes;
 mod environments;
 mod permissions;
 mod proxy;
+mod pull_requests;
 mod refusals;
 mod replay;
 mod requests;
@@ -89,6 +91,27 @@ impl Work {
             json!({"number": number, "body": "Almost.", "comments": comments}),
         )
         .await
+    }
+
+    async fn checkout_of(&self, turn: &Turn) -> Result<Value> {
+        let (task, lease) = (turn.claim.task_id, turn.claim.lease_token);
+        self.read(&format!("devart.task_checkout('{task}', '{lease}')"))
+            .await
+    }
+
+    async fn upload(&self, turn: &Turn, name: &str, text: &str) -> Result<()> {
+        let (task, lease) = (turn.claim.task_id, turn.claim.lease_token);
+        self.read(&format!(
+            "devart.upload_file('{name}', '{text}', null, '{task}', '{lease}')"
+        ))
+        .await
+        .map(drop)
+    }
+
+    /// Begins the turn for a writer's comment.
+    async fn ask_on(&self, number: u32) -> Result<Turn> {
+        self.begin("comment", json!({"number": number, "body": "/devart More"}))
+            .await
     }
 
     fn pulls(&self, turn: &Turn) -> Vec<Value> {

@@ -67,3 +67,39 @@ async fn it_keeps_reviewing_and_learns_what_to_accept() -> Result<()> {
     assert_has(&work.outcome(&id).await?["error"], "Contents: write");
     Ok(())
 }
+
+#[tokio::test]
+async fn only_moving_a_ref_uses_the_permission_for_workflows() -> Result<()> {
+    let work = Work::create().await?;
+    let (first, second) = (work.new_issue().await?, work.new_issue().await?);
+    work.act(
+        "push",
+        json!({"files": {".github/workflows/ci.yml": "on: push"}}),
+    )?;
+    work.publish(&first, &work.greeting(&first)?).await?;
+    let requests = work.github.received();
+    let moved = requests
+        .iter()
+        .find(|it| it.what.contains("/git/refs"))
+        .context("no ref")?;
+    assert_eq!(
+        requests
+            .iter()
+            .filter(|it| it.authorization == moved.authorization)
+            .count(),
+        1
+    );
+    let scope = requests
+        .iter()
+        .find_map(|it| it.body.get("permissions"))
+        .context("no scope")?;
+    assert!(
+        scope["contents"] == "write" && scope["workflows"].is_null(),
+        "{scope}"
+    );
+
+    work.act("permissions", json!({"permissions": {"workflows": null}}))?;
+    let id = work.propose(&second, &work.greeting(&second)?).await?;
+    assert_has(&work.outcome(&id).await?["error"], "Workflows: write");
+    Ok(())
+}

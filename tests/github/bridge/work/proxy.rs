@@ -1,5 +1,7 @@
 //! Real git against the read-only proxy.
 
+use std::time::Duration;
+
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 use tokio::process::Command;
@@ -117,5 +119,27 @@ async fn a_task_fetches_its_own_repository_and_nothing_more() -> Result<()> {
     assert_has(refused(token, list()).await, "API_GITHUB_BRIDGE_URL");
     queue::complete(&work.pool, &turn.claim).await?;
     assert_has(refused(&key, list()).await, "Only the agent");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_new_token_that_gets_404_is_tried_again() -> Result<()> {
+    let work = Work::create().await?;
+    work.github.delay_tokens(Duration::from_millis(1500));
+    let task = work.new_issue().await?.claim.task_id;
+    let ticket: String = sqlx::query_scalar("select devart.git_ticket($1)")
+        .bind(task)
+        .fetch_one(&mut work.db.session_as(work.agent.caller()).await?)
+        .await?;
+    let bridge = Http::new(work.bridge.as_ref().context("a bridge")?.url()).with_token(&ticket);
+    assert_has(
+        bridge.get("/git-upload-pack").await?.text,
+        "refs/heads/main",
+    );
+    assert_eq!(
+        work.requests("access_tokens"),
+        3,
+        "two for the API, and one for git"
+    );
     Ok(())
 }

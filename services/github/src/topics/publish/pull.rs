@@ -1,0 +1,158 @@
+//! Opens and updates a proposal's pull request. Each call can be repeated.
+
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use crate::agent_text::Destination;
+use crate::markdown::{self, LONGEST};
+use crate::proposal::Proposal;
+use crate::refusal::Refusal;
+use crate::remote::Remote;
+use crate::repository::encoded;
+
+/// Ends the line about verification, which each later commit replaces.
+const NOTE_MARKER: &str = "<!-- devart:verification -->";
+const LONGEST_NOTE: usize = 4000;
+const LONGEST_TITLE: usize = 256;
+
+#[derive(Deserialize)]
+pub struct Pull {
+    pub number: i32,
+    pub html_url: String,
+    pub title: String,
+    state: String,
+    body: Option<String>,
+    requested_reviewers: Option<Vec<Value>>,
+}
+
+/// Also finds a closed pull request, so that one whose response was lost is never opened again.
+pub async fn find(remote: &Remote<'_>, proposal: &Proposal) -> Result<Option<Pull>, Refusal> {
+    if let Some(number) = proposal.pull_number {
+        return remote.get(&format!("/pulls/{number}")).await.map(Some);
+    }
+    // The owner may have been renamed, and GitHub does not apply a filter that it cannot resolve.
+    let owner = remote.text("", "/owner/login").await?;
+    let head = encoded(&format!("{owner}:{}", proposal.branch));
+    let pulls: Vec<Pull> = remote.get(&format!("/pulls?state=all&head={head}")).await?;
+    Ok(pulls.into_iter().min_by_key(|it| it.state != "open"))
+}
+
+pub fn title(to: &Destination, proposal: &Proposal) -> String {
+    let title = proposal
+        .pull_request_title
+        .as_deref()
+        .or(proposal.title.as_deref());
+    markdown::short(&to.plain(title.unwrap_or_default()), LONGEST_TITLE)
+}
+
+pub async fn open(
+    remote: &Remote<'_>,
+    to: &Destination,
+    proposal: &Proposal,
+    commit: &str,
+) -> Result<Pull, Refusal> {
+    let text = markdown::closed(proposal.body.as_deref().unwrap_or_default());
+    // A squash merge can make this text a commit message, in which even code closes issues.
+    let text = to.closing_no_other(&to.markdown(&text, commit));
+    let text = markdown::cut(&text, LONGEST - 2 * LONGEST_NOTE);
+    let text = with_note(
+        &format!("{text}\n\nCloses #{}", to.issue_number),
+        proposal,
+        commit,
+    );
+    let has_failed = proposal
+        .verification
+        .as_ref()
+        .is_some_and(|it| !it.has_passed);
+    let mut body = json!({
+        "title": title(to, proposal), "body": text.trim_start_matches('\n'),
+        "head": proposal.branch, "base": proposal.base_ref,
+        "draft": !proposal.is_ready || has_failed,
+    });
+    match remote.post("/pulls", &body).await {
+        Err(refusal)
+            if refusal
+                .words
+                .contains("Draft pull requests are not supported") =>
+        {
+            body["draft"] = json!(false);
+            remote.post("/pulls", &body).await
+        }
+        outcome => outcome,
+    }
+}
+
+/// Sets the title and the line about verification. The rest of the text may have users' edits.
+pub async fn update(
+    remote: &Remote<'_>,
+    to: &Destination,
+    proposal: &Proposal,
+    commit: &str,
+    number: i32,
+) -> Result<Pull, Refusal> {
+    let path = format!("/pulls/{number}");
+    let pull: Pull = remote.get(&path).await?;
+    let mut changes = Map::new();
+    let title = title(to, proposal);
+    if proposal.pull_request_title.is_some() && title != pull.title {
+        changes.insert("title".to_owned(), json!(title));
+    }
+    let old = pull.body.as_deref().unwrap_or_default().trim_end();
+    let new = with_note(old, proposal, commit);
+    if new != old && !proposal.is_only_title() {
+        changes.insert("body".to_owned(), json!(new));
+    }
+    if !changes.is_empty() {
+        remote.patch(&path, &Value::Object(changes)).await?;
+    }
+    Ok(pull)
+}
+
+/// GitHub refuses a reviewer who is the author or has lost access. The change is still published.
+pub async fn request_review(remote: &Remote<'_>, pull: &Pull, login: &str) -> Result<(), Refusal> {
+    if pull
+        .requested_reviewers
+        .iter()
+        .flatten()
+        .any(|it| it["login"] == login)
+    {
+        return Ok(());
+    }
+    let path = format!("/pulls/{}/requested_reviewers", pull.number);
+    match remote
+        .post::<Value>(&path, &json!({"reviewers": [login]}))
+        .await
+    {
+        Err(refusal) if refusal.is_permanent() => {
+            tracing::warn!("could not ask {login} for a review: {refusal}");
+            Ok(())
+        }
+        outcome => outcome.map(drop),
+    }
+}
+
+/// The note names its commit, so that it stays true after a user's push.
+fn with_note(text: &str, proposal: &Proposal, commit: &str) -> String {
+    let lines = text.split_inclusive('\n');
+    let kept: String = lines
+        .filter(|it| !it.trim_end().ends_with(NOTE_MARKER))
+        .collect();
+    let Some(it) = &proposal.verification else {
+        return kept.trim_end().to_owned();
+    };
+    let mut note = match it.has_passed {
+        true => format!("devart verified commit {commit}."),
+        false => format!("**Commit {commit} failed devart's verification.**"),
+    };
+    for (outcome, names) in [("Failed", &it.failed), ("Passed", &it.passed)] {
+        let names: Vec<String> = names
+            .iter()
+            .map(|it| it.replace(['`', '\n', '\r'], " "))
+            .collect();
+        if !names.is_empty() {
+            note += &format!(" {outcome}: `{}`.", names.join("`, `"));
+        }
+    }
+    let note = markdown::short(&note, LONGEST_NOTE);
+    format!("{}\n\n{note} {NOTE_MARKER}", kept.trim_end())
+}
