@@ -64,6 +64,7 @@ nav:
       - guides/pull-requests.md
       - guides/repositories.md
       - guides/reviewing-proposals.md
+      - guides/agent-activity.md
       - guides/slack.md
       - guides/telegram.md
       - guides/webhooks.md

@@ -70,12 +70,13 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.find_runs devart.find_sandboxes devart.find_tasks devart.inbox devart.name_of_budget devart.next_starts
          devart.preview_starts devart.run_cost devart.schedule_problem devart.search_marketplace
          devart.service_account_keys devart.stuck_tasks devart.task_messages
-         devart.webhook_deliveries",
+         devart.webhook_deliveries devart.list_issues devart.issue_totals",
         "gives only what the caller may see, by an index that policies would keep it from",
     ),
     (
         DEFINER,
         "devart.acts_to_approve devart.child_of_earlier_attempt devart.task_pull_request
+         devart.task_activity devart.turn_texts devart.is_withheld
          devart.export_task devart.may_repeat_child devart.model_call_bodies devart.waits_for
          devart.is_replaced devart.why devart.task_issue devart.proposal",
         "answers only who may see the task, or works on it",

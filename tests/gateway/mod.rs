@@ -1,5 +1,6 @@
 //! The model gateway, with the mock provider behind it.
 
+mod activity;
 mod bad_input;
 mod batch_callers;
 mod batches;

@@ -24,6 +24,16 @@ comment on function devart.github_feedback is
     'their current task. With approved, the exact text must have been approved.';
 comment on function devart.task_pull_request is
     'Returns the pull request of a task or its run, with the changed files once they are fetched.';
+comment on function devart.list_issues is
+    'Lists the issues of the current project with their state, pull request and cost, newest '
+    'first.';
+comment on function devart.issue_totals is
+    'Returns the share of issues that was merged and the cost for each merge, by repository.';
+comment on function devart.is_withheld is
+    'Returns whether a task is the turn of an issue whose log the caller may not read.';
+comment on function devart.turn_texts is
+    'Returns the whole message, result and errors of an issue''s turn, and its summary, or null. '
+    'For approvers, and for members who may read prompts.';
 comment on function devart.task_checkout is
     'Returns the repository, commit and prompt of a task, or null if it has no checkout. The '
     'commit is null until the bridge has fetched it.';

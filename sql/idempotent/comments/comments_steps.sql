@@ -12,6 +12,9 @@ comment on function devart.complete_step_json is
 comment on function devart.fail_step is
     'Records a step''s error. The step can run again; one with the effect once needs approval '
     'first.';
+comment on function devart.task_activity is
+    'Lists the model calls of a task, oldest first, each with its new messages and its response as '
+    'JSON texts. messages is null if they are not stored. Requires the right to read prompts.';
 comment on function devart.append_task_logs is
     'Appends up to 1,000 lines to a task''s log. A task keeps 50,000 lines and 8 MiB; at that '
     'limit a last line marks the cut, and later lines are dropped.';

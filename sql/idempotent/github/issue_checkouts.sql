@@ -89,7 +89,8 @@ set search_path = pg_catalog, pg_temp as $$
         select row_number() over (order by u.created_at) as place,
             concat_ws(e'\n\n', t.description, '### Outcome', devart_private.outcome_of_turn(t))
                 as text
-        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+        from devart_private.issue_turns u join devart.tasks s on s.id = u.task_id,
+            devart_private.whole_turn(s) t
         where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
           and u.subject is not null
     ), sized as (
@@ -191,7 +192,8 @@ begin
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),
-        'prompt', devart_private.prompt_of_turn(v_task, v_turn, v_patch is not null));
+        'prompt', devart_private.prompt_of_turn(
+            devart_private.whole_turn(v_task), v_turn, v_patch is not null));
 end
 $$;
 

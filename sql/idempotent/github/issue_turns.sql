@@ -78,6 +78,12 @@ declare
     v_rule constant devart.github_rules := devart_private.rule_of_issue(v_issue);
     v_task devart.tasks;
 begin
+    -- A message about a change can quote its code (turn_privacy.sql).
+    if devart_private.withholds_code(v_issue.project_id)
+       and (v_turn.is_on_issue is not true or v_issue.pull_number is not null) then
+        v_turn.withheld_message := (p_turn ->> 'message')::devart.task_description;
+        p_turn := p_turn || jsonb_build_object('message', devart_private.withheld_mark());
+    end if;
     insert into devart.tasks as t (
         title, description, priority, required_capabilities, payload, trust, repository,
         project_id, conversation)

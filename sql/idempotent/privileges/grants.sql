@@ -388,6 +388,10 @@ grant execute on function devart_private.refuse_title() to devart_realtime;
 -- Task logs, and task tokens that last as long as their lease
 grant select on devart.task_logs to authenticated, devart_agent;
 grant execute on function devart.append_task_logs to devart_agent;
+grant execute on function
+    devart.task_activity, devart.is_withheld, devart.turn_texts, devart.list_issues,
+    devart.issue_totals
+    to authenticated;
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
 

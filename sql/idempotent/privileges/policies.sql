@@ -73,6 +73,17 @@ begin
 end
 $$;
 
+-- Returns whether the task is an issue's turn, and the caller a member who may not read prompts.
+-- The output of a turn's commands can quote its code.
+create or replace function devart.is_withheld(task_id uuid)
+returns boolean language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+        where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id)
+    ) and not devart.reads_prompts()
+$$;
+
 -- tasks
 create policy tasks_read on devart.tasks for select to authenticated
     using ((select devart.get_my_role()) is not null);
@@ -128,7 +139,8 @@ create policy events_read on devart.events for select to authenticated
 
 -- task_logs: appended by append_task_logs only
 create policy task_logs_read on devart.task_logs for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and ((select devart.reads_prompts()) or not devart.is_withheld(task_id)));
 create policy task_logs_read_own on devart.task_logs for select to devart_agent
     using (devart.is_my_task(task_id));
 

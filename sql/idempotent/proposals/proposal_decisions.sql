@@ -188,7 +188,7 @@ begin
     elsif p_approval.decision = 'revise' then
         perform devart_private.return_to_new_turn(
             v_id, 'revision', 'The approver requested changes.',
-            concat(e'The approver requested changes:\n\n', p_approval.note));
+            concat(e'The approver requested changes:\n\n', devart_private.whole_note(p_approval)));
     elsif p_approval.decision = 'expire' then
         perform devart_private.end_proposal(
             v_id, 'refused', 'The approval request expired. Retry the task to ask again.');

@@ -72,7 +72,7 @@ begin
     return (
         select jsonb_build_object(
             'id', p.id, 'task_id', t.id, 'state', p.state, 'error', p.error, 'title', p.title,
-            'body', p.body, 'message', t.description, 'issue_text', (
+            'body', p.body, 'message', (devart_private.whole_turn(t)).description, 'issue_text', (
                 select f.description
                 from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),

@@ -564,6 +564,8 @@ pub const CALLS: &[(&str, &str)] = &[
         "repository": "a/b", "repository_key": "1", "issue_number": 2}', 't', 'm', null)"#),
     ("devart_owner", "select devart_private.set_turn_commit(u.task_id, 'c', 'main', false, null, false)
         from devart_private.issue_turns u"),
+    ("authenticated", "select devart.list_issues(), devart.issue_totals(), devart.turn_texts('{turn}'),
+        devart.task_activity('{turn}')"),
     ("devart_agent", "select devart.start_task('{turn}')"),
     ("devart_agent", "select devart.git_ticket('{turn}')"),
     ("devart_owner", r#"select devart.task_checkout(t.id, l), devart.upload_file('proposal.blobs', '', null, t.id, l),

@@ -313,6 +313,11 @@ pub const MAY: &[(&str, &str)] = &[
     ("select devart.health()", "-+++----++-"),
     ("read: select from devart.alerts", "-+++----++-"),
     ("select devart.webhook_deliveries()", "-+++----++-"),
+    ("select devart.list_issues()", "-+++----++-"),
+    ("select devart.issue_totals()", "-+++----++-"),
+    ("select devart.is_withheld('{own}')", "-+++----++-"),
+    ("select devart.turn_texts('{own}')", "-+++----++-"),
+    ("select devart.task_activity('{own}')", "-+++----++-"),
     ("select devart.task_messages('{own}')", "-+++----++-"),
     // pull requests
     ("select devart.redeliver_github('1')", "--++-------"),

@@ -1,6 +1,8 @@
 //! The database's rules for issues and proposals. The tests take the place of the bridge.
 
 mod comments;
+mod lists;
+mod privacy;
 mod proposals;
 mod reviews;
 mod turns;

@@ -1,5 +1,11 @@
 //! The model gateway's models, deployments, keys, tools, policies and recorded calls.
 
+mod activity {
+    mod data;
+    mod entries;
+    mod model;
+    pub mod routes;
+}
 mod deployments {
     mod data;
     mod model;
@@ -57,5 +63,6 @@ pub fn router() -> OpenApiRouter<AppState> {
         deployments::routes::router,
         gateway_keys::routes::router,
         model_calls::routes::router,
+        activity::routes::router,
     ])
 }

@@ -14,6 +14,11 @@ mod github {
     mod model;
     pub mod routes;
 }
+mod issue_reports {
+    mod data;
+    mod model;
+    pub mod routes;
+}
 mod issues {
     mod data;
     mod model;
@@ -69,6 +74,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         git::routes::router,
         github::routes::router,
         issues::routes::router,
+        issue_reports::routes::router,
         broker::routes::router,
     ])
 }

@@ -35,6 +35,12 @@ pub async fn append(
         .await
 }
 
+/// Whether the task is an issue's turn whose log this member may not read.
+pub async fn is_withheld(db: &mut PgConnection, task_id: Uuid) -> sqlx::Result<bool> {
+    let query = sqlx::query_scalar("select devart.is_withheld($1)");
+    query.bind(task_id).fetch_one(db).await
+}
+
 /// The lines after `after`; none if the caller cannot see the task.
 pub async fn read(
     db: &mut PgConnection,

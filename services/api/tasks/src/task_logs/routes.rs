@@ -10,6 +10,7 @@ use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::openapi::Problems;
 use devart_api_base::routes;
 use devart_api_base::state::AppState;
+use devart_kit::auth::Identity;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
@@ -22,6 +23,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 /// Read a task's log
 ///
 /// Oldest first, over all attempts. To follow the log, poll with the last `seq` as `after`.
+/// The log of an issue's turn is for members who may read prompts.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/logs", tag = "tasks", params(("id" = Uuid, Path), LogQuery),
     responses((status = 200, body = TaskLog), Problems),
@@ -32,7 +34,17 @@ async fn read(
     UrlQuery(query): UrlQuery<LogQuery>,
 ) -> ApiResult<Json<TaskLog>> {
     let (after, limit) = (query.after.unwrap_or(0), query.limit()?);
-    let log = data::read(&mut *session.begin().await?, id, after, limit).await?;
+    let mut db = session.begin().await?;
+    let is_member = matches!(
+        session.identity,
+        Identity::Person { .. } | Identity::ServiceAccount { .. }
+    );
+    if is_member && data::is_withheld(&mut db, id).await? {
+        return Err(ApiError::forbidden(
+            "This log can quote a proposal's code, and your role may not read prompts in this project.",
+        ));
+    }
+    let log = data::read(&mut db, id, after, limit).await?;
     let missing = || ApiError::not_found(format!("there is no task {id}"));
     log.map(Json).ok_or_else(missing)
 }

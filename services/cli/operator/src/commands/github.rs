@@ -1,6 +1,7 @@
 //! `devart github`: rules for events, received deliveries, and the setup of a GitHub App.
 
 mod app;
+mod issues;
 
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
@@ -26,6 +27,8 @@ pub enum Github {
         #[command(flatten)]
         format: Format,
     },
+    /// List the issues that agents have worked on, with each repository's merges and costs
+    Issues(issues::Issues),
     /// List webhook deliveries and their outcomes, newest first
     Deliveries {
         /// Maximum number of deliveries
@@ -129,6 +132,9 @@ pub async fn run(command: Github) -> Result<()> {
     {
         return Ok(());
     }
+    if let Github::Issues(it) = &command {
+        return issues::list(it).await;
+    }
     if let Github::AppManifest(it) = &command {
         return app::show(it);
     }
@@ -150,7 +156,7 @@ pub async fn run(command: Github) -> Result<()> {
         } => remove_rule(db, &repository, &event).await?,
         Github::Deliveries { limit, .. } => deliveries(db, limit).await?,
         Github::Redeliver { delivery_id } => redeliver(db, &delivery_id).await?,
-        Github::AppManifest(_) => unreachable!("it needs no database"),
+        Github::AppManifest(_) | Github::Issues(_) => unreachable!("it needs no database"),
     }
     connection.close().await.context("closing the connection")
 }

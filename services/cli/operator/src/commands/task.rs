@@ -1,5 +1,6 @@
 //! `devart task`: create, inspect, cancel and retry tasks.
 
+mod activity;
 mod files;
 mod logs;
 mod question;
@@ -18,7 +19,7 @@ use uuid::Uuid;
 
 use super::proposal;
 use crate::ids::GivenId;
-use crate::remote::{Remote, without_nulls};
+use crate::remote::{Refusal, Remote, without_nulls};
 use crate::search::TextSearch;
 use crate::table::{self, Column, Format};
 use crate::{api, names};
@@ -101,6 +102,8 @@ pub enum Task {
         /// Task ID or its last 8 characters
         id: GivenId,
     },
+    /// Print the messages, commands and results in a task's model calls
+    Activity(activity::Activity),
     /// Print a task's log
     Logs(logs::Logs),
     /// List a task's input and output files
@@ -230,6 +233,9 @@ pub async fn run(command: Task) -> Result<()> {
             let remote = Remote::to_read().await?;
             let id = remote.resolve(&id, &["task"]).await?;
             let mut task = remote.get(&format!("/api/tasks/{id}")).await?;
+            if task["repository"].is_string() {
+                add_withheld_texts(&remote, id, &mut task).await?;
+            }
             if table::plain(&task["conversation"]).starts_with("github:")
                 && let Some(issue) = proposal::issue_of(&remote, id).await?
             {
@@ -254,6 +260,7 @@ pub async fn run(command: Task) -> Result<()> {
             change(&id, "cancel", body).await
         }
         Task::Retry { id } => change(&id, "retry", json!({})).await,
+        Task::Activity(it) => activity::run(&it).await,
         Task::Logs(it) => logs::run(&it).await,
         Task::Files(it) => files::list(&it).await,
         Task::Download(it) => files::download(&it).await,
@@ -261,6 +268,19 @@ pub async fn run(command: Task) -> Result<()> {
         Task::Fork(it) => record::fork(&it).await,
         Task::Export(it) => record::export(&it).await,
     }
+}
+
+/// Completes an issue's turn, if the user may read its texts.
+async fn add_withheld_texts(remote: &Remote, id: Uuid, task: &mut Value) -> Result<()> {
+    let is_absent = |it: &Refusal| matches!(it.status, 403 | 404);
+    let mut texts = match remote.get(&format!("/api/tasks/{id}/issue/texts")).await {
+        Err(error) if error.downcast_ref().is_some_and(is_absent) => return Ok(()),
+        texts => texts?,
+    };
+    for name in ["description", "result", "last_error"] {
+        task[name] = texts[name].take();
+    }
+    Ok(())
 }
 
 async fn create(it: &Create) -> Result<()> {

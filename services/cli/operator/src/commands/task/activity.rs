@@ -1,0 +1,111 @@
+//! `devart task activity`: an agent's messages, commands and results.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use clap::Args;
+use devart_common::output;
+use serde_json::Value;
+
+use crate::ids::GivenId;
+use crate::remote::Remote;
+use crate::table::plain;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The arguments of `devart task activity`.
+#[derive(Debug, Args)]
+pub struct Activity {
+    /// Task ID or its last 8 characters
+    id: GivenId,
+    /// Keep printing until the task finishes
+    #[arg(short, long)]
+    follow: bool,
+    /// Print one JSON object per model call
+    #[arg(long)]
+    json: bool,
+}
+
+pub(super) async fn run(it: &Activity) -> Result<()> {
+    let remote = Remote::to_read().await?;
+    let id = remote.resolve(&it.id, &["task"]).await?;
+    let (mut query, mut printer) = (String::new(), Printer::default());
+    loop {
+        // The status is read first, so that no call made before the end is missed.
+        let task = remote.poll(&format!("/api/tasks/{id}")).await?;
+        let page = remote
+            .poll(&format!("/api/tasks/{id}/activity{query}"))
+            .await?;
+        let calls = page["items"]
+            .as_array()
+            .context("the activity has no items")?;
+        for call in calls {
+            match it.json {
+                true => say!("{}", output::json_text(&call.to_string())),
+                false => printer.print(call),
+            }
+        }
+        match calls.last() {
+            Some(last) => query = format!("?after={}", plain(&last["call_id"])),
+            None if !it.follow || task["finished_at"].is_string() => break,
+            None => tokio::time::sleep(POLL_INTERVAL).await,
+        }
+    }
+    if query.is_empty() {
+        warn!("The task has no model calls through the gateway. See `devart task logs {id}`.");
+    }
+    Ok(())
+}
+
+/// Numbers the commands, so that the results of parallel ones can be told apart.
+#[derive(Default)]
+struct Printer {
+    commands: usize,
+    /// The keys and numbers of the commands without a result, those of the latest call first.
+    unanswered: Vec<(Value, usize)>,
+    is_in_gap: bool,
+}
+
+impl Printer {
+    fn print(&mut self, call: &Value) {
+        let created_at = plain(&call["created_at"]);
+        let at = created_at.get(11..19).unwrap_or_default();
+        let mut asked = 0;
+        for entry in call["entries"].as_array().into_iter().flatten() {
+            let mut heading = plain(&entry["kind"]);
+            let key = &entry["key"];
+            if heading == "command" {
+                self.commands += 1;
+                self.unanswered.insert(asked, (key.clone(), self.commands));
+                asked += 1;
+                heading += &format!(" {} ({})", self.commands, plain(&entry["tool"]));
+            } else if heading == "result"
+                && let Some(place) = self.unanswered.iter().position(|it| it.0 == *key)
+            {
+                heading += &format!(" {}", self.unanswered.remove(place).1);
+                asked -= usize::from(place < asked);
+            }
+            if entry["truncated"] == true {
+                heading += &format!(", whole in `devart call show {}`", plain(&call["call_id"]));
+            }
+            print_block(at, &heading, &plain(&entry["text"]));
+        }
+        let is_gap = call["is_recorded"] == false && call["error"].is_null();
+        if let Some(error) = call["error"].as_str() {
+            print_block(at, "the model call failed", error);
+        } else if is_gap && !self.is_in_gap {
+            let advice = "These calls have expired, were erased, or were not recorded. To record later ones,\n\
+                run `devart settings set record_model_bodies true`.";
+            print_block(at, "not stored", advice);
+        }
+        self.is_in_gap = is_gap;
+    }
+}
+
+/// The text is indented, so that it cannot pass for a heading.
+fn print_block(at: &str, heading: &str, text: &str) {
+    say!("{at} {}", output::one_line(heading));
+    for line in text.trim_end().lines() {
+        say!("    {}", line.replace('\t', "    "));
+    }
+}

@@ -1,0 +1,90 @@
+-- The issues of the current project, and their totals by repository.
+
+-- The cost of an issue's turns and their child tasks, as in task_costs, without forks and replays.
+create or replace function devart_private.cost_of_issue(p_issue_id uuid)
+returns numeric language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+    with recursive work (id) as (
+        select u.task_id from devart_private.issue_turns u
+        where u.issue_id = p_issue_id and u.subject is not null
+        union
+        select t.id from work w join devart.tasks t on t.parent_task_id = w.id
+    )
+    select coalesce(sum(c.amount_usd), 0) from devart.charges c
+    where c.task_id = any (array(select w.id from work w))
+      and c.kind in ('settle', 'overage', 'adjustment')
+$$;
+
+create or replace function devart_private.state_of_issue(
+    p_pull_state text, p_status devart.task_status, p_proposal_state text
+)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_pull_state in ('merged', 'closed') then p_pull_state
+        when p_status = 'AWAITING_APPROVAL' then 'needs_approval'
+        when p_status in ('IN_PROGRESS', 'WAITING') then 'working'
+        when p_status <> all (devart_private.finished_statuses()) then 'queued'
+        when p_status = 'FAILED' then 'failed'
+        when p_pull_state = 'open' then 'in_review'
+        when p_status = 'DONE' then 'no_change'
+        when p_proposal_state = 'rejected' then 'rejected'
+        else 'cancelled' end
+$$;
+
+-- task_id is the current turn: the oldest unfinished one, or else the last.
+-- Errors: 22023 max_rows out of range.
+create or replace function devart.list_issues(
+    repository text default null, before uuid default null, max_rows int default 50
+)
+returns table (
+    id uuid, repository_name text, number int, title text, url text, state text, pull_number int,
+    pull_url text, task_id uuid, turns bigint, cost_usd numeric, created_at timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id constant uuid := devart.current_project();
+begin
+    perform devart_private.check_max_rows(max_rows);
+    return query
+    select i.id, i.name, i.number, i.title, i.url, devart_private.state_of_issue(
+            i.pull_state, c.status, (devart_private.last_proposal(c.id)).state),
+        i.pull_number, i.pull_url, c.id, c.turns, devart_private.cost_of_issue(i.id), c.first_at
+    from devart_private.issues i, lateral (
+        select t.id, t.status, count(*) over () as turns, min(u.created_at) over () as first_at
+        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+        where u.issue_id = i.id and u.subject is not null
+        order by case when t.status <> all (devart_private.finished_statuses())
+            then u.created_at end, u.created_at desc
+        limit 1) c
+    where i.project_id = v_project_id and devart_private.sees_project(v_project_id)
+      and (repository is null or lower(i.name) = lower(repository))
+      and (before is null or i.id < before)
+    order by i.id desc limit max_rows;
+end
+$$;
+
+-- The cost for each merge includes the work that was not merged, since that was paid for too.
+create or replace function devart.issue_totals()
+returns table (
+    repository text, issues bigint, pull_requests bigint, merged bigint, merged_share float8,
+    cost_usd numeric, cost_per_merge_usd numeric
+)
+language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select s.name, s.issues, s.pull_requests, s.merged, s.merged::float8 / s.issues, s.usd,
+        round(s.usd / nullif(s.merged, 0), 6)
+    from (
+        select i.name, count(*) as issues, count(i.pull_number) as pull_requests,
+            count(*) filter (where i.pull_state = 'merged') as merged,
+            sum(devart_private.cost_of_issue(i.id)) as usd
+        from devart_private.issues i
+        where i.project_id = (select devart.current_project())
+          and (select devart_private.sees_project(devart.current_project())) and exists (
+              select from devart_private.issue_turns u
+              where u.issue_id = i.id and u.subject is not null)
+        group by i.name) s
+    order by lower(s.name)
+$$;
