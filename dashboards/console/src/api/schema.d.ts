@@ -2615,6 +2615,82 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/issues": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List issues */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description The `next_cursor` of the previous page. */
+                    cursor?: string;
+                    limit?: number;
+                    /** @description As `owner/name`. */
+                    repository?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_ListedIssue"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/issues/totals": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the totals of issues */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["IssueTotals"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/keys": {
         parameters: {
             query?: never;
@@ -4825,7 +4901,32 @@ export interface paths {
         delete?: never;
         options?: never;
         head?: never;
-        patch?: never;
+        /** Edit a proposal's texts */
+        patch: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["ProposalEdit"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Proposal"];
+                    };
+                };
+            };
+        };
         trace?: never;
     };
     "/api/rate-limits": {
@@ -6922,6 +7023,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/activity": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Read a task's activity */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description The `call_id` of the last item that you have. */
+                    after?: string;
+                };
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TaskActivity"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/cancel": {
         parameters: {
             query?: never;
@@ -7467,6 +7608,43 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["Issue"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/issue/texts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a turn's texts */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TurnTexts"];
                     };
                 };
             };
@@ -12096,6 +12274,24 @@ export interface components {
             /** @description False releases the agent's tasks and refuses its claims. */
             active: boolean;
         };
+        /** @description A prompt, a message, a command or a result. */
+        ActivityEntry: {
+            /** @description A command and its result have the same key. Commands with equal keys are answered in order. */
+            key: string | null;
+            kind: components["schemas"]["ActivityKind"];
+            /** @description For a command: its command line, or else its arguments. */
+            text: string;
+            /** @description A command's tool. */
+            tool: string | null;
+            /** @description The middle of `text` is left out. The model call has all of it. */
+            truncated: boolean;
+        };
+        /**
+         * @description A `prompt` is a text for the model, and a `message` is one from it. A `command` is any tool call
+         *     that it asked for.
+         * @enum {string}
+         */
+        ActivityKind: "prompt" | "message" | "command" | "result";
         /** @description The result of adding a member. */
         AddedMember: {
             email: string;
@@ -12577,6 +12773,20 @@ export interface components {
             /** @description The oldest 1,000 of this topic. */
             topic?: string | null;
         };
+        /** @description What one model call added to the conversation. */
+        CallActivity: {
+            /** Format: int32 */
+            attempt: number | null;
+            /** Format: uuid */
+            call_id: string;
+            created_at: components["schemas"]["Timestamp"];
+            /** @description The request's new prompts and results, and then the response's messages and commands. */
+            entries: components["schemas"]["ActivityEntry"][];
+            /** @description Why the call did not succeed. */
+            error: string | null;
+            /** @description False if `record_model_bodies` was off, its bodies were deleted, or it was never sent. */
+            is_recorded: boolean;
+        };
         /** @description The files that a call finds. */
         CallFiles: {
             /** @description A hash of each path that changed since the previous call, or `""` if it was deleted. */
@@ -12682,6 +12892,8 @@ export interface components {
         CheckConclusion: "success" | "failure" | "neutral" | "cancelled" | "timed_out" | "action_required";
         /** @description The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`. */
         Checkout: {
+            /** @description Whether a proposal can have `verification`. */
+            accepts_verification: boolean;
             /** @description For a turn: the head of the default branch when `commit` was fixed. */
             base_commit: string | null;
             /** @description For a turn: the name of the default branch. */
@@ -12706,9 +12918,13 @@ export interface components {
              * @description The limit on a proposal's changed files.
              */
             max_files: number;
+            /** @description The base's commit to merge, if the pull request conflicts with it. */
+            merge_commit: string | null;
             patch: components["schemas"]["EarlierPatch"] | null;
             /** @description The issue, the earlier turns and this turn's message. */
             prompt: string | null;
+            /** @description The current title. Null without a pull request. */
+            pull_request_title: string | null;
             repository: string;
             /**
              * @description For a turn: the submodules of `base_commit`. Fetch entry N, counted from 0, from the git
@@ -12890,7 +13106,10 @@ export interface components {
         /** @description An approver's vote and comment. */
         Decision: {
             amount_usd?: components["schemas"]["Usd"] | null;
-            /** @description Must say why something is rejected, or has to be revised. */
+            /**
+             * @description Must say why something is rejected, or has to be revised. Only for a proposal may it have
+             *     more than 2,000 characters.
+             */
             comment?: string | null;
             decision: components["schemas"]["Vote"];
             /**
@@ -12970,8 +13189,12 @@ export interface components {
         DiffFile: {
             /** Format: int64 */
             additions: number;
+            /** @description The id of the new content. Null for a deletion. */
+            blob: string | null;
             /** Format: int64 */
             deletions: number;
+            /** @description Whether the old or the new text is not UTF-8, so that `patch` may not show its exact bytes. */
+            is_not_utf8: boolean;
             mode: string | null;
             old_mode: string | null;
             /** @description `binary` or `too_large`. Added text is never omitted. */
@@ -12984,6 +13207,8 @@ export interface components {
             size: number | null;
             /** @description `added`, `modified`, `deleted` or `renamed`. */
             status: string;
+            /** @description Whether text replaces binary content, which `patch` does not show. */
+            was_binary: boolean;
         };
         /**
          * @description The side of the diff that the line numbers refer to.
@@ -13105,6 +13330,8 @@ export interface components {
         EarlierPatch: {
             /** Format: uuid */
             file_id: string;
+            /** @description The checkout's `merge_commit`, if the patch already contains that merge. */
+            merge_commit: string | null;
             /** @description The commit that it was made for. */
             parent: string;
             /** Format: uuid */
@@ -13497,6 +13724,8 @@ export interface components {
             needs_approval: boolean;
             /** @description Priority of the task, or of the workflow's task templates that set none. */
             priority: components["schemas"]["TaskPriority"];
+            /** @description For `work`: whether a pull request opens ready for review, unless its verification failed. */
+            ready: boolean;
             /**
              * @description `owner/name`, `owner/*` or `*`: the most specific rule applies.
              * @example octocat/*
@@ -13717,6 +13946,10 @@ export interface components {
             expires_at: components["schemas"]["Timestamp"] | null;
             key_id: string;
         };
+        /** @description The totals of each repository, by name. */
+        IssueTotals: {
+            items: components["schemas"]["RepositoryTotals"][];
+        };
         /** @description A turn of an issue's conversation, with its last proposal. */
         IssueTurn: {
             cost_usd: components["schemas"]["Usd"];
@@ -13913,6 +14146,34 @@ export interface components {
              * @enum {string}
              */
             type: "recovery" | "invite" | "signup" | "email_change";
+        };
+        /** @description The work on an issue. Work that follows the end of its pull request is listed separately. */
+        ListedIssue: {
+            /** @description The cost of all turns. */
+            cost_usd: components["schemas"]["Usd"];
+            created_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            id: string;
+            /** Format: int32 */
+            number: number;
+            /** Format: int32 */
+            pull_number?: number | null;
+            pull_url?: string | null;
+            repository: string;
+            /**
+             * @description `queued`, `working`, `needs_approval`, `in_review`, `merged`, `closed`, `no_change`,
+             *     `rejected`, `failed` or `cancelled`.
+             */
+            state: string;
+            /**
+             * Format: uuid
+             * @description The oldest unfinished turn, or else the last one.
+             */
+            task_id: string;
+            title: string;
+            /** Format: int64 */
+            turns: number;
+            url?: string | null;
         };
         /**
          * @description The severity of a log line.
@@ -14400,6 +14661,8 @@ export interface components {
             /** @description For `work`: false publishes proposals without approval. Policies still apply. */
             needs_approval?: boolean | null;
             priority?: components["schemas"]["TaskPriority"] | null;
+            /** @description For `work`: whether a pull request opens ready for review, unless its verification failed. */
+            ready?: boolean | null;
             /**
              * @description `owner/name`, `owner/*` or `*`.
              * @example octocat/*
@@ -14556,15 +14819,31 @@ export interface components {
         NewProposal: {
             /** @description The text of a new pull request. It is cut at 20,000 characters. */
             body?: string | null;
+            /** @description The commit's whole message, which takes the place of `title` there. */
+            commit_message?: string | null;
             files: components["schemas"]["ProposedFile"][];
             /** Format: uuid */
             lease_token: string;
+            /** @description Up to 100 new files and folders of the agent that are not proposed. */
+            left_out?: string[] | null;
+            /** @description The checkout's `merge_commit`, if the tree merges it. `files` are then relative to it. */
+            merge_commit?: string | null;
             /** @description The commit of the checkout. */
             parent: string;
+            /** @description The title of the pull request, new or existing. If one is open, `files` may then be empty. */
+            pull_request_title?: string | null;
+            /**
+             * @description Whether `body` replaces the text of the proposal that this one revises. By default it is
+             *     appended if the files have changed.
+             */
+            replaces_body?: boolean | null;
+            /** @description Posted where the request was made, once the change is published. It is cut like `body`. */
+            reply?: string | null;
             /** @description The title of the commit, and of a new pull request. */
             title?: string | null;
             /** @description The id of the changed tree. */
             tree: string;
+            verification?: components["schemas"]["NewVerification"] | null;
         };
         /** @description A question to ask. */
         NewQuestion: {
@@ -14866,6 +15145,24 @@ export interface components {
              * @example github/create_*
              */
             pattern: string;
+        };
+        /**
+         * @description A runner's record: either `skipped` alone, or at least `tree` and `commands`. It needs the
+         *     agent's key, and may have 1 MiB.
+         */
+        NewVerification: {
+            /** @description The checkout's scripts in order. The list may end after a failure. */
+            commands?: components["schemas"]["VerificationRun"][] | null;
+            /** @description The same scripts without the change. */
+            parent_commands?: components["schemas"]["VerificationRun"][] | null;
+            /** @description Up to 500 paths that the repairs changed. */
+            repaired_paths?: string[] | null;
+            /** Format: int32 */
+            repairs?: number | null;
+            /** @description Why nothing ran: `no_sandbox`. */
+            skipped?: string | null;
+            /** @description The id of the tree on which `commands` ran. */
+            tree?: string | null;
         };
         /** @description A view to save. Replaces one with the same page and name. */
         NewView: {
@@ -15473,6 +15770,8 @@ export interface components {
                 needs_approval: boolean;
                 /** @description Priority of the task, or of the workflow's task templates that set none. */
                 priority: components["schemas"]["TaskPriority"];
+                /** @description For `work`: whether a pull request opens ready for review, unless its verification failed. */
+                ready: boolean;
                 /**
                  * @description `owner/name`, `owner/*` or `*`: the most specific rule applies.
                  * @example octocat/*
@@ -15677,6 +15976,40 @@ export interface components {
                 task_id: string | null;
                 /** @description The usage, by unit. */
                 usage: unknown;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
+        };
+        /** @description One page of a list. */
+        Page_ListedIssue: {
+            /** @description At most `limit` items; fewer if they are large. */
+            items: {
+                /** @description The cost of all turns. */
+                cost_usd: components["schemas"]["Usd"];
+                created_at: components["schemas"]["Timestamp"];
+                /** Format: uuid */
+                id: string;
+                /** Format: int32 */
+                number: number;
+                /** Format: int32 */
+                pull_number: number | null;
+                pull_url: string | null;
+                repository: string;
+                /**
+                 * @description `queued`, `working`, `needs_approval`, `in_review`, `merged`, `closed`, `no_change`,
+                 *     `rejected`, `failed` or `cancelled`.
+                 */
+                state: string;
+                /**
+                 * Format: uuid
+                 * @description The oldest unfinished turn, or else the last one.
+                 */
+                task_id: string;
+                title: string;
+                /** Format: int64 */
+                turns: number;
+                url: string | null;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
@@ -17022,14 +17355,25 @@ export interface components {
             approval_id: string | null;
             /** @description The agent's summary. */
             body: string;
+            /** @description The paths that differ from the proposal that it revises. Null if it revises none. */
+            changed_paths: string[] | null;
             commit: string | null;
+            /** @description The commit's whole message, if the agent wrote one. */
+            commit_message: string | null;
             /** @description The cost of its turn. */
             cost_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
             /** Format: int64 */
             deletions: number;
-            /** @description The SHA-256 of the change, its title and its body. */
+            /** @description The SHA-256 of the change and its texts. */
             digest: string;
+            /** @description The paths that the pull request changed before this merge, and no longer does. */
+            dropped_paths: string[];
+            /**
+             * Format: uuid
+             * @description The user who last edited the texts. The nil UUID stands for an operator.
+             */
+            edited_by: string | null;
             /** @description Why it was not published. */
             error: string | null;
             /** @description The diff against GitHub's parent. Null until the bridge has derived it. */
@@ -17039,6 +17383,10 @@ export interface components {
             issue: components["schemas"]["Issue"];
             /** @description The message of the first turn. */
             issue_text: string | null;
+            /** @description New files and folders of the agent that are not proposed. */
+            left_out: string[];
+            /** @description The base's commit that it merges. `files` are then relative to that commit. */
+            merge_commit: string | null;
             /** @description The message of its turn. */
             message: string | null;
             opens_pull_request: boolean;
@@ -17048,10 +17396,27 @@ export interface components {
              * @description The task's file with the agent's own patch.
              */
             patch_file_id: string | null;
+            /** @description The title that the pull request gets. Without it, a new pull request gets `title`. */
+            pull_request_title: string | null;
+            /** @description Posted where the request was made, unless it is the text of a new pull request. */
+            reply: string | null;
             state: components["schemas"]["ProposalState"];
             /** Format: uuid */
             task_id: string;
             title: string;
+            verification: components["schemas"]["Verification"];
+        };
+        /** @description New texts for a pending proposal. An omitted text is unchanged. */
+        ProposalEdit: {
+            /** @description Also replaces a reply that equals the old body. */
+            body?: string | null;
+            commit_message?: string | null;
+            /** @description The digest of the proposal that was read. */
+            digest: string;
+            /** @description An empty text removes the reply. */
+            reply?: string | null;
+            /** @description Replaces `pull_request_title` if the proposal has one, and otherwise `title`. */
+            title?: string | null;
         };
         /**
          * @description The first three states are open. A later turn continues a returned or outdated proposal.
@@ -17376,6 +17741,23 @@ export interface components {
             setup: string | null;
             /** @description In the order of the file. */
             verify: components["schemas"]["VerifyCommand"][];
+        };
+        /** @description The outcome and cost of a repository's issues. */
+        RepositoryTotals: {
+            cost_per_merge_usd: components["schemas"]["Usd"] | null;
+            cost_usd: components["schemas"]["Usd"];
+            /** Format: int64 */
+            issues: number;
+            /** Format: int64 */
+            merged: number;
+            /**
+             * Format: double
+             * @description `merged` divided by `issues`.
+             */
+            merged_share: number;
+            /** Format: int64 */
+            pull_requests: number;
+            repository: string;
         };
         /** @description A request that waits in the inbox. */
         RequestedAllowance: {
@@ -18364,6 +18746,10 @@ export interface components {
             task_id: string;
             token: string;
         };
+        /** @description The next model calls of a task. */
+        TaskActivity: {
+            items: components["schemas"]["CallActivity"][];
+        };
         /** @description Why and how a task is cancelled. */
         TaskCancellation: {
             /** @description Also cancel its unfinished descendants. */
@@ -19046,6 +19432,18 @@ export interface components {
             /** Format: uuid */
             lease_token: string;
         };
+        /** @description The texts of an issue's turn, including those that are withheld from its task. */
+        TurnTexts: {
+            description: string | null;
+            /** @description The withheld errors, by attempt. Requires the right to read prompts. */
+            errors: {
+                [key: string]: string;
+            };
+            last_error: string | null;
+            result: unknown;
+            /** @description The text of its last proposal. */
+            summary: string | null;
+        };
         /** @description Why a task's cost is expected. */
         UnflagReason: {
             reason: string;
@@ -19165,6 +19563,49 @@ export interface components {
             /** @description Spent by their personal keys and their tasks in this month (UTC). */
             spent_usd: components["schemas"]["Usd"];
         };
+        /** @description The result that devart derives from a runner's record. */
+        Verification: {
+            /** @description The name of the agent whose runner ran the commands. */
+            agent: string | null;
+            /** @description Whether every failed command also failed without the change. */
+            also_fails_without_change: boolean;
+            commands: components["schemas"]["VerificationRun"][];
+            /** @description The same scripts without the change. They run only after a failure. */
+            parent_commands: components["schemas"]["VerificationRun"][] | null;
+            /** @description Why it is not verified. The fields below are then empty. */
+            reason: string | null;
+            /** @description The paths that those repairs changed. */
+            repaired_paths: string[];
+            /**
+             * Format: int32
+             * @description How often the agent was asked to repair a failure.
+             */
+            repairs: number;
+            status: components["schemas"]["VerificationStatus"];
+            tree: string | null;
+        };
+        /** @description One run of a script. It passed if `exit_code` is 0 and there is no `problem`. */
+        VerificationRun: {
+            /** @description Empty for `--setup`. */
+            command: string;
+            /** Format: int32 */
+            exit_code?: number | null;
+            /** @description The key under `verify`, or `setup`, `services` or `--setup`. */
+            name: string;
+            /** @description Null for a caller who may not read prompts. */
+            output?: string | null;
+            /** @description Another cause of failure, such as a timeout. */
+            problem?: string | null;
+            /** Format: double */
+            seconds: number;
+            /** @description `setup`, `services` or `verify`. */
+            stage: string;
+        };
+        /**
+         * @description `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree.
+         * @enum {string}
+         */
+        VerificationStatus: "passed" | "failed" | "not_verified";
         /** @description A named command that checks a change. */
         VerifyCommand: {
             command: string;

@@ -113,7 +113,7 @@ export function BottomBar({ counts }: Pick<NavigationProps, "counts">) {
   return (
     <nav
       aria-label={texts.navigation}
-      className="flex shrink-0 border-t bg-canvas px-1 pb-[env(safe-area-inset-bottom)] md:hidden"
+      className="flex shrink-0 border-t bg-canvas px-1 pb-[env(safe-area-inset-bottom)] md:hidden [:has([data-bare])>&>*]:hidden"
     >
       {entries.slice(0, PHONE_ENTRIES).map(({ page, isHere }) => (
         <Link

@@ -15,16 +15,18 @@ interface PageProps {
   actions?: ReactNode;
   /** For reading and forms. */
   narrow?: boolean;
+  /** The content needs the whole height, so the title is only read aloud and a phone has no bottom bar. */
+  bare?: boolean;
   children: ReactNode;
 }
 
 /** Head and body of a page. Its parts stand below each other; a `DataTable` takes what is left. */
-export function Page({ title, actions, narrow = false, children }: PageProps) {
+export function Page({ title, actions, narrow = false, bare = false, children }: PageProps) {
   useTitle(title);
   const about = useLocation({ select: ({ pathname }) => aboutPage(pathname) });
   return (
-    <div className={cx("page-body flex h-full flex-col gap-3 pt-4", narrow && "max-w-4xl")}>
-      <header className="flex min-h-8 shrink-0 flex-wrap items-center justify-between gap-x-4 gap-y-2">
+    <div data-bare={bare || undefined} className={cx("page-body flex h-full flex-col gap-3", !bare && "pt-4", narrow && "max-w-4xl")}>
+      <header className={bare ? "sr-only" : "flex min-h-8 shrink-0 flex-wrap items-center justify-between gap-x-4 gap-y-2"}>
         <div className="flex min-w-0 items-baseline gap-3">
           <h1 className="text-xl font-medium">{title}</h1>
           {about && <p className="truncate text-sm text-muted max-lg:hidden">{about}</p>}
@@ -58,8 +60,9 @@ export function Details<T>({ query, ...parts }: DetailsProps<T>) {
   useTitle(place === "page" && data !== undefined ? parts.title(data) : undefined);
   const isGone = query.error instanceof ApiError && query.error.status === 404;
   return (
-    <div className={cx("flex flex-col", place === "page" && "mx-auto w-full max-w-5xl pt-2")}>
+    <div className={cx("flex flex-col", place === "page" && "mx-auto w-full max-w-5xl pt-2 [--ground:var(--canvas)]")}>
       <header
+        ref={shareHeight}
         className={cx(
           "sticky top-0 z-10 flex flex-col gap-2 border-b px-5 py-3",
           place === "drawer" ? "bg-surface" : "bg-canvas",
@@ -109,6 +112,13 @@ export function Details<T>({ query, ...parts }: DetailsProps<T>) {
       </div>
     </div>
   );
+}
+
+/** Sets `--header`, so that content can stick below the header. */
+function shareHeight(header: HTMLElement) {
+  const observer = new ResizeObserver(() => header.parentElement?.style.setProperty("--header", `${header.offsetHeight}px`));
+  observer.observe(header);
+  return () => observer.disconnect();
 }
 
 function DrawerButtons() {

@@ -31,6 +31,7 @@ export const texts = {
   snoozed: "Snoozed",
   list: "Inbox items",
   backToList: "Back to inbox",
+  fullPage: "Full page",
   back: "Back",
   next: "Next",
   previous: "Previous",

@@ -1,5 +1,4 @@
 import { useQuery } from "@tanstack/react-query";
-import { Download } from "lucide-react";
 import type { ReactNode } from "react";
 import { api } from "@/api/client";
 import { apiQuery } from "@/api/queries";
@@ -7,21 +6,21 @@ import type { Schemas } from "@/api/types";
 import { safeUrl } from "@/lib/format";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/proposals";
-import { useAction } from "./actions";
 import { Badge } from "./badge";
-import { Button } from "./button";
 import { KeyValues } from "./card";
-import { ExactText } from "./exact-text";
 import { Money } from "./money";
 
-/** A proposal and the diff viewer, which arrive together. It can have megabytes, so only another `state` reloads it. */
-export function useProposal(id: string | null, state = "pending") {
+/**
+ * A proposal and the code that shows it, which arrive together. It can have megabytes, so only another
+ * `version`, such as its state or its approval, reloads it.
+ */
+export function useProposal(id: string | null, version?: string) {
   const path = { id: id ?? "" };
   return useQuery({
-    queryKey: [...apiQuery("/api/proposals/{id}", { path }).queryKey, state],
+    queryKey: [...apiQuery("/api/proposals/{id}", { path }).queryKey, version],
     queryFn: async ({ signal }) => {
-      const [proposal, { FilesDiff }] = await Promise.all([api.get("/api/proposals/{id}", { path, signal }), import("./diff")]);
-      return { proposal, FilesDiff };
+      const [proposal, { Review, noteOf }] = await Promise.all([api.get("/api/proposals/{id}", { path, signal }), import("./review")]);
+      return { proposal, Review, noteOf };
     },
     enabled: id !== null,
     staleTime: Infinity,
@@ -30,29 +29,9 @@ export function useProposal(id: string | null, state = "pending") {
   });
 }
 
-/** The agent's text as it wrote it, since Markdown could hide a part, and the diff. */
-export function ProposedChange({ proposal, FilesDiff }: NonNullable<ReturnType<typeof useProposal>["data"]>) {
-  const { task_id: id, patch_file_id: file, title, body, files } = proposal;
-  const download = useAction({
-    run: () => api.download("proposal.patch", "/api/tasks/{id}/files/{file_id}", { path: { id, file_id: file ?? "" } }),
-    touches: [],
-  });
-  return (
-    <>
-      <section className="flex min-w-0 flex-col gap-2">
-        <header className="flex items-center justify-between gap-2">
-          <h2 className="text-sm font-medium">{texts.summary}</h2>
-          {file && (
-            <Button size="sm" icon={Download} isBusy={download.isBusy} onClick={() => download.start()}>
-              {texts.download}
-            </Button>
-          )}
-        </header>
-        <ExactText action={[title, body].filter(Boolean).join("\n\n")} />
-      </section>
-      {files && <FilesDiff files={files} />}
-    </>
-  );
+/** A proposal outside the inbox, where it is only read. */
+export function ProposedChange({ proposal, Review }: NonNullable<ReturnType<typeof useProposal>["data"]>) {
+  return <Review proposal={proposal} />;
 }
 
 /** An issue, its pull request, and the cost of all its turns. */
@@ -95,7 +74,7 @@ export function IssueFacts({ issue, opensPull = false }: { issue: Schemas["Issue
   );
 }
 
-function Link({ to, children }: { to: string | null | undefined; children: ReactNode }) {
+export function Link({ to, children }: { to: string | null | undefined; children: ReactNode }) {
   const href = safeUrl(to);
   if (!href) return children;
   return (

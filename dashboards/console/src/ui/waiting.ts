@@ -51,6 +51,20 @@ export function proposalOf({ approval }: Pick<InboxItem, "approval">): string | 
   return ((approval?.detail ?? {}) as { proposal_id?: string }).proposal_id ?? null;
 }
 
+interface ProposalFacts {
+  title: string;
+  verification: string;
+  files: number;
+  additions: number;
+  deletions: number;
+  cost_usd: number;
+}
+
+/** A proposal in brief. Approvals from before 0.10.0 do not have it. */
+export function proposalFactsOf({ approval }: Pick<InboxItem, "approval">): ProposalFacts | undefined {
+  return ((approval?.detail ?? {}) as { proposal?: ProposalFacts }).proposal;
+}
+
 /** The policies that ask in a request, as they were when it was made. Empty for any other request. */
 export function policiesOf({ approval }: Pick<InboxItem, "approval">): { name: string; reason: string }[] {
   return ((approval?.detail ?? {}) as { policies?: { name: string; reason: string }[] }).policies ?? [];
@@ -82,7 +96,8 @@ export function itemTitle(item: InboxItem): string {
   const { approval } = item;
   if (item.kind === "stop") return texts.stops[item.title?.split(" ")[0] ?? ""] ?? texts.paused;
   if (item.question) return firstLine(item.question.text) ?? matterWord(item);
-  if (proposalOf(item) && item.title) return spelledOut(item.title);
+  const proposed = proposalOf(item) && (proposalFactsOf(item)?.title ?? item.title);
+  if (proposed) return spelledOut(proposed);
   if (item.call) return spelledOut(item.call);
   if (item.replay_question) return spelledOut([filled(item.title), item.replay_question.text].filter(Boolean).join(": "));
   const written = typeof approval?.action === "string" ? firstLine(approval.action) : null;

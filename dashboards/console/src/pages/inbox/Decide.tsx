@@ -1,9 +1,10 @@
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from "react";
 import { isSameJson, type Schemas, useMe, useQuery } from "@/api";
 import { useKeys } from "@/app";
+import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { texts as proposals } from "@/texts/proposals";
-import { Button, Combobox, JsonInput, Keys, Labelled, MoneyInput, SchemaFields, Textarea } from "@/ui";
+import { Badge, Button, Combobox, JsonInput, Keys, Labelled, MoneyInput, SchemaFields, Textarea } from "@/ui";
 import { variablesOf } from "@/ui/variables";
 import { type InboxItem, proposalOf } from "@/ui/waiting";
 import { answerForm } from "./answer-form";
@@ -14,6 +15,10 @@ import { laterTimes } from "./order";
 import type { Answer } from "./send";
 import { stepResult } from "./step-result";
 import { useServices } from "./TaskContent";
+import type { Review } from "./use-review";
+
+/** The database's limit on a decision's comment. */
+const LONGEST_NOTE = 20_000;
 
 export interface DecideProps {
   item: InboxItem;
@@ -24,13 +29,14 @@ export interface DecideProps {
   isBusy: boolean;
   /** Why nothing can be approved yet. */
   blocked: string | null;
+  review: Review;
   choose: (choice: Choice | null) => void;
   answer: (answer: Answer) => void;
 }
 
 /** The decisions, each with its key; or what has to be said with one. */
 export function Decide(props: DecideProps) {
-  const { item, choices, open, isBusy, blocked, choose } = props;
+  const { item, choices, open, isBusy, blocked, review, choose } = props;
   if (open) return <Said key={open.wish} {...props} choice={open} />;
   // Where two answers are as likely, none is suggested.
   const primary = choices.some(({ wish }) => wish === "happened") ? null : item.question ? "answer" : "yes";
@@ -46,6 +52,7 @@ export function Decide(props: DecideProps) {
           className="max-sm:grow"
         >
           {choice.label}
+          {choice.wish === "back" && review.comments.length > 0 && <Badge tone="amber">{review.comments.length}</Badge>}
           <span aria-hidden className={choice.wish === primary ? onPrimary : "max-sm:hidden"}>
             <Keys keys={choice.keys} />
           </span>
@@ -77,6 +84,7 @@ function sentence(text: string): string {
 }
 
 function Said(props: DecideProps & { choice: Choice }) {
+  if (props.choice.wish === "back" && proposalOf(props.item)) return <Changes {...props} />;
   switch (props.choice.asks) {
     case "reason":
     case "maybe-reason":
@@ -154,8 +162,7 @@ function Reason(props: DecideProps & { choice: Choice }) {
       : item.objection
         ? texts.reasonWithdraw
         : texts.reasonNo;
-  const backHint = proposalOf(item) ? proposals.reviseHint : texts.reasonBackHint;
-  const hint = choice.wish === "back" ? backHint : texts.reasonNoHint;
+  const hint = choice.wish === "back" ? texts.reasonBackHint : texts.reasonNoHint;
   return (
     <Frame
       props={props}
@@ -165,6 +172,34 @@ function Reason(props: DecideProps & { choice: Choice }) {
       <Labelled id={id} label={question} hint={isOptional ? undefined : hint} error={null}>
         <Textarea id={id} maxLength={2000} value={comment} onChange={setComment} />
       </Labelled>
+    </Frame>
+  );
+}
+
+/** A request for changes to a proposal, with the comments on its lines. */
+function Changes(props: DecideProps & { choice: Choice }) {
+  const { choice, item, review, answer } = props;
+  const id = useId();
+  const [text, setText] = useState("");
+  const comment = review.noteWith(text);
+  const tooLong = comment.length > LONGEST_NOTE && proposals.noteTooLong(comment.length, LONGEST_NOTE);
+  const hasLines = review.comments.length > 0;
+  return (
+    <Frame
+      props={props}
+      missing={(hasLines && review.blocked) || (comment === "" ? texts.reasonMissing : tooLong)}
+      send={() => answer({ item, wish: choice.wish, comment })}
+    >
+      <Labelled id={id} label={texts.reasonBack} optional={hasLines} hint={proposals.reviseHint} error={tooLong || null}>
+        <Textarea id={id} value={text} onChange={setText} />
+      </Labelled>
+      <ul className="scroll-slim max-h-28 overflow-y-auto text-sm empty:hidden">
+        {review.comments.map((it, at) => (
+          <li key={at} className="line-clamp-2 wrap-anywhere">
+            <span className="text-muted">{spelledOut(proposals.place(it.path, it))}</span> {it.text}
+          </li>
+        ))}
+      </ul>
     </Frame>
   );
 }

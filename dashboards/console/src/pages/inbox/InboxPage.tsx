@@ -1,11 +1,11 @@
-import { useEffect, useMemo, useRef } from "react";
+import { useEffect, useMemo, useRef, useState } from "react";
 import { useQuery } from "@/api";
 import { Page, useCommands, useOpen, usePath, useSearch, useSetSearch } from "@/app";
 import { questionCommand } from "@/texts/ui";
 import { texts } from "@/texts/inbox";
-import { Async, Button, EmptyState, idOf, Mark, News, Skeleton, useSteady } from "@/ui";
+import { Async, Button, cx, EmptyState, idOf, Mark, News, Skeleton, useSteady } from "@/ui";
 import { useWidth } from "@/ui/use-width";
-import type { InboxItem } from "@/ui/waiting";
+import { type InboxItem, proposalOf } from "@/ui/waiting";
 import { inboxQuery, type Waiting } from "./inbox";
 import { ItemList } from "./ItemList";
 import { ItemPane, PaneBar } from "./ItemPane";
@@ -18,22 +18,33 @@ import { useAnswers } from "./use-answers";
 const BOTH_WIDTH = 760;
 
 export default function InboxPage() {
-  const { part } = useSearch();
+  const { part, item } = useSearch();
   // The list from an earlier visit may lack the request that a link names.
   const inbox = useQuery({ ...inboxQuery(part === "snoozed"), gcTime: 0 });
+  const items = inbox.data?.items ?? [];
+  // A proposal fills the page after a link or a click, but not when it opens by itself.
+  const [wantsFull, setFull] = useState(item !== undefined);
+  const isFull = wantsFull && items.some((it) => it.id === item && isIn(part, it) && proposalOf(it));
   return (
-    <Page title={texts.title}>
-      <Parts items={inbox.data?.items ?? []} />
-      <div data-flush className="flex min-h-0 grow flex-col border-t">
+    <Page title={texts.title} bare={isFull}>
+      {!isFull && <Parts items={items} />}
+      <div data-flush className={cx("flex min-h-0 grow flex-col", !isFull && "border-t")}>
         <Async query={inbox} skeleton={<Loading />}>
-          {(waiting) => <Inbox key={part ?? ""} waiting={waiting} part={part} />}
+          {(waiting) => <Inbox key={part ?? ""} waiting={waiting} part={part} isFull={isFull} setFull={setFull} />}
         </Async>
       </div>
     </Page>
   );
 }
 
-function Inbox({ waiting, part }: { waiting: Waiting; part: string | undefined }) {
+interface InboxProps {
+  waiting: Waiting;
+  part: string | undefined;
+  isFull: boolean;
+  setFull: (isFull: boolean) => void;
+}
+
+function Inbox({ waiting, part, isFull, setFull }: InboxProps) {
   const { item: chosen = null } = useSearch();
   const setSearch = useSetSearch();
   const frame = useRef<HTMLDivElement>(null);
@@ -54,8 +65,10 @@ function Inbox({ waiting, part }: { waiting: Waiting; part: string | undefined }
   const first = ids.find((id) => !outcomes.has(id));
   const opensFirst = usePath() === "/inbox" && chosen === null && !isNarrow;
   useEffect(() => {
-    if (opensFirst && first !== undefined) setSearch({ item: first });
-  }, [opensFirst, first, setSearch]);
+    if (!opensFirst || first === undefined) return;
+    setFull(false);
+    setSearch({ item: first });
+  }, [opensFirst, first, setFull, setSearch]);
 
   const at = chosen === null ? -1 : ids.indexOf(chosen);
   // A link can name a request's subject instead, or an item that is only announced as new.
@@ -76,14 +89,16 @@ function Inbox({ waiting, part }: { waiting: Waiting; part: string | undefined }
     if (next !== undefined) choose(next);
   };
   const isInSight = useOpen().current === null;
+  const item = items[at];
+  const canFill = !isNarrow && !!item && proposalOf(item) !== null;
   useCommands([
+    isInSight && canFill && { title: isFull ? texts.backToList : texts.fullPage, keys: "f", run: () => setFull(!isFull) },
     isInSight && { title: texts.next, keys: "j", run: () => move(1) },
     isInSight && { title: texts.previous, keys: "k", run: () => move(-1) },
     isInSight && isNarrow && chosen !== null && { title: texts.backToList, keys: "escape", run: () => choose(null) },
   ]);
 
-  const item = items[at];
-  const isListShown = !isNarrow || chosen === null;
+  const isListShown = !(isNarrow || isFull) || chosen === null;
   return (
     <div ref={frame} className="flex min-h-0 grow">
       {items.length === 0 ? (
@@ -98,7 +113,10 @@ function Inbox({ waiting, part }: { waiting: Waiting; part: string | undefined }
                 chosen={chosen}
                 outcomes={outcomes}
                 hasMore={waiting.hasMore}
-                choose={choose}
+                choose={(id) => {
+                  setFull(isNarrow || items.some((it) => it.id === id && proposalOf(it)));
+                  choose(id);
+                }}
               />
             </div>
           )}
@@ -107,7 +125,8 @@ function Inbox({ waiting, part }: { waiting: Waiting; part: string | undefined }
               <PaneBar
                 place={item ? texts.place(at + 1, items.length) : ""}
                 outcome={answers.last}
-                back={isNarrow ? () => choose(null) : null}
+                back={isNarrow ? () => choose(null) : isFull ? () => setFull(false) : null}
+                fill={canFill && !isFull ? () => setFull(true) : null}
               />
               {item ? (
                 <ItemPane key={keyOf(item)} item={item} isBusy={answers.isBusy} answer={answers.answer} />

@@ -2,7 +2,8 @@ import { useVirtualizer } from "@tanstack/react-virtual";
 import { useEffect, useMemo, useRef } from "react";
 import { texts } from "@/texts/inbox";
 import { Badge, cx, Mark, Money, Time, useNow } from "@/ui";
-import { type InboxItem, itemTitle, matterMark, matterWord } from "@/ui/waiting";
+import { Size, Verdict } from "@/ui/proposal-marks";
+import { type InboxItem, itemTitle, matterMark, matterWord, proposalFactsOf } from "@/ui/waiting";
 import { type Day, endsSoon } from "./order";
 
 interface ItemListProps {
@@ -18,6 +19,12 @@ type Entry = { day: Day["at"]; item?: undefined } | { day?: undefined; item: Inb
 
 const DAY_HEIGHT = 32;
 const ITEM_HEIGHT = 60;
+const PROPOSAL_HEIGHT = 84;
+
+function heightOf(item: InboxItem | undefined): number {
+  if (!item) return DAY_HEIGHT;
+  return proposalFactsOf(item) ? PROPOSAL_HEIGHT : ITEM_HEIGHT;
+}
 
 export function ItemList({ days, chosen, outcomes, hasMore, choose }: ItemListProps) {
   const scroller = useRef<HTMLDivElement>(null);
@@ -29,7 +36,7 @@ export function ItemList({ days, chosen, outcomes, hasMore, choose }: ItemListPr
   const virtualizer = useVirtualizer({
     count: entries.length,
     getScrollElement: () => scroller.current,
-    estimateSize: (at) => (entries[at]?.item ? ITEM_HEIGHT : DAY_HEIGHT),
+    estimateSize: (at) => heightOf(entries[at]?.item),
     getItemKey: (at) => entries[at]?.item?.id ?? entries[at]?.day ?? "soon",
     overscan: 10,
   });
@@ -110,6 +117,8 @@ interface RowProps {
 
 function Row({ item, isChosen, isReached, outcome, choose }: RowProps) {
   const isDecided = outcome !== undefined;
+  const proposal = proposalFactsOf(item);
+  const cost = proposal?.cost_usd ?? item.cost_usd;
   return (
     <button
       type="button"
@@ -126,8 +135,14 @@ function Row({ item, isChosen, isReached, outcome, choose }: RowProps) {
         <span className={cx("min-w-0 grow truncate", isDecided ? "text-muted" : "font-medium")}>
           {itemTitle(item)}
         </span>
-        {!!item.cost_usd && <Money usd={item.cost_usd} className="text-sm" />}
+        {!!cost && <Money usd={cost} className="text-sm" />}
       </span>
+      {proposal && (
+        <span className="flex w-full min-w-0 items-center gap-2 pl-6 text-xs text-muted">
+          <Verdict status={proposal.verification} />
+          <Size {...proposal} />
+        </span>
+      )}
       <span className="flex w-full min-w-0 items-center gap-2 pl-6 text-xs text-muted">
         <span className="min-w-0 truncate">{outcome ?? matterWord(item)}</span>
         {item.trust === "external" && <Badge tone="amber">{texts.external}</Badge>}

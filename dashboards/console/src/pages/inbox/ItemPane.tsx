@@ -1,12 +1,10 @@
-import { ArrowDown, ChevronLeft } from "lucide-react";
+import { ArrowDown, ChevronLeft, Maximize2 } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Account, useCommands, useOpen } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
-import { texts as proposals } from "@/texts/proposals";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
-import { useProposal } from "@/ui/proposal";
 import { callLimitOf, type InboxItem, itemTitle, matterMark, matterWord, policiesOf, proposalOf, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
@@ -18,6 +16,7 @@ import { PoliciesAsking } from "./PoliciesAsking";
 import { ProposalAsked } from "./ProposalAsked";
 import { ReplayAsked } from "./ReplayAsked";
 import type { Answer } from "./send";
+import { useReview } from "./use-review";
 import { useToolCall } from "./use-tool-call";
 import { warningsOf } from "./warnings";
 
@@ -28,19 +27,18 @@ interface ItemPaneProps {
 }
 
 /** One thing that waits: what somebody has to know about it, and what they can do. */
-export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
+export function ItemPane({ item, isBusy, answer: send }: ItemPaneProps) {
   const scroller = useRef<HTMLDivElement>(null);
   const [open, setOpen] = useState<Choice | null>(null);
   const can = useCan();
   const choices = choicesOf(item, can("supervisor"));
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
   const proposalId = proposalOf(item);
-  const change = useProposal(proposalId);
-  const proposal = change.data?.proposal;
-  const byDiff = proposalId && !proposal?.files ? proposals.notLoaded : null;
+  const review = useReview(item, send);
+  const answer = proposalId ? review.answer : send;
   const tool = toolOf(item);
   const call = useToolCall(proposalId ? undefined : tool?.callId);
-  const blocked = byTask ?? byDiff ?? (tool && !proposalId && !call.data ? texts.argumentsNotRead : null);
+  const blocked = byTask ?? review.blocked ?? (tool && !proposalId && !call.data ? texts.argumentsNotRead : null);
   const question = item.replay_question;
   const warnings = tool && !question && item.approval ? warningsOf(item.approval) : [];
   const noApprovers = item.lacks_approvers && <NoApprovers quorum={item.approval?.quorum ?? 1} />;
@@ -67,32 +65,43 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
     { title: texts.scrollUp, keys: "pageup", run: () => scroll(-1) },
   ]);
 
+  const notices = (
+    <>
+      {warnings.map(({ title, text }) => (
+        <Callout key={title} tone="person" title={title}>
+          <p className="wrap-anywhere">{spelledOut(text)}</p>
+        </Callout>
+      ))}
+      {question && item.approval && <ReplayAsked question={question} approval={item.approval} />}
+      {/* In the footer, it would cover the evidence on a phone. */}
+      {choices.some(({ objection }) => objection) && noApprovers}
+      {item.approval && policiesOf(item).length > 0 && <PoliciesAsking approval={item.approval} />}
+    </>
+  );
+  const cost_usd = review.query.data?.proposal.cost_usd ?? item.cost_usd;
+  const facts = item.approval && <Facts item={{ ...item, cost_usd }} approval={item.approval} task={task} />;
   return (
     <article aria-label={itemTitle(item)} className="flex min-h-0 grow flex-col">
       <div ref={scroller} className="scroll-slim min-h-0 grow overflow-y-auto">
-        <div className={cx("flex flex-col gap-6 px-4 py-5 sm:px-6", proposalId ? "max-w-5xl" : "max-w-3xl")}>
-          <Head item={item} />
-          {warnings.map(({ title, text }) => (
-            <Callout key={title} tone="person" title={title}>
-              <p className="wrap-anywhere">{spelledOut(text)}</p>
-            </Callout>
-          ))}
-          {question && item.approval && <ReplayAsked question={question} approval={item.approval} />}
-          {/* In the footer, it would cover the evidence on a phone. */}
-          {choices.some(({ objection }) => objection) && noApprovers}
-          {item.approval && policiesOf(item).length > 0 && <PoliciesAsking approval={item.approval} />}
-          {item.approval && <Facts item={proposal ? { ...item, cost_usd: proposal.cost_usd } : item} approval={item.approval} task={task} />}
-          {item.trust === "external" && !proposalId && (
-            <Callout tone="person" title={texts.externalTitle}>
-              {texts.externalBody(task?.repository)}
-            </Callout>
-          )}
-          {proposalId ? <ProposalAsked query={change} /> : <Content item={item} task={task} isLoading={isLoading} />}
-        </div>
+        {proposalId ? (
+          <ProposalAsked item={item} query={review.query} notices={notices} facts={facts} />
+        ) : (
+          <div className="flex max-w-3xl flex-col gap-6 px-4 py-5 sm:px-6">
+            <Head item={item} />
+            {notices}
+            {facts}
+            {item.trust === "external" && (
+              <Callout tone="person" title={texts.externalTitle}>
+                {texts.externalBody(task?.repository)}
+              </Callout>
+            )}
+            <Content item={item} task={task} isLoading={isLoading} />
+          </div>
+        )}
       </div>
       <footer className="relative shrink-0 border-t bg-surface px-4 py-3 sm:px-6">
-        <MoreBelow scroller={scroller} onPress={() => scroll(1)} />
-        <div className="max-w-3xl">
+        {!proposalId && <MoreBelow scroller={scroller} onPress={() => scroll(1)} />}
+        <div className={cx((!proposalId || open !== null) && "max-w-3xl")}>
           {!question && open === null && noApprovers}
           <Decide
             item={item}
@@ -101,6 +110,7 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
             open={open}
             isBusy={isBusy}
             blocked={blocked}
+            review={review}
             choose={choose}
             answer={answer}
           />
@@ -233,10 +243,12 @@ interface PaneBarProps {
   /** What was decided last. */
   outcome: string | null;
   back: (() => void) | null;
+  /** Hides the list. */
+  fill: (() => void) | null;
 }
 
 /** Above what is open: where one is, and what one has just done. */
-export function PaneBar({ place, outcome, back }: PaneBarProps) {
+export function PaneBar({ place, outcome, back, fill }: PaneBarProps) {
   return (
     <div className="flex h-10 shrink-0 items-center gap-3 border-b px-4 text-xs text-muted sm:px-6">
       {back && (
@@ -248,6 +260,11 @@ export function PaneBar({ place, outcome, back }: PaneBarProps) {
       <span role="status" className="ml-auto min-w-0 truncate">
         {outcome && <Mark state="done" label={outcome} />}
       </span>
+      {fill && (
+        <Button kind="quiet" size="sm" icon={Maximize2} keys="f" onClick={fill}>
+          {texts.fullPage}
+        </Button>
+      )}
     </div>
   );
 }

@@ -1,55 +1,53 @@
-import { useState } from "react";
-import { EntityLink, Section } from "@/app";
+import { TriangleAlert } from "lucide-react";
+import type { ReactNode } from "react";
 import { texts as inbox } from "@/texts/inbox";
 import { texts } from "@/texts/proposals";
-import { Async, Callout, FoldButton, Skeleton } from "@/ui";
-import { ExactText } from "@/ui/exact-text";
-import { IssueFacts, ProposedChange, type useProposal } from "@/ui/proposal";
+import { Async, Skeleton } from "@/ui";
+import type { useProposal } from "@/ui/proposal";
+import type { InboxItem } from "@/ui/waiting";
+import { EditProposal } from "./EditProposal";
 
-/** A longer text starts folded, to keep the diff near. */
-const SHORT_CHARACTERS = 400;
-
-/** A change to a repository, and the issue that it answers. */
-export function ProposalAsked({ query }: { query: ReturnType<typeof useProposal> }) {
-  return (
-    <>
-      <Callout tone="person" title={texts.warning}>
-        {texts.warningBody}
-      </Callout>
-      <Async query={query} skeleton={<Skeleton height={240} />}>
-        {(loaded) => {
-          const { task_id, issue, opens_pull_request, issue_text, message } = loaded.proposal;
-          return (
-            <>
-              <Section
-                title={inbox.task}
-                actions={
-                  <EntityLink kind="task" id={task_id} className="text-xs text-accent-ink hover:underline">
-                    {inbox.openTask}
-                  </EntityLink>
-                }
-              >
-                <IssueFacts issue={issue} opensPull={opens_pull_request} />
-                {issue_text && <Folded title={texts.issueText} text={issue_text} />}
-                {message && message !== issue_text && <Folded title={texts.message} text={message} />}
-              </Section>
-              <ProposedChange {...loaded} />
-            </>
-          );
-        }}
-      </Async>
-    </>
-  );
+interface ProposalAskedProps {
+  item: InboxItem;
+  query: ReturnType<typeof useProposal>;
+  /** Warnings and the policies that ask. */
+  notices: ReactNode;
+  facts: ReactNode;
 }
 
-function Folded({ title, text }: { title: string; text: string }) {
-  const [isOpen, setOpen] = useState(text.length <= SHORT_CHARACTERS);
+const warning = (
+  <p className="flex gap-2 text-xs text-person">
+    <TriangleAlert aria-hidden className="size-4 shrink-0" />
+    <span>
+      {texts.warning}. <span className="text-muted">{texts.warningBody}</span>
+    </span>
+  </p>
+);
+
+/** A change to a repository that waits for approval. */
+export function ProposalAsked({ item, query, notices, facts }: ProposalAskedProps) {
+  const quorum = item.approval?.quorum ?? 1;
   return (
-    <div>
-      <FoldButton isOpen={isOpen} setOpen={setOpen} className="min-h-7 w-full gap-1 text-sm">
-        {title}
-      </FoldButton>
-      {isOpen && <ExactText action={text.replaceAll("\r\n", "\n")} />}
+    <div className="px-3 pt-2 pb-4 sm:px-6 sm:pt-4">
+      <Async query={query} skeleton={<Skeleton height={240} />}>
+        {({ proposal, Review }) => (
+          <Review
+            proposal={proposal}
+            request={{
+              edit: item.decisions.includes("approve") && <EditProposal proposal={proposal} />,
+              votes: quorum > 1 && <span>{inbox.voted(item.votes, quorum)}</span>,
+              notices: (
+                <>
+                  {(proposal.files?.length !== 0 || proposal.merge_commit) && warning}
+                  {notices}
+                </>
+              ),
+              facts,
+              mayComment: item.decisions.includes("revise"),
+            }}
+          />
+        )}
+      </Async>
     </div>
   );
 }

@@ -17,6 +17,8 @@ export interface Answer {
   payload?: unknown;
   /** The answer to a question, or the result of a step that happened. */
   value?: unknown;
+  /** Runs once the API has accepted it. */
+  onSent?: () => void;
 }
 
 const votes = {

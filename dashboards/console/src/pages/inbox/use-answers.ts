@@ -29,6 +29,7 @@ export function useAnswers(onAnswered: (item: InboxItem, outcomes: ReadonlySet<s
     touches: [],
     onDone: (result, answer) => {
       const { item } = answer;
+      answer.onSent?.();
       const text = outcomeOf(answer, result);
       const next = new Map(outcomes).set(item.id, { since: item.since, text });
       setOutcomes(next);

@@ -1,0 +1,39 @@
+import { Check, Minus, X } from "lucide-react";
+import { formatCount } from "@/lib/format";
+import { texts } from "@/texts/proposals";
+import { Badge } from "./badge";
+
+const looks = { passed: ["green", Check], failed: ["red", X], other: ["amber", Minus] } as const;
+
+/** The status of a proposal's verification. */
+export function Verdict({ status }: { status: string }) {
+  const [tone, Icon] = looks[status === "passed" || status === "failed" ? status : "other"];
+  return (
+    <Badge tone={tone}>
+      <Icon aria-hidden className="size-3" strokeWidth={3} />
+      {texts.verdicts[status] ?? texts.notVerified}
+    </Badge>
+  );
+}
+
+interface Lines {
+  additions: number;
+  deletions: number;
+}
+
+export function Size({ files, additions, deletions }: Lines & { files: number }) {
+  return (
+    <span className="truncate">
+      {texts.files(files)} <Counts additions={additions} deletions={deletions} />
+    </span>
+  );
+}
+
+export function Counts({ additions, deletions }: Lines) {
+  if (additions + deletions === 0) return null;
+  return (
+    <span className="tabular shrink-0 text-xs">
+      <span className="text-done">+{formatCount(additions)}</span> <span className="text-failed">−{formatCount(deletions)}</span>
+    </span>
+  );
+}
