@@ -13,6 +13,7 @@ const places = {
   "/": ["No recent activity"],
   "/inbox": ["Your inbox is empty", "Say hello"],
   "/tasks": ["No tasks yet", "Say hello"],
+  "/issues": ["No issues yet"],
   "/workflows": ["No workflows yet", "research"],
   "/runs": ["No runs yet"],
   "/schedules": ["No schedules yet", "mornings"],

@@ -8,6 +8,7 @@ const pages = {
   o: "Overview",
   i: "Inbox",
   t: "Tasks",
+  g: "Issues",
   w: "Workflows",
   r: "Runs",
   d: "Schedules",
@@ -34,7 +35,7 @@ const pages = {
 };
 
 /** What these pages show has no page of its own. */
-const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Keys", "Budgets", "Rate limits", "Costs", "Grafana", "Projects", "Data", "Settings"];
+const WHOLE = ["Overview", "Inbox", "Issues", "Tools", "Models", "Keys", "Budgets", "Rate limits", "Costs", "Grafana", "Projects", "Data", "Settings"];
 
 /** So often Tab is pressed at most: no page has so many stops. */
 const MOST_STOPS = 300;
@@ -79,7 +80,8 @@ function missed() {
 
 async function goTo(key) {
   while (await page.evaluate(isTyping)) await page.keyboard.press("Tab");
-  await pressed(page, "g", key);
+  // The first g is released at once, or the second one of `g g` would count as a held key.
+  await Promise.all([page.keyboard.down("g"), page.keyboard.up("g"), pressed(page, key)]);
   await page.getByRole("heading", { name: pages[key], level: 1, exact: true }).waitFor();
 }
 

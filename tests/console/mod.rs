@@ -63,6 +63,7 @@ files! {
     data_is_erased_after_a_preview: "erasure.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
+    an_issues_turns_are_followed_and_listed: "issues.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"
     every_page_is_reached_by_keyboard: "keyboard.test.mjs"
     half_of_the_pages_is_accessible_in_both_themes: "pages.test.mjs" "1/2"
@@ -151,6 +152,7 @@ async fn passes(file: &str, part: &str) -> Result<()> {
         "rollout.test.mjs"
         | "calls.test.mjs"
         | "search.test.mjs"
+        | "issues.test.mjs"
         | "keys.test.mjs"
         | "applications.test.mjs" => Some(Gateway::start(&db, &provider.url).await?),
         "tools.test.mjs" => {

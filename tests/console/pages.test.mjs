@@ -38,7 +38,7 @@ const isLast = part === parts;
 const onlyOnce = { skip: !isLast };
 
 /** What these pages show has no page of its own. Each other one lists something that has. */
-const WHOLE = ["/", "/inbox", "/tools", "/models", "/keys", "/budgets", "/rate-limits", "/costs", "/grafana", "/projects", "/erasure", "/settings"];
+const WHOLE = ["/", "/inbox", "/issues", "/tools", "/models", "/keys", "/budgets", "/rate-limits", "/costs", "/grafana", "/projects", "/erasure", "/settings"];
 
 makeHistory();
 makeThings();

@@ -10,6 +10,7 @@ import { budgets, rateLimits, services } from "./services";
 import { inbox } from "./inbox";
 import { overview } from "./overview";
 import { tasks } from "./tasks";
+import { issues } from "./issues";
 import { workflows } from "./workflows";
 import { runs } from "./runs";
 import { schedules } from "./schedules";
@@ -31,6 +32,7 @@ export const pages: readonly PageDefinition[] = [
   grafana,
   inbox,
   tasks,
+  issues,
   workflows,
   runs,
   schedules,

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import { apiQuery, useQuery } from "@/api";
+import { apiQuery, type Schemas, useQuery } from "@/api";
 import { EntityLink, useSearch } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/tasks";
@@ -8,6 +8,7 @@ import { LongText } from "@/ui/message-list";
 import { waitWord } from "@/ui/waits";
 import { type Task, taskMark, taskWord } from "./task";
 import { Thread } from "./Thread";
+import { outcomeWord, useTurnTexts } from "./use-issue";
 
 const PAGE_TURNS = 20;
 const SHOWN_CHARACTERS = 4_000;
@@ -17,7 +18,7 @@ const { turns: words } = texts;
 const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: "nearest" });
 
 /** The turns of a conversation, oldest first, at least as far back as this task. */
-export function Conversation({ conversation, taskId }: { conversation: string; taskId: string }) {
+export function Conversation({ conversation, taskId, issue }: { conversation: string; taskId: string; issue?: Schemas["Issue"] }) {
   const turns = useList("/api/tasks", { query: { conversation, limit: PAGE_TURNS } });
   const lacksTask = turns.hasMore && !turns.isStuck && turns.rows.every(({ id }) => id > taskId);
   useEffect(() => {
@@ -37,7 +38,7 @@ export function Conversation({ conversation, taskId }: { conversation: string; t
           first.is_replaced ? (
             <Replaced key={first.id} turns={all} taskId={taskId} />
           ) : (
-            <Turn key={first.id} turn={first} isCurrent={first.id === taskId} />
+            <Turn key={first.id} turn={first} isCurrent={first.id === taskId} outcome={outcomeWord(first, issue)} />
           ),
         )}
       </ol>
@@ -80,8 +81,9 @@ function Replaced({ turns, taskId }: { turns: readonly Task[]; taskId: string })
   );
 }
 
-function Turn({ turn, isCurrent }: { turn: Task; isCurrent: boolean }) {
-  const { title, description, result } = turn;
+function Turn({ turn, isCurrent, outcome }: { turn: Task; isCurrent: boolean; outcome?: string }) {
+  const { title, description, summary, ...whole } = { ...turn, ...useTurnTexts(turn) };
+  const result = summary ?? whole.result;
   const { call } = useSearch();
   const [showsCalls, setShowsCalls] = useState(isCurrent && call !== undefined);
   const costs = useQuery(apiQuery("/api/tasks/{id}/costs", { path: { id: turn.id } })).data;
@@ -94,7 +96,7 @@ function Turn({ turn, isCurrent }: { turn: Task; isCurrent: boolean }) {
       className={cx("flex flex-col gap-2 rounded border p-3 text-sm", isCurrent && "border-accent")}
     >
       <div className="flex flex-wrap items-center gap-x-3 text-xs text-muted">
-        <Mark state={taskMark(turn.status)} label={waitWord(turn) ?? taskWord(turn.status)} />
+        <Mark state={taskMark(turn.status)} label={outcome ?? waitWord(turn) ?? taskWord(turn.status)} />
         {turn.is_replaced && <Badge>{words.replaced}</Badge>}
         <Time at={turn.created_at} className="mr-auto" />
         {!!costs?.total_usd && <Money usd={costs.total_usd} />}

@@ -5,6 +5,7 @@ import { texts } from "@/texts/tasks";
 import { Button, ErrorText } from "@/ui";
 import { attemptErrors } from "./attempt-errors";
 import type { Task } from "./task";
+import { useTurnTexts } from "./use-issue";
 
 const SHOWN_AT_FIRST = 5;
 
@@ -12,6 +13,7 @@ const SHOWN_AT_FIRST = 5;
 export function Errors({ task }: { task: Task }) {
   const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: task.id } })).data;
   const [showsAll, setShowsAll] = useState(false);
+  const withheld = useTurnTexts(task)?.errors;
   const errors = attemptErrors(timeline?.phases ?? []);
   const shown = showsAll ? errors : errors.slice(0, SHOWN_AT_FIRST);
   if (errors.length === 0) return null;
@@ -21,7 +23,7 @@ export function Errors({ task }: { task: Task }) {
         {shown.map(({ id, attempt, error }, at) => (
           <li key={id} className="border-l-2 border-failed pl-3">
             <h3 className="text-xs text-muted">{texts.attempt(attempt)}</h3>
-            <ErrorText error={error} isFolded={at > 0 || task.status === "DONE"} />
+            <ErrorText error={withheld?.[attempt] ?? error} isFolded={at > 0 || task.status === "DONE"} />
           </li>
         ))}
       </ul>

@@ -1,9 +1,8 @@
-import { useMe } from "@/api";
 import { texts } from "@/texts/proposals";
 import { Async, Badge, ErrorState, ErrorText, ShortId, Skeleton } from "@/ui";
 import { IssueFacts, ProposedChange, useProposal } from "@/ui/proposal";
 import type { Task } from "./task";
-import { useIssue } from "./use-issue";
+import { useIssue, useReadsCode } from "./use-issue";
 
 /** The GitHub issue that a conversation is about, if any. */
 export function Issue({ task }: { task: Task }) {
@@ -18,7 +17,7 @@ export function Issue({ task }: { task: Task }) {
 
 /** A turn's proposal and its outcome. */
 export function Proposal({ id, state }: { id: string; state: string | undefined }) {
-  const isRestricted = useMe()?.reads_prompts === false;
+  const isRestricted = !useReadsCode();
   const query = useProposal(isRestricted ? null : id, state);
   if (isRestricted) return <p className="text-sm text-muted">{texts.restricted}</p>;
   return (

@@ -1,8 +1,10 @@
 import { api, changesOf } from "@/api";
+import { texts as issues } from "@/texts/issues";
 import { texts } from "@/texts/tasks";
-import { Field, FormDialog, JsonInput, useForm } from "@/ui";
+import { Callout, Field, FormDialog, JsonInput, useForm } from "@/ui";
 import { RepeatWarning } from "./RepeatWarning";
 import type { Task } from "./task";
+import { isIssueTurn } from "./use-issue";
 import { useTaskActions } from "./use-task-actions";
 
 interface RunAgainFormProps {
@@ -35,6 +37,11 @@ export function RunAgainForm({ task, onClose }: RunAgainFormProps) {
       description={texts.runAgainBody}
       action={texts.runAgain}
     >
+      {isIssueTurn(task) && (
+        <Callout tone="person" title={issues.cannotPublish}>
+          {issues.cannotPublishBody}
+        </Callout>
+      )}
       <RepeatWarning taskId={task.id} />
       <Field form={form} name="payload" label={texts.fields.payload}>
         {(bind) => <JsonInput rows={8} {...bind} />}

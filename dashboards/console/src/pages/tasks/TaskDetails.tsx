@@ -1,9 +1,11 @@
-import { apiQuery, useQuery } from "@/api";
+import { apiQuery, useMe, useQuery } from "@/api";
 import { Details, type DetailsProps, EntityLink, EntityName, Section } from "@/app";
+import { texts as issues } from "@/texts/issues";
 import { texts as proposals } from "@/texts/proposals";
 import { texts } from "@/texts/tasks";
 import { Badge, Callout, Code, Json, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
 import { CustomerLink } from "@/ui/customer-link";
+import { Activity } from "./Activity";
 import { Conversation } from "./Conversation";
 import { Costs } from "./Costs";
 import { Data } from "./Data";
@@ -22,7 +24,7 @@ import { PriorityBadge, TaskMarks } from "./TaskMarks";
 import { Thread } from "./Thread";
 import { Timeline } from "./Timeline";
 import { UnrecordedTools } from "./UnrecordedTools";
-import { useIssue } from "./use-issue";
+import { isIssueTurn, outcomeWord, useIssue, useTurnTexts } from "./use-issue";
 import { WhyNotDone } from "./WhyNotDone";
 import { FileWarnings, Workspaces } from "./Workspaces";
 
@@ -33,10 +35,10 @@ export default function TaskDetails({ id }: DetailsProps) {
     <Details<Task>
       query={task}
       title={({ title }) => title}
-      mark={({ status }) => <Mark state={taskMark(status)} title={taskWord(status)} />}
+      mark={(found) => <Status isMark task={found} />}
       subtitle={(found) => (
         <>
-          <span>{taskWord(found.status)}</span>
+          <Status task={found} />
           <ShortId id={found.id} />
           <PriorityBadge task={found} />
           <TaskMarks task={found} />
@@ -56,27 +58,45 @@ export default function TaskDetails({ id }: DetailsProps) {
         <>
           <WhyNotDone task={found} />
           <Errors task={found} />
-          <UnrecordedTools taskId={found.id} />
-          <FileWarnings taskId={found.id} />
-          {found.trust === "external" && <Callout tone="person" title={texts.marks.external} />}
-          {found.conversation ? (
-            <>
-              <Issue task={found} />
-              <div>
-                <TaskTabs task={found} />
-              </div>
-              <About task={found} />
-            </>
-          ) : (
-            <>
-              {found.description && <p className="max-w-prose text-base break-words whitespace-pre-wrap">{found.description}</p>}
-              <About task={found} />
-              <TaskTabs task={found} />
-            </>
-          )}
+          <Body task={found} />
         </>
       )}
     </Details>
+  );
+}
+
+function Status({ task, isMark = false }: { task: Task; isMark?: boolean }) {
+  const word = outcomeWord(task, useIssue(task).issue) ?? taskWord(task.status);
+  return isMark ? <Mark state={taskMark(task.status)} title={word} /> : <span>{word}</span>;
+}
+
+/** An issue's turn has its tabs first, so that the activity is on the first screen. */
+function Body({ task }: { task: Task }) {
+  const isIssue = isIssueTurn(task);
+  const warnings = (
+    <>
+      <UnrecordedTools taskId={task.id} />
+      <FileWarnings taskId={task.id} />
+      {task.trust === "external" && <Callout tone="person" title={texts.marks.external} />}
+    </>
+  );
+  return task.conversation || isIssue ? (
+    <>
+      {!isIssue && warnings}
+      <div>
+        <TaskTabs task={task} />
+      </div>
+      <Issue task={task} />
+      {isIssue && warnings}
+      <About task={task} />
+    </>
+  ) : (
+    <>
+      {warnings}
+      {task.description && <p className="max-w-prose text-base break-words whitespace-pre-wrap">{task.description}</p>}
+      <About task={task} />
+      <TaskTabs task={task} />
+    </>
   );
 }
 
@@ -92,27 +112,32 @@ function About({ task }: { task: Task }) {
   );
 }
 
-/** A turn opens with its conversation, any other task with its timeline. */
+/** An issue's turn opens with its activity, another turn with its conversation, and any other task with its timeline. */
 function TaskTabs({ task }: { task: Task }) {
   const { id, conversation } = task;
-  const { proposal_id: proposalId, proposal_state: state } = useIssue(task).turn ?? {};
+  const { issue, turn } = useIssue(task);
+  const { proposal_id: proposalId, proposal_state: state } = turn ?? {};
+  const whole = { ...task, result: useTurnTexts(task)?.result ?? task.result };
+  const readsPrompts = useMe()?.reads_prompts !== false;
+  const activity = { id: "activity", label: issues.activity.title, content: <Activity key={id} task={task} /> };
   const proposal = proposalId
     ? [{ id: "proposal", label: proposals.title, content: <Proposal key={proposalId} id={proposalId} state={state ?? undefined} /> }]
     : [];
-  const timeline = { id: "timeline", label: texts.tabs.timeline, content: <Progress key={id} task={task} /> };
+  const timeline = { id: "timeline", label: texts.tabs.timeline, content: <Progress key={id} task={whole} /> };
   const thread = {
     id: "conversation",
     label: texts.conversation,
-    content: conversation ? <Conversation key={id} conversation={conversation} taskId={id} /> : <Thread key={id} taskId={id} />,
+    content: conversation ? <Conversation key={id} conversation={conversation} taskId={id} issue={issue} /> : <Thread key={id} taskId={id} />,
   };
   return (
     <Tabs
       param="task"
       tabs={[
+        ...(isIssueTurn(task) && readsPrompts ? [activity] : []),
         ...(conversation ? [thread, ...proposal, timeline] : [timeline, thread]),
         { id: "output", label: texts.tabs.output, content: <Output key={id} task={task} /> },
         { id: "logs", label: texts.tabs.logs, content: <Logs key={id} task={task} /> },
-        { id: "data", label: texts.tabs.data, content: <Data task={task} /> },
+        { id: "data", label: texts.tabs.data, content: <Data task={whole} /> },
         { id: "messages", label: texts.tabs.messages, content: <Messages taskId={id} /> },
         { id: "costs", label: texts.tabs.costs, content: <Costs taskId={id} /> },
         { id: "history", label: texts.tabs.history, content: <History taskId={id} /> },
