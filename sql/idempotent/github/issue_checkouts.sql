@@ -74,7 +74,10 @@ set search_path = pg_catalog, pg_temp as $$
     select concat_ws(e'\n\n', '## The unpublished change that you continue',
         'Its title is: ' || coalesce(p.pull_request_title, p.title),
         e'Its commit message is:\n\n' || p.commit_message,
-        e'Its text is:\n\n' || nullif(p.body, ''))
+        e'Its text is:\n\n' || nullif(p.body, ''),
+        'These ignored files were left out of it, and the checkout does not have them. Make those '
+            || 'that it needs again, and use `git add --force`: '
+            || nullif(left(array_to_string(p.left_out, ', '), 5000), ''))
     from devart_private.proposals p
     where p.id = (select devart_private.revised_proposal(p_turn.task_id))
 $$;

@@ -173,3 +173,50 @@ async fn a_runner_killed_at_each_stage_repeats_no_finished_run_of_the_agent() ->
     assert_eq!(team.git("show BRANCH:code")?, "right");
     Ok(())
 }
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn a_failed_change_keeps_its_summary_its_replies_and_the_names_left_out() -> Result<()> {
+    let team = team_with(json!({"verify": {"tests": "false"}})).await?;
+    let script = r#"
+        reply() { echo '{"comment": {"body": "'"$1"'"}}'; }
+        case $(cat) in
+            *'failed its verification'*) reply Unrelated. ;;
+            *'left out of it'*lib/util.py*) reply Because. ;;
+            *) printf 'code\nlib/\n*.o\n' >.gitignore; git rm -q --cached code
+                mkdir lib; touch lib/util.py $(seq -f %g.o 120); echo Untracked. ;;
+        esac"#;
+    let _runner = team.run(&[], &format!("{SESSION}{script}"))?;
+    let first = proposal(&team, 1, "Untrack it.").await?;
+    assert_eq!(verdict(&first), json!(["failed", 1, [], true]));
+    assert_eq!(first["body"], "Untracked.\n\nUnrelated.");
+    assert_has(&first["files"].to_string(), &["-bug"]);
+    assert_has(&first["left_out"].to_string(), &["lib/util.py"]);
+
+    team.act(json!({"action": "comment", "number": 1, "body": "/devart Why?"}))
+        .await?;
+    let second = team.proposal(team.task(2).await).await?;
+    assert_eq!(verdict(&second), json!(["failed", 0, [], true]));
+    assert_eq!(second["reply"], "Unrelated.\n\n---\n\nBecause.");
+    assert_eq!(second["files"], first["files"]);
+    Ok(())
+}
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn the_parent_is_tested_again_after_the_runner_is_fixed() -> Result<()> {
+    let team = team_with(json!({"verify": {"tests": "$TOOL bug code"}})).await?;
+    let script = format!(
+        "{SESSION}; echo wrong >code; [ $run$TOOL != 2missing ] || (echo repairing; sleep 600)"
+    );
+    let mut runner = team.run(&["--env=TOOL=missing"], &script)?;
+    team.label("It crashes.").await?;
+    let id = team.task(1).await;
+    team.world.logs(id, "repairing").await;
+    runner.kill().await?;
+    requeue(&team.world, id).await;
+    let _runner = team.run(&["--env=TOOL=grep"], &script)?;
+    let proposal = team.proposal(id).await?;
+    assert_eq!(verdict(&proposal), json!(["failed", 1, [], false]));
+    Ok(())
+}

@@ -5,15 +5,18 @@ staged() { commands_git ls-files --stage 2>/dev/null | sort; }
 
 ignored() { git ls-files --others --ignored --exclude-standard --directory | sort; }
 
+# Takes one path with each extension in turn, so that hundreds of object files cannot hide a source.
+varied() { awk -F . '{ print ++seen[$NF] "\t" $0 }' | sort -n | cut -f2-; }
+
 # Lists the command's ignored files, except for caches. A folder with many files is one entry.
 left_out() {
     caches="(^|/)($OWN_FOLDER|__pycache__|[.][^/]*cache[^/]*)/"
-    ignored | comm -13 "$GIT_DIR/ignored-before" - | grep -Ev "$caches" | head -n 100 |
+    ignored | comm -13 "$GIT_DIR/ignored-before" - | grep -Ev "$caches" | varied | head -n 100 |
         while IFS= read -r path; do
             [ -d "./$path" ] || { printf '%s\n' "$path" && continue; }
             find "./$path" ! -type d 2>/dev/null | cut -c3- | grep -Ev "$caches" | head -n 6 >"$GIT_DIR/raw"
             if [ "$(wc -l <"$GIT_DIR/raw")" -lt 6 ]; then cat "$GIT_DIR/raw"; else printf '%s\n' "$path"; fi
-        done | sort -u
+        done | sort -u | varied | head -n 100 | sort
 }
 
 # Follows the scripts, whose new files are ignored from now on, except for lock files. The command
@@ -81,6 +84,9 @@ collect() {
     # An ignored file counts after `git add --force`.
     commands_git ls-files -z --cached --ignored --exclude-standard 2>/dev/null |
         git update-index -z --add --remove --stdin
+    # And it is deleted after `git rm --cached`.
+    commands_git diff-index -z --cached --name-only --diff-filter=D "$(start)" -- 2>/dev/null |
+        git check-ignore -z --no-index --stdin 2>/dev/null | git update-index -z --force-remove --stdin
     after=$(git write-tree)
     staged | comm -13 "$GIT_DIR/staged-before" - >"$GIT_DIR/staged"
     before=$(without_staged "$before")

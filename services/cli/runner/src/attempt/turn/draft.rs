@@ -42,7 +42,9 @@ pub struct Text {
 pub struct Repairs {
     pub count: u32,
     pub paths: BTreeSet<String>,
-    /// The verification of the commit without the change.
+    /// The verification of the commit without the change. A later attempt repeats it, because its
+    /// runner may have a tool or a host that this one lacks.
+    #[serde(skip)]
     pub parent_runs: Option<Vec<Run>>,
 }
 

@@ -11,6 +11,7 @@ use crate::environment;
 use crate::launch::Launcher;
 use crate::scripts::{Run, ScriptFailed, Scripts, Start};
 use crate::shell::Shell;
+use crate::summary;
 
 const MAX_REPAIRS: u32 = 2;
 
@@ -48,9 +49,10 @@ impl Turn<'_, '_> {
                 .log("running the same scripts without the change")
                 .await;
             draft.repairs.parent_runs = Some(self.run_afresh(None).await?);
-            self.store_progress(draft).await?;
         }
-        if draft.repairs.count >= MAX_REPAIRS {
+        // A repair's message would replace the answer or the question that a user has yet to read.
+        let only_replies = !draft.text.replaces_body && summary::has_reply(&draft.text.summary);
+        if draft.repairs.count >= MAX_REPAIRS || only_replies {
             return Ok(false);
         } else if !self.launcher.has_session() {
             self.attempt
@@ -100,6 +102,10 @@ impl Turn<'_, '_> {
             .extend(draft.change.difference(&repaired.change));
         if repaired.text.summary.trim().is_empty() {
             repaired.text.summary = std::mem::take(&mut draft.text.summary);
+            repaired.text.replaces_body = draft.text.replaces_body;
+        } else if !has_changed && summary::has_reply(&repaired.text.summary) {
+            // A reply is about the failure, and does not describe the change.
+            repaired.text.summary = format!("{}\n\n{}", draft.text.summary, repaired.text.summary);
             repaired.text.replaces_body = draft.text.replaces_body;
         }
         (draft.change, draft.text) = (repaired.change, repaired.text);
