@@ -9,6 +9,9 @@ use crate::proposal::trees;
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 
+/// GitHub sometimes never finishes its check for conflicts, and most turns do not need it.
+const MOST_ATTEMPTS: u32 = 7;
+
 /// The commit to merge, or why devart cannot merge. The comment shows that text.
 pub type Merge = Result<String, &'static str>;
 
@@ -20,6 +23,7 @@ pub async fn plan(
     head: &str,
     base: &BaseBranch,
     inherited: Option<&str>,
+    attempt: u32,
 ) -> Result<Option<Merge>, Refusal> {
     if remote.contains(head, &base.commit).await? {
         return Ok(None);
@@ -29,7 +33,7 @@ pub async fn plan(
         && !remote.contains(head, commit).await?
     {
         commit
-    } else if has_conflicts(pull, head)? {
+    } else if has_conflicts(pull, head, attempt)? {
         base.commit.as_str()
     } else {
         return Ok(None);
@@ -61,9 +65,13 @@ pub async fn changes_of_branch(
 }
 
 /// GitHub computes this in the background, after the first request that follows a push.
-fn has_conflicts(pull: &Value, head: &str) -> Result<bool, Refusal> {
+fn has_conflicts(pull: &Value, head: &str, attempt: u32) -> Result<bool, Refusal> {
     match pull["mergeable"].as_bool() {
         Some(is_mergeable) if pull["head"]["sha"] == head => Ok(!is_mergeable),
+        _ if attempt >= MOST_ATTEMPTS => {
+            tracing::warn!("GitHub has not checked {head} for conflicts, so nothing is merged");
+            Ok(false)
+        }
         _ => Err(Refusal::temporary(
             "GitHub has not yet checked the pull request for conflicts.",
         )),

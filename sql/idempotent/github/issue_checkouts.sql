@@ -121,6 +121,15 @@ set search_path = pg_catalog, pg_temp as $$
           and a.decision in ('reject', 'expire') and a.decided_at >= p_task.finished_at)
 $$;
 
+-- Whether a turn that is DONE without a proposal has left an earlier turn's change to the next one.
+-- After a merge, any edit is proposed, so the agent has only left the conflicts alone.
+create or replace function devart_private.has_only_replied(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.reply_in(p_task.result) is not null or u.merge_commit is not null
+    from devart_private.issue_turns u where u.task_id = p_task.id
+$$;
+
 -- The turn whose patch this one starts with: the last that made a change, if that change was sent
 -- back or cut short. A turn that only replied leaves it to the next one.
 create or replace function devart_private.turn_to_continue(p_turn devart_private.issue_turns)
@@ -133,7 +142,7 @@ set search_path = pg_catalog, pg_temp as $$
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
       and u.subject is not null and (p.state <> 'withdrawn'
           or t.status = 'DONE'
-              and (devart_private.reply_in(t.result) is null or p_turn.kind = 'checks')
+              and (not devart_private.has_only_replied(t) or p_turn.kind = 'checks')
           or devart_private.was_cut_short(t) and devart_private.patch_of_turn(t.id) is not null)
     order by u.created_at desc limit 1
 $$;

@@ -315,7 +315,7 @@ declare
         when p_task.status = 'DONE' then 'The agent finished without a change.' || case
             when (select u.continues from devart_private.issue_turns u
                   where u.task_id = p_task.id) is null then ''
-            when devart_private.reply_in(p_task.result) is null
+            when not devart_private.has_only_replied(p_task)
                 then ' It dropped its earlier, unpublished change.'
             else ' Comment `/devart` to continue with its earlier, unpublished change.' end
         when p_task.status = 'FAILED'

@@ -30,7 +30,9 @@ declare
         p_new.body, '');
     v_old record;
 begin
-    select p.tree, p.title, p.body, p.commit_message, p.pull_request_title into v_old
+    select p.tree, p.title, p.body, p.commit_message, p.pull_request_title, p.created_at,
+        case when not p.opens_pull_request or p.reply <> p.body then p.reply end as reply
+    into v_old
     from devart_private.proposals p
     where p.id = (select devart_private.revised_proposal(p_new.task_id));
     select coalesce(p_new.title, v_old.title, case
@@ -46,6 +48,15 @@ begin
     p_new.reply := left(
         coalesce(devart_private.reply_in(to_jsonb(p_new.reply)), p_new.reply, v_comment), 20000);
     p_new.reply := case when p_new.reply ~ '[^[:space:]]' then p_new.reply end;
+    -- The earlier reply stays with its summary, unless an approver may have objected to it.
+    if p_replaces_body is not true and v_old.reply is not null and not exists (
+        select from devart_private.issue_turns u
+        where u.issue_id = (devart_private.issue_of_task(p_new.task_id)).id
+          and u.kind = 'revision' and u.created_at > v_old.created_at
+    ) then
+        p_new.reply := left(
+            concat_ws(e'\n\n---\n\n', v_old.reply, nullif(p_new.reply, v_old.reply)), 20000);
+    end if;
     p_new.body := left(case when p_replaces_body then v_text
         when v_old.tree = p_new.tree or v_old.body = v_text then v_old.body
         else concat_ws(e'\n\n---\n\n', nullif(v_old.body, ''), nullif(v_text, '')) end, 20000);

@@ -47,6 +47,50 @@ async fn a_merge_is_verified_and_survives_a_users_push() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_merge_loses_neither_a_waiting_change_nor_the_base_branchs() -> Result<()> {
+    let team = Team::start().await?;
+    let script = r"
+        case $(cat) in
+            *Amend*) echo both >code; git commit -qa --amend -m 'fix: both' ;;
+            *Undo*) git reset -q --hard HEAD~; echo both >code ;;
+            *Question*) echo Because. ;;
+            *Extend*) echo 1 >waiting ;;
+            *) echo agent >>code ;;
+        esac";
+    let _runner = team.run(&[], script)?;
+    let ask = async |body: &str| {
+        team.act(json!({"action": "review", "number": 2, "body": body}))
+            .await
+    };
+    // git reports a file with the wrong line endings as edited.
+    team.push(
+        "main",
+        json!({"dos": "a\r\n", ".gitattributes": "dos text\n"}),
+    )
+    .await?;
+    team.label("It crashes.").await?;
+    team.publish(team.task(1).await).await?;
+    ask("Extend").await?;
+    team.approval(team.task(2).await).await?;
+    team.push("main", json!({"code": "main\n", "dos": "b\n"}))
+        .await?;
+    ask("Question").await?;
+    team.reaches(team.task(3).await, "DONE").await;
+
+    ask("Undo").await?;
+    let failed = team.reaches(team.task(4).await, "FAILED").await;
+    assert_has(
+        &failed.last_error.unwrap_or_default(),
+        &["has undone the merge"],
+    );
+    ask("Amend").await?;
+    team.publish(team.task(5).await).await?;
+    assert_eq!(team.git("diff --name-only main BRANCH")?, "code\nwaiting");
+    assert_eq!(team.git("log -1 --format=%s BRANCH")?, "fix: both");
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_turn_after_a_failure_has_its_files() -> Result<()> {
     let team = Team::start().await?;
     let _runner = team.run(

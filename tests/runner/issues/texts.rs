@@ -70,6 +70,34 @@ async fn a_presets_commit_title_and_last_message_reach_github() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_waiting_reply_survives_a_question_but_not_an_approvers_objection() -> Result<()> {
+    let team = Team::start().await?;
+    let script = r#"
+        say() { echo '{"comment": {"body": "'"$1"'"}}'; }
+        title() { mkdir -p .devart-task; echo "$1" >.devart-task/title.txt; }
+        case $(cat) in
+            *Question*) say Because. ;;
+            *Politely*) title 'Fix the bug'; say 'It is public API.' ;;
+            *Rename*) echo more >>code; title Other; say Never. ;;
+            *) echo fixed >code ;;
+        esac"#;
+    let _runner = team.run(&[], script)?;
+    team.label("It crashes.").await?;
+    team.publish(team.task(1).await).await?;
+    team.act(json!({"action": "review", "number": 2, "body": "Rename"}))
+        .await?;
+    let approval = team.approval(team.task(2).await).await?;
+    team.as_user(&format!("revise {approval} Politely")).await?;
+    team.approval(team.task(3).await).await?;
+    team.act(json!({"action": "review", "number": 2, "body": "Question"}))
+        .await?;
+    team.publish(team.task(4).await).await?;
+    is_posted(&team, r#""It is public API.\n\n---\n\nBecause.""#).await;
+    assert_eq!(team.pull_requests()[0]["title"], "Fix the bug");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_secret_is_masked_in_texts_and_refused_in_a_change() -> Result<()> {
     let team = Team::start().await?;
     let script = r#"

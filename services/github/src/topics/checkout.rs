@@ -39,7 +39,7 @@ impl Stage for Checkout {
         if let (Some(number), Some(head)) = (work.pull_number, &head) {
             pull = remote.get(&format!("/pulls/{number}")).await?;
             let inherited = work.message["inherited_merge"].as_str();
-            merge = conflicts::plan(remote, &pull, head, &base, inherited).await?;
+            merge = conflicts::plan(remote, &pull, head, &base, inherited, work.attempt).await?;
         }
         let title = pull["title"].as_str();
         store

@@ -24,6 +24,9 @@ pub struct Work {
     /// The whole message.
     #[serde(skip)]
     pub message: Value,
+    /// The number of this delivery, from 1.
+    #[serde(skip)]
+    pub attempt: u32,
 }
 
 /// One delivery of a message. It must be safe to repeat.
@@ -54,6 +57,7 @@ impl<S: Stage> OutboxHandler for Handler<S> {
     async fn handle(&self, delivery: Delivery<Value>) -> Result<(), HandlerError> {
         let mut work = Work::deserialize(&delivery.message).map_err(invalid_message)?;
         work.message = delivery.message;
+        work.attempt = delivery.attempt;
         let mut stage = S::default();
         match self.run(&mut stage, &work).await {
             Err(refusal) if refusal.is_permanent() || delivery.attempt >= self.0.max_attempts => {

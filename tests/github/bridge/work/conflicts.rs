@@ -123,3 +123,14 @@ async fn a_merge_brings_back_no_removed_commit_and_drops_no_users_workflow() -> 
     assert_eq!(work.tree_of(&branch)?, work.tree_of("main")?);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_turn_starts_even_if_github_never_checks_for_conflicts() -> Result<()> {
+    let work = Work::create().await?;
+    let (branch, _) = work.conflict().await?;
+    work.act("push", json!({"files": {"a": "1"}, "merge_delay": 1000}))?;
+    let checkout = work.checkout_of(&work.ask_on(2).await?).await?;
+    assert_eq!(checkout["commit"], work.git(&["rev-parse", &branch])?);
+    assert_eq!(checkout["merge_commit"], Value::Null);
+    Ok(())
+}

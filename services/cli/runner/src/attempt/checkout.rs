@@ -133,8 +133,8 @@ impl Attempt<'_> {
 
 fn about_merge(repository: &Repository) -> Result<String> {
     let mut text = "\nThe pull request conflicts with its base branch, so devart has merged that \
-        branch in the commit HEAD. The merge is proposed with your change. If it needs no change, \
-        confirm it with `git commit --allow-empty`.\n"
+        branch in the commit HEAD. The merge is proposed with your change, so do not reset or revert \
+        it. If it needs no change, confirm it with `git commit --allow-empty`.\n"
         .to_owned();
     let conflicts = repository.text("merge-conflicts")?;
     if !conflicts.is_empty() {

@@ -75,6 +75,14 @@ recollect() {
     describe "$tree"
 }
 
+# Lists the merged files that the tree $1 has lost, if the command has reset its branch past the merge.
+reverted() {
+    if [ -z "$MERGE" ] || commands_git merge-base --is-ancestor "$MERGE" HEAD; then return; fi
+    paths() { git diff-tree -r --no-renames --name-only "$@" | sort; }
+    { paths "$COMMIT" "$1" && cat "$GIT_DIR/merge-conflicts" 2>/dev/null; } | sort >"$GIT_DIR/raw"
+    paths "$COMMIT" "$(carried)" | comm -23 - "$GIT_DIR/raw"
+}
+
 collect() {
     keep_objects_private
     carried=$(carried)
@@ -95,8 +103,11 @@ collect() {
     rm -f "$GIT_DIR/untouched" "$GIT_DIR/stranded"
     [ "$before" != "$after" ] || touch "$GIT_DIR/untouched"
     left_out >"$GIT_DIR/left-out"
-    commands_git log --reverse --no-merges --no-show-signature --no-notes --format=%B HEAD "^$(start)" \
-        ${BASE_COMMIT:+"^$BASE_COMMIT"} -- >"$GIT_DIR/message" 2>/dev/null || true
+    reverted "$tree" >"$GIT_DIR/reverted"
+    # The command may have amended devart's merge.
+    commands_git log --reverse --no-merges ${MERGE:+--no-max-parents} --no-show-signature --no-notes \
+        --format=%B HEAD "^$(start)" ${BASE_COMMIT:+"^$BASE_COMMIT"} -- \
+        >"$GIT_DIR/message" 2>/dev/null || true
     edited_submodules | sort | comm -23 - "$GIT_DIR/submodules-before" >"$GIT_DIR/submodules"
     ignored | grep -v __pycache__ |
         sed -n '1,20s/^/devart: not proposed, because it is ignored or from --setup: /p'

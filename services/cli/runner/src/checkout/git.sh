@@ -99,13 +99,20 @@ merge_base_branch() (
     export GIT_AUTHOR_DATE="$date" GIT_COMMITTER_DATE="$date"
     [ ! -e "$GIT_DIR/carried" ] || earlier=$(merged_earlier)
     ours=$(git commit-tree -p "$COMMIT" ${earlier:+-p "$earlier"} -m ours "$(carried)^{tree}")
+    # Files are not converted here. One that was committed with the wrong line endings would count as
+    # edited, and git would refuse to merge.
+    export GIT_WORK_TREE="$GIT_DIR/merging" GIT_INDEX_FILE="$GIT_DIR/merging-index"
+    mkdir "$GIT_WORK_TREE"
+    cd "$GIT_WORK_TREE" || exit
+    echo '* -text -ident !working-tree-encoding' >"$GIT_DIR/info/attributes"
     git reset -q --hard "$ours"
     git update-ref "refs/$MERGE_LABEL" "$MERGE"
     git merge -q --no-commit --no-ff "$MERGE_LABEL" || stage_conflicts "$GIT_DIR/merge-conflicts"
     git write-tree >"$GIT_DIR/carried"
     git commit-tree -p "$COMMIT" -p "$MERGE" -m "Merge $BASE" "$(carried)" >"$GIT_DIR/start"
     git update-ref -d "refs/$MERGE_LABEL"
-    git reset -q --hard "$COMMIT"
+    git reset -q "$COMMIT"
+    rm -rf "$GIT_WORK_TREE" "$GIT_INDEX_FILE" "$GIT_DIR/info/attributes"
 )
 
 fetch() {

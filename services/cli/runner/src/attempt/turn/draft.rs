@@ -87,6 +87,11 @@ impl Turn<'_, '_> {
                 _ => error.into(),
             });
         }
+        if let Some(path) = self.repository.text("reverted")?.lines().next() {
+            return Err(self.refuse(&format!(
+                "the command has undone the merge of the base branch, which would revert {path:?}"
+            )));
+        }
         let change = Change::read(self.repository)?;
         match change.find_secret(&self.shell.secrets) {
             Some(path) => Err(self.refuse(&format!(
@@ -99,8 +104,8 @@ impl Turn<'_, '_> {
     /// A merge counts only if the agent of this turn or an earlier one has worked on it.
     fn is_empty(&self, change: &Change, text: &Text) -> bool {
         let (repository, checkout) = (self.repository, self.repository.checkout);
-        let is_retitled =
-            checkout.pull_request_title.is_some() && text.pull_request_title.is_some();
+        let titles = (&checkout.pull_request_title, &text.pull_request_title);
+        let is_retitled = matches!(titles, (Some(old), Some(new)) if old != new);
         if checkout.merge_commit.is_none() {
             return change.files.is_empty() && !is_retitled;
         }
@@ -127,8 +132,11 @@ impl Turn<'_, '_> {
             summary,
             commit_message: Some(format!("{message:.MESSAGE_CHARACTERS$}"))
                 .filter(|it| !it.is_empty()),
-            pull_request_title: first_line(&masked(&title))
-                .filter(|it| Some(it) != repository.checkout.pull_request_title.as_ref()),
+            // The current title still overrides the new one of a continued proposal.
+            pull_request_title: first_line(&masked(&title)).filter(|it| {
+                let checkout = repository.checkout;
+                checkout.patch.is_some() || Some(it) != checkout.pull_request_title.as_ref()
+            }),
             left_out: left_out
                 .lines()
                 .take(LEFT_OUT_PATHS)
