@@ -72,6 +72,17 @@ async fn repairs_its_change(preset: &str, call: fn(&str) -> String) -> Result<()
         body.starts_with("The tool returned") && body.contains("now-util"),
         "{body}"
     );
+    let activity =
+        crate::gateway::devart(&team.world.admin, &format!("task activity {id}")).await?;
+    for text in [
+        ") mkdir lib;",
+        " result 1 ",
+        ") git add -f lib",
+        " result 2 ",
+        " message The tool",
+    ] {
+        assert!(activity.contains(text), "{text}: {activity}");
+    }
     team.publish(id).await?;
     assert_eq!(verification["tree"], team.git("rev-parse BRANCH^{tree}")?);
     Ok(())
