@@ -76,7 +76,8 @@ begin
     elsif p_name ~ '[[:cntrl:]]|(^|/)[.]{0,2}(/|$)' or strpos(p_name, chr(92)) > 0 then
         perform devart_private.refuse_argument('name',
             'must not contain a backslash, a control character, or an empty, "." or ".." part');
-    elsif v_kind = 'output' and p_name = 'proposal.progress' and devart.my_task_id() is not null then
+    elsif v_kind = 'output' and p_name = 'proposal.progress'
+          and devart.my_task_id() is not null then
         -- An agent's command could otherwise hide its repairs from the approver.
         perform devart_private.refuse_argument('name', 'is reserved for the runner');
     elsif v_kind = 'input' and strpos(p_name, '/') > 0 then

@@ -3,7 +3,8 @@
 -- The cost of an issue's turns and their child tasks, as in task_costs, without forks and replays.
 create or replace function devart_private.cost_of_issue(p_issue_id uuid)
 returns numeric language sql stable
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
     with recursive work (id) as (
         select u.task_id from devart_private.issue_turns u
         where u.issue_id = p_issue_id and u.subject is not null
