@@ -149,7 +149,7 @@ test("a proposal is edited, returned with line comments, and approved once it is
   const column = (name, task) => sql(`select ${name} from devart_private.proposals where task_id = '${task}'`);
   const patch = "@@ -7,2 +7,2 @@\n def total():\n-  return 1\n+  return 2\n";
   const cart = { path: "cart.py", status: "modified", old_mode: "100644", deletions: 1, patch };
-  const others = ["tests/cart.py", "uv.lock"].map((path) => ({ path, patch: "@@ -0,0 +1 @@\n+pass\n" }));
+  const others = ["test/cart.py", "uv.lock"].map((path) => ({ path, patch: "@@ -0,0 +1 @@\n+pass\n" }));
   const failed = { ...TESTS, stage: "verify", exit_code: 1, seconds: 2, output: "1 failed, 9 passed" };
   label(9);
   const first = await propose([cart, ...others], {
@@ -157,7 +157,7 @@ test("a proposal is edited, returned with line comments, and approved once it is
     commit_message: "Round\n\nTo cents.",
     reply: "It is public API.",
     left_out: ["lib/util.py"],
-    verification: { tree, commands: [failed], parent_commands: [failed], repairs: 1, repaired_paths: ["tests/cart.py"] },
+    verification: { tree, commands: [failed], parent_commands: [failed], repairs: 1, repaired_paths: ["test/cart.py"] },
   });
   await page.goto("/inbox");
   await button(/Greet.*Verification failed 3 files \+3 −1/).click();
@@ -169,7 +169,7 @@ test("a proposal is edited, returned with line comments, and approved once it is
   assert.equal(await page.getByRole("link", { name: "Activity" }).getAttribute("href"), `/tasks/${first}`);
   await button("Verification failed").click();
   await page.getByText(failed.output).waitFor();
-  await file("tests/cart.py").getByText("Changed by a repair").waitFor();
+  await file("test/cart.py").getByText("Changed by a repair").waitFor();
   await file("uv.lock").getByRole("button", { expanded: false }).waitFor();
   await page.getByRole("navigation", { name: "Files" }).getByText("uv.lock").click();
   await isOnScreen(file("uv.lock").getByText("pass"));
@@ -182,7 +182,7 @@ test("a proposal is edited, returned with line comments, and approved once it is
   await line("old line 8").click();
   await page.keyboard.type("Was right.");
   await inspect(page, "review");
-  for (const path of ["cart.py", "tests/cart.py"]) await file(path).getByRole("checkbox").click();
+  for (const path of ["cart.py", "test/cart.py"]) await file(path).getByRole("checkbox").click();
   await page.reload();
   await button(/^Edit$/).click();
   await page.getByLabel("Title").fill("Round to cents");
