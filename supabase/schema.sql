@@ -8038,7 +8038,9 @@ begin;
 
 set local role devart_owner;
 
-alter table devart.github_rules add column submodules text[] not null default '{}';
+alter table devart.github_rules add column submodules text[] not null default '{}'
+    constraint github_rules_submodules_shape_check
+        check (array_ndims(submodules) = 1 and array_lower(submodules, 1) = 1);
 
 -- The bridge sets these with commit_id. A bridge of 0.9.0 leaves them null.
 alter table devart_private.issue_turns
@@ -8049,7 +8051,7 @@ alter table devart_private.issue_turns
     -- The entries of .gitmodules: path, url, and either repository and is_public, or problem.
     add column submodules jsonb;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0990_repository_environments.sql', '78b2721f6b125e1e7f4065bc9119501869e3fcba6761db5db5baff0bc3d10a58');
+insert into devart_private.migrations (name, sha256) values ('0990_repository_environments.sql', 'd4820208173603bab5abd5032e99c061fb8f80a9e96c86c6d5d7947eec879143');
 commit;
 
 -- ---- sql/incremental/0991_decline_reasons.sql ----
@@ -8060,12 +8062,109 @@ begin;
 set local role devart_owner;
 
 -- The attempt that the agent last declined, and the first line of its reason.
-alter table devart_private.declined_tasks add column attempt int, add column reason text;
+alter table devart_private.declined_tasks
+    add column attempt int
+        constraint declined_tasks_attempt_check check (attempt between 0 and 1000000000),
+    add column reason text;
 
 alter table devart_private.issue_turns add column is_declined boolean;
 create index issue_turns_declined_idx on devart_private.issue_turns (task_id) where is_declined;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0991_decline_reasons.sql', '7ae0628b3e239b62f568ef7a54fa5e694a27d44a6c7776800435faa02ae18a1f');
+insert into devart_private.migrations (name, sha256) values ('0991_decline_reasons.sql', '85a893ce4199cc91a61ee4a2fa46a832ff96cda18c8a251ec64e105e423c04ae');
+commit;
+
+-- ---- sql/incremental/1000_proposal_reviews.sql ----
+
+begin;
+-- What an approver reviews besides a proposal's diff: its verification and its texts.
+
+set local role devart_owner;
+
+alter table devart_private.proposals
+    -- The runner's record. verification_of derives the status from it.
+    add column verification jsonb,
+    -- The agent's new files and folders that are not proposed.
+    add column left_out text[] not null default '{}' constraint proposals_left_out_shape_check
+        check (array_ndims(left_out) = 1 and array_lower(left_out, 1) = 1),
+    -- digest also covers these four.
+    add column commit_message text,
+    add column pull_request_title text,
+    add column reply text,
+    add column merge_commit text,
+    -- The user who last edited the texts.
+    add column edited_by uuid;
+
+-- A request for changes can have comments on many lines, each with its code.
+alter table devart.approval_votes
+    drop constraint approval_votes_comment_check,
+    add constraint approval_votes_comment_check check (char_length(comment) <= 20000);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1000_proposal_reviews.sql', 'de04626adfe7edc1c172473a0f6cc94e9a8afc2110c6a8cbca9ce3e0d653da52');
+commit;
+
+-- ---- sql/incremental/1001_merges.sql ----
+
+begin;
+-- Turns that merge the base branch, and work rules whose pull requests are not drafts.
+
+set local role devart_owner;
+
+alter table devart.github_rules add column ready boolean not null default false;
+
+-- The bridge sets these with commit_id.
+alter table devart_private.issue_turns
+    -- The commit of the base branch that the turn merges, because the pull request conflicts.
+    add column merge_commit text,
+    -- Why the turn does not merge, although the pull request conflicts.
+    add column merge_problem text,
+    add column pull_request_title text;
+
+-- The files that the pull request changed before this proposal's merge, and no longer does.
+alter table devart_private.proposals add column dropped_paths text[] not null default '{}'
+    constraint proposals_dropped_paths_shape_check
+        check (array_ndims(dropped_paths) = 1 and array_lower(dropped_paths, 1) = 1);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1001_merges.sql', '8d7fc44e4a0932375d35fa88f8ce5895e779baeed7b7272b6f68c17a42c2107c');
+commit;
+
+-- ---- sql/incremental/1002_turn_requests.sql ----
+
+begin;
+-- Where a turn was requested, what its message includes, and its wait for a provider.
+
+set local role devart_owner;
+
+alter table devart_private.issue_turns
+    -- GitHub's id of the first comment of the review thread in which it was requested.
+    add column thread_id bigint,
+    -- The bridge's keys of the failed checks and the reviews that its message has.
+    add column included text[] constraint issue_turns_included_shape_check
+        check (array_ndims(included) = 1 and array_lower(included, 1) = 1),
+    -- When it began to wait for its model's provider.
+    add column outage_since timestamptz;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1002_turn_requests.sql', 'ce2bb493abbfcffa1a0604a4719a6185cea66481e6c300da947da925c0de8cea');
+commit;
+
+-- ---- sql/incremental/1003_withheld_texts.sql ----
+
+begin;
+-- The texts of a turn that can quote code. Its task and its approval lack them if some members of
+-- the project may not read prompts.
+
+set local role devart_owner;
+
+alter table devart_private.issue_turns
+    add column withheld_message text,
+    add column withheld_result jsonb,
+    -- An object with the error of each attempt, by its number.
+    add column withheld_errors jsonb,
+    -- The approver's request for changes.
+    add column withheld_note text;
+
+create index issues_project_idx on devart_private.issues (project_id, id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1003_withheld_texts.sql', '0b90a6e1ae9e26153d6091eae53861405c85e42fe24e9545eb4b67890a7b05b0');
 commit;
 
 -- ---- sql/idempotent/projects/current_project.sql ----
@@ -15380,7 +15479,8 @@ drop function if exists devart.decline_task(uuid, uuid, text);
 -- Declines a task that the agent cannot handle. A task without required capabilities could have
 -- gone to any agent, so it is offered to others immediately, and to this agent after a backoff
 -- (offer_later). A task with required capabilities was meant for this agent, so it fails
--- permanently. for_now means that the agent is only temporarily unable, and always requeues.
+-- permanently. for_now means that the agent is only temporarily unable, and requeues the task,
+-- unless it is a turn that has waited a day for its provider (provider_outages.sql).
 -- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023 an
 -- argument is missing.
 create or replace function devart.decline_task(
@@ -15412,6 +15512,15 @@ begin
         left(substring(decline_task.error from '[^[:space:][:cntrl:]][^[:cntrl:]]*'), 500))
     on conflict on constraint declined_tasks_pkey
         do update set attempt = excluded.attempt, reason = excluded.reason;
+    if devart_private.names_outage(decline_task.error) then
+        if devart_private.note_outage(v_task.id) then
+            return query
+            select f.status, f.run_at
+            from devart.report_task_failure(
+                decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
+            return;
+        end if;
+    end if;
     perform devart_private.offer_later(decline_task.task_id, format(
         case when decline_task.for_now then '%s cannot continue it at the moment'
             else '%s has no handler for it' end,
@@ -15860,6 +15969,41 @@ begin
         'select distinct f.id from (%s) f (id) order by f.id desc limit %s',
         array_to_string(v_queries, ' union all '), find_tasks.max_rows);
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tasks/provider_outages.sql ----
+
+begin;
+-- The wait of an issue's turn for its model's provider. The agent declines the turn with a reason
+-- that names the outage, so the backoff is that of declined_tasks.sql.
+
+-- The runner writes these words (services/cli/runner/src/attempt/outage.rs).
+create or replace function devart_private.names_outage(p_reason text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_reason ^@ 'the model''s provider is unavailable'
+$$;
+
+-- When a turn stops waiting, or null unless it was last declined because of an outage.
+create or replace function devart_private.outage_deadline(p_task_id uuid)
+returns timestamptz language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select u.outage_since + interval '24 hours' from devart_private.issue_turns u
+    where u.task_id = p_task_id and (
+        select devart_private.names_outage(d.reason) from devart_private.declined_tasks d
+        where d.task_id = p_task_id order by d.attempt desc nulls last limit 1)
+$$;
+
+-- Begins or continues the wait of a locked task, and returns whether it has lasted a day. A call
+-- that succeeds does not restart the day, or a request that always gets a 500 could repeat forever.
+create or replace function devart_private.note_outage(p_task_id uuid)
+returns boolean language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.issue_turns u set outage_since = now()
+    where u.task_id = p_task_id and u.outage_since is null;
+    select (devart_private.outage_deadline(p_task_id) < now()) is true;
 $$;
 reset role;
 commit;
@@ -18486,7 +18630,8 @@ begin
             'why', concat_ws(' ', v_why ->> 'why', devart_private.explain_verdict(v_task.id)));
     end if;
     v_why := v_why || jsonb_build_object(
-        'why', concat_ws(' ', v_why ->> 'why', devart_private.why_declined(v_task)));
+        'why', concat_ws(' ', v_why ->> 'why', devart_private.why_declined(v_task),
+            devart_private.why_outage(v_task)));
     v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
                     else devart_private.stops_of_task(v_task) end;
     if v_stops <> '[]' then
@@ -18794,6 +18939,16 @@ set search_path = pg_catalog, pg_temp as $$
           where not a.is_paused and not exists (
               select from devart_private.declined_tasks d
               where d.task_id = p_task.id and d.agent_id = a.id)))
+$$;
+
+-- Null unless the task is a turn that waits for its provider (tasks/provider_outages.sql).
+create or replace function devart_private.why_outage(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format('It waits for its model''s provider until %s, without using retries.',
+        devart_private.minute(d.deadline))
+    from devart_private.outage_deadline(p_task.id) d (deadline)
+    where d.deadline is not null and devart_private.is_declined(p_task)
 $$;
 reset role;
 commit;
@@ -21894,7 +22049,7 @@ begin
     where t.id = p_task_id;
     return devart_private.request_approval(
         'budget', p_task_id, devart_private.budget_digest(v_wait), p_agent_id,
-        devart_private.budget_question_ends(v_wait.scope_id),
+        devart_private.budget_question_ends(v_wait.scope_id, p_task_id),
         p_detail => p_verdict - 'usage' - 'headroom_usd' || jsonb_strip_nulls(jsonb_build_object(
             'needed_usd', v_wait.needed_usd + coalesce((p_verdict ->> 'headroom_usd')::numeric, 0),
             'call_usd', v_wait.call_usd)));
@@ -35246,6 +35401,10 @@ begin
         return devart_private.delegate_vote(
             v_approval, decide_approval.delegate_to, decide_approval.comment);
     end if;
+    -- Only the review of a proposal needs the room that the table allows.
+    perform devart_private.refuse_argument('comment', 'must have at most 2000 characters', '23514')
+    where char_length(decide_approval.comment) > 2000
+      and v_approval.detail -> 'proposal_id' is null;
     v_vote := devart_private.vote_of_answer(v_approval, decide_approval.decision);
     if v_vote is null then
         perform devart_private.check_decision_of(
@@ -36574,10 +36733,20 @@ set search_path = pg_catalog, pg_temp as $$
           and devart_private.budget_digest(w) = p_approval.digest)
 $$;
 
+-- How long a proposal, or the budget request of an issue's turn, waits for a decision.
+create or replace function devart_private.proposal_lifetime()
+returns interval language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select make_interval(secs => greatest(
+        devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8)
+$$;
+
+drop function if exists devart_private.budget_question_ends(uuid);
+
 -- The expiry time of a budget request. The usual approval lifetime starts at the next reset of the
 -- limit that refused (a service or a budgets row), since the reset may make the request
 -- unnecessary.
-create or replace function devart_private.budget_question_ends(p_scope_id uuid)
+create or replace function devart_private.budget_question_ends(p_scope_id uuid, p_task_id uuid)
 returns timestamptz language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select greatest(now(), (
@@ -36586,7 +36755,10 @@ set search_path = pg_catalog, pg_temp as $$
             union all
             select l.window_end from devart.budgets l
             where l.id = p_scope_id and l.window_end < 'infinity'))
-        + make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8)
+        + case when exists (select from devart_private.issue_turns u where u.task_id = p_task_id)
+            then devart_private.proposal_lifetime()
+            else make_interval(
+                secs => devart_private.setting_number('approval_expiry_seconds')::float8) end
 $$;
 
 drop function if exists devart_private.approval_interested_budget(devart.approvals);
@@ -37851,8 +38023,9 @@ begin
         'is_from_outside', devart.approval_trust(p_approval) = 'external')
         || case
             when p_approval.detail ? 'proposal_id' then jsonb_build_object(
-                'summary', devart_private.full_summary(p_approval), 'is_whole', false,
-                'proposal_id', p_approval.detail -> 'proposal_id')
+                'summary', concat_ws(e'\n', p_approval.detail #>> '{proposal,verification_text}',
+                    devart_private.full_summary(p_approval)),
+                'is_whole', false, 'proposal_id', p_approval.detail -> 'proposal_id')
             when p_approval.action is not null then devart_private.action_in_words(p_approval)
                 || jsonb_build_object('replay_question', devart_private.replay_question(
                     p_approval, devart_private.shows_prompts(v_task.id) is true))
@@ -37899,8 +38072,9 @@ begin
         return null;
     elsif p_approval.detail ? 'proposal_id' then
         return (
-            select format('%s (+%s -%s)', t.title, p.arguments -> 'added_lines',
-                p.arguments -> 'deleted_lines')
+            select format('%s (+%s -%s%s)', t.title, p.arguments -> 'added_lines',
+                p.arguments -> 'deleted_lines', ', verification '
+                    || nullif(p_approval.detail #>> '{proposal,verification}', 'not_verified'))
             from devart_private.proposals p join devart.tasks t on t.id = p.task_id
             where p.id = (p_approval.detail ->> 'proposal_id')::uuid);
     end if;
@@ -42693,12 +42867,35 @@ $$;
 
 drop function if exists devart_private.is_about_other_item,
     devart_private.decisions_about_run(devart.tool_calls, jsonb, devart.tool_calls),
+    devart_private.decisions_about_run(devart.tool_calls, jsonb, jsonb, devart.tool_calls),
     devart_private.decision_about_run(uuid, uuid, int),
     devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
+-- Whether the arguments that identify the tool's effect show that a call does not repeat a run.
+create or replace function devart_private.is_other_effect(
+    p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb
+)
+returns boolean language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.arguments_differ_at(
+        p_run.arguments, p_call.arguments, p_options -> 'identified_by') is true;
+end
+$$;
+
+-- A call's arguments with the period in which they were computed, for arguments_are_variant.
+create or replace function devart_private.timed_arguments(p_call devart.tool_calls)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('arguments', p_call.arguments, 'period', jsonb_build_object(
+        'began', extract(epoch from coalesce(min(c.created_at), now()))::bigint,
+        'sent', extract(epoch from coalesce(p_call.created_at, now()))::bigint))::text
+    from devart.tool_calls c where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+$$;
+
 -- The decisions that users have made about a run, for suspects_of_call.
 create or replace function devart_private.decisions_about_run(
-    p_call devart.tool_calls, p_context jsonb, p_files jsonb, p_run devart.tool_calls
+    p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -42708,10 +42905,13 @@ set search_path = pg_catalog, pg_temp as $$
         'is_about_call', (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence),
         'is_about_run', coalesce(a.detail ->> 'closest' = p_run.id::text, true),
         'is_about_variant', (devart_private.arguments_are_variant(
-                p_run.arguments, shown.arguments, p_call.arguments, a.decision = 'approve')
+                p_run.arguments, devart_private.timed_arguments(shown),
+                (select devart_private.timed_arguments(p_call)), a.decision = 'approve')
+            and not devart_private.is_other_effect(p_call, shown, p_options)
             and (a.decision = 'reject' or devart_private.still_counts(a))
-            and devart_private.differing_fields(shown, p_call.task_id, p_context) = '{}'
-            and not devart_private.found_other_files(shown, p_files)
+            and devart_private.differing_fields(shown, p_call.task_id, p_options -> 'context')
+                = '{}'
+            and not devart_private.found_other_files(shown, p_options -> 'files')
             and (a.detail ? 'has_other_message'
                  or not devart_private.follow_other_messages(shown.asked_by, p_call.asked_by))
             ) is true,
@@ -42721,8 +42921,9 @@ set search_path = pg_catalog, pg_temp as $$
             'has_other_context', a.detail ? 'fields',
             'has_other_message', a.detail ? 'has_other_message'),
         'has_other_context',
-            devart_private.differing_fields(o.call, p_call.task_id, p_context) <> '{}'
-            or a.decision = 'reject' and devart_private.found_other_files(shown, p_files),
+            devart_private.differing_fields(o.call, p_call.task_id, p_options -> 'context') <> '{}'
+            or a.decision = 'reject'
+               and devart_private.found_other_files(shown, p_options -> 'files'),
         'has_other_message',
             devart_private.follow_other_messages((o.call).asked_by, p_call.asked_by),
         'was_replayed', exists (
@@ -42783,8 +42984,7 @@ begin
             'is_in_flight', c.outcome = 'running' and c.server is not null,
             'similarity',
                 coalesce(devart_private.shared_arguments(c.arguments, p_call.arguments), 0),
-            'decisions', devart_private.decisions_about_run(
-                p_call, p_options -> 'context', p_options -> 'files', c)
+            'decisions', devart_private.decisions_about_run(p_call, c, p_options)
         ) order by c.created_at), '[]')
         from devart_private.suspect_runs(p_call, p_options) u
         join devart.tool_calls c on c.id = u.id
@@ -43380,18 +43580,6 @@ begin
     select m.* into v_response from devart.model_calls m where m.id = p_call.asked_by;
     return case when v_response.outcome is distinct from 'running'
         then devart_private.times_called(v_response.turn, p_call.server, p_call.tool) end;
-end
-$$;
-
--- Whether the arguments that identify the tool's effect show that a call does not repeat a run.
-create or replace function devart_private.is_other_effect(
-    p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb
-)
-returns boolean language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.arguments_differ_at(
-        p_run.arguments, p_call.arguments, p_options -> 'identified_by') is true;
 end
 $$;
 
@@ -45741,6 +45929,10 @@ begin
     elsif p_name ~ '[[:cntrl:]]|(^|/)[.]{0,2}(/|$)' or strpos(p_name, chr(92)) > 0 then
         perform devart_private.refuse_argument('name',
             'must not contain a backslash, a control character, or an empty, "." or ".." part');
+    elsif v_kind = 'output' and p_name = 'proposal.progress'
+          and devart.my_task_id() is not null then
+        -- An agent's command could otherwise hide its repairs from the approver.
+        perform devart_private.refuse_argument('name', 'is reserved for the runner');
     elsif v_kind = 'input' and strpos(p_name, '/') > 0 then
         perform devart_private.refuse_argument('name', 'of an input file must not contain a slash');
     end if;
@@ -48584,6 +48776,92 @@ begin
             exit;
         end if;
     end loop;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/search/task_activity.sql ----
+
+begin;
+-- What each model call of a task added to its conversation, without the history that it repeats.
+
+-- The messages of a request after the model's last one, at most 200. In the Responses API, the
+-- results of parallel tool calls can also lie between those calls.
+create or replace function devart_private.new_messages(p_call_id uuid, p_known int)
+returns text[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+declare
+    v_request constant devart_private.stored_requests :=
+        (select r from devart_private.stored_requests r where r.call_id = p_call_id);
+    v_digests constant uuid[] := devart_private.expand_parts(v_request, v_request.messages);
+    v_count constant int := coalesce(cardinality(v_digests), 0);
+    v_text text;
+    v_message json;
+    v_is_among_calls boolean := false;
+    v_new text[] := '{}';
+begin
+    for n in reverse v_count..greatest(v_count - 199, 1) loop
+        v_text := devart_private.read_parts(v_request, v_digests[n:n]);
+        -- Postgres refuses to read JSON with \u0000 or half of a surrogate pair.
+        v_message := replace(v_text, '\u', '\n');
+        if v_message ->> 'type' ~ '_call$' then
+            v_is_among_calls := true;
+            continue;
+        end if;
+        exit when v_text is null or v_message ->> 'role' in ('assistant', 'model')
+            or v_message ->> 'type' = 'reasoning' or v_is_among_calls
+            and (v_message ->> 'type' ~ '_call_output$' and n > nullif(p_known, 0)) is not true;
+        v_new := v_text || v_new;
+    end loop;
+    return v_new;
+end
+$$;
+
+-- The rows end before a call that is still running, so a reader that polls with `after` misses
+-- none. A response that the task has replayed appears once, as do the messages of a retried call.
+-- Errors: those of visible_task, 22023 max_rows out of range, 42501.
+create or replace function devart.task_activity(
+    task_id uuid, after uuid default null, max_rows int default 20
+)
+returns table (
+    call_id uuid, attempt int, created_at timestamptz, error text, messages text[], response text
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+#variable_conflict use_variable
+declare
+    v_task constant devart.tasks := devart_private.task_with_prompts(task_id);
+    v_running constant uuid := (
+        select c.id from devart.model_calls c
+        where c.task_id = task_id and c.outcome = 'running' and c.attempt = v_task.attempt
+          and v_task.status = 'IN_PROGRESS'
+        order by c.id limit 1);
+begin
+    perform devart_private.check_max_rows(max_rows);
+    return query
+    with calls as (
+        select c.id, c.attempt, c.created_at, coalesce(c.replay_of, c.id) as body_id,
+            case when c.outcome <> 'succeeded' then coalesce(c.error, c.outcome::text) end as error
+        from devart.model_calls c
+        where c.task_id = task_id and c.outcome <> 'running'
+          and c.route in ('chat', 'responses', 'messages', 'generate_content')
+          and (after is null or c.id > after) and (v_running is null or c.id < v_running)
+          and (c.replay_of is null or not exists (
+              select from devart.model_calls e
+              where e.task_id = task_id and e.id < c.id and c.replay_of in (e.id, e.replay_of)))
+        order by c.id limit max_rows
+    )
+    select c.id, c.attempt, c.created_at, c.error, case
+            when b.call_id is null then null
+            when b.message_parts = (
+                select p.message_parts
+                from devart.model_calls e join devart_private.model_bodies p on p.call_id = e.id
+                where e.task_id = task_id and e.id < c.id order by e.id desc limit 1) then '{}'
+            else devart_private.new_messages(b.call_id, b.known_messages) end,
+        devart_private.read_response(b)
+    from calls c left join devart_private.model_bodies b on b.call_id = c.body_id
+    order by c.id;
 end
 $$;
 reset role;
@@ -55883,7 +56161,7 @@ $$;
 --   CRITICAL, and MEDIUM for work.
 -- - trust: internal to trust users with push access. Events that others can cause are always
 --   external.
--- - label, budget_usd, needs_approval, checkout, submodules: see the columns of github_rules.
+-- - label, budget_usd, needs_approval, checkout, submodules, ready: as in github_rules.
 --
 -- The work is created in the current project. Only admins of the installation may call this, since
 -- a rule gives its project access to the repository.
@@ -55894,12 +56172,15 @@ drop function if exists
 drop function if exists devart.set_github_rule(
     text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
     boolean);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean, text[]);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default null,
     trust devart.task_trust default 'external', label text default null,
     budget_usd numeric default null, needs_approval boolean default true,
-    checkout boolean default false, submodules text[] default null
+    checkout boolean default false, submodules text[] default null, ready boolean default false
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -55940,6 +56221,8 @@ begin
     ) then
         perform devart_private.refuse_argument(
             'submodules', 'must be at most 200 repositories, each as owner/name without .git');
+    elsif ready and v_event <> 'work' then
+        perform devart_private.refuse_argument('ready', 'requires the event work');
     elsif checkout and v_event not in ('pull_request', 'work') then
         perform devart_private.refuse_argument('checkout', 'requires the event pull_request');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
@@ -55963,7 +56246,7 @@ begin
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
         repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
-        needs_approval, checkout, submodules)
+        needs_approval, checkout, ready, submodules)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
         coalesce(set_github_rule.priority,
@@ -55971,14 +56254,14 @@ begin
         coalesce(set_github_rule.trust, 'external'),
         case v_event when 'work' then coalesce(set_github_rule.label, 'devart') end,
         set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
-        set_github_rule.checkout is true,
+        set_github_rule.checkout is true, set_github_rule.ready is true,
         array(select distinct lower(s) from unnest(set_github_rule.submodules) s order by 1))
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
             trust = excluded.trust, label = excluded.label, budget_usd = excluded.budget_usd,
             needs_approval = excluded.needs_approval, checkout = excluded.checkout,
-            submodules = excluded.submodules, updated_at = now()
+            submodules = excluded.submodules, ready = excluded.ready, updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then
@@ -56308,9 +56591,11 @@ set search_path = pg_catalog, pg_temp as $$
        or p_run_id is not null and l.run_id = p_before;
     insert into devart_private.issue_turns (
         task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues, base_ref,
-        base_commit, environment, submodules)
+        base_commit, environment, submodules, merge_commit, merge_problem, pull_request_title,
+        withheld_message)
     select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
-        u.continues, u.base_ref, u.base_commit, u.environment, u.submodules
+        u.continues, u.base_ref, u.base_commit, u.environment, u.submodules, u.merge_commit,
+        u.merge_problem, u.pull_request_title, u.withheld_message
     from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
 $$;
 reset role;
@@ -58372,6 +58657,222 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/github/issue_checks.sql ----
+
+begin;
+-- The failed checks that start a turn, and their logs. The bridge lists them in its event as
+-- `checks`, each with a key, a text, and perhaps a log with a name and a content.
+
+-- The keys of the reviews, and of this commit's checks, that the conversation's turns have.
+create or replace function devart_private.included_in_turns(p_issue_id uuid, p_commit text)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select unnest(u.included) from devart_private.issue_turns u
+        where u.issue_id = p_issue_id and (u.checked_commit is null or u.checked_commit = p_commit))
+$$;
+
+-- A commit's further turns do not count if they were cancelled before they began, which happens
+-- when its first turn publishes a fix.
+create or replace function devart_private.checks_have_used_their_turns(p_issue_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select '{checks,checks,checks}' = array(
+        select u.kind from devart_private.issue_turns u
+        where u.issue_id = p_issue_id and u.subject is not null and not (
+            u.commit_id is null
+            and (select t.status from devart.tasks t where t.id = u.task_id) = 'CANCELLED'
+            and exists (
+                select from devart_private.issue_turns e
+                where e.issue_id = p_issue_id and e.checked_commit = u.checked_commit
+                  and e.created_at < u.created_at))
+        order by u.created_at desc limit 3)
+$$;
+
+-- The subject, message, keys and logs of a turn for the checks that no turn has, or null without
+-- any. Events that were queued together list the same checks.
+create or replace function devart_private.turn_for_checks(p_issue_id uuid, p_event jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'subject', devart_private.github_name(
+            concat_ws(' ', p_event ->> 'id', min(c.value ->> 'key'))),
+        'message', string_agg(c.value ->> 'text', e'\n\n' order by c.ordinality),
+        'included', jsonb_agg(c.value -> 'key'),
+        'logs', jsonb_agg(c.value -> 'log') filter (where c.value -> 'log' <> 'null'))
+    from jsonb_array_elements(p_event -> 'checks') with ordinality c,
+        devart_private.included_in_turns(p_issue_id, p_event ->> 'head_sha') k (keys)
+    where c.value ->> 'key' <> all (k.keys)
+    having count(*) > 0
+$$;
+
+create or replace function devart_private.attach_log(p_task devart.tasks, p_log jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_content constant bytea := convert_to(p_log ->> 'content', 'UTF8');
+    v_upload_id constant uuid := devart_private.begin_upload(null, p_log ->> 'name', 'text/plain');
+begin
+    update devart_private.files f
+    set task_id = p_task.id, project_id = p_task.project_id, size = octet_length(v_content),
+        id = left(encode(sha256(uuid_send(f.id) || sha256(v_content)), 'hex'), 32)::uuid,
+        is_complete = true
+    where f.upload_id = v_upload_id;
+    insert into devart_private.file_parts (upload_id, start, content)
+    select v_upload_id, 0, v_content where v_content <> '';
+end
+$$;
+
+-- Gives a new turn the logs of the turn before it, unless that one is done.
+create or replace function devart_private.inherit_logs(p_turn devart_private.issue_turns)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.copy_file(f, p_turn.task_id)
+    from devart.tasks t join devart_private.files f on f.task_id = t.id and f.kind = 'input'
+    where t.status <> 'DONE' and t.id = (
+        select u.task_id from devart_private.issue_turns u
+        where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
+          and u.subject is not null
+        order by u.created_at desc limit 1)
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/turn_privacy.sql ----
+
+begin;
+-- Keeps a turn's code from members who may not read proposals (docs/design/proposals.md). Every
+-- member reads tasks and approvals, so a text that can quote code is stored with the turn instead.
+
+create or replace function devart_private.withholds_code(p_project_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p.prompt_role <> 'viewer' from devart.projects p where p.id = p_project_id
+$$;
+
+-- Takes the place of a withheld text. Stored tasks contain it, so it must not change.
+create or replace function devart_private.withheld_mark()
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '[Withheld, because it can quote code. Roles that may read prompts can see it.]'
+$$;
+
+-- A task with its withheld texts in their places.
+create or replace function devart_private.whole_turn(p_task devart.tasks)
+returns devart.tasks language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_mark constant text := devart_private.withheld_mark();
+    v_turn constant devart_private.issue_turns :=
+        (select u from devart_private.issue_turns u where u.task_id = p_task.id);
+begin
+    p_task.description :=
+        replace(p_task.description, v_mark, coalesce(v_turn.withheld_message, v_mark));
+    p_task.result := coalesce(v_turn.withheld_result, p_task.result);
+    p_task.last_error := coalesce((
+        select e.value from jsonb_each_text(v_turn.withheld_errors) e
+        where strpos(p_task.last_error, v_mark) > 0 order by e.key::bigint desc limit 1
+    ), p_task.last_error);
+    return p_task;
+end
+$$;
+
+-- An attempt's error keeps its first line, which names the cause. A result keeps the reply that is
+-- posted on GitHub, or the commit and the pull request.
+create or replace function devart_private.withhold_outcome()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_mark constant text := devart_private.withheld_mark();
+    v_cause constant text := left(split_part(new.last_error, e'\n', 1), 300);
+begin
+    if not exists (select from devart_private.issue_turns u where u.task_id = new.id)
+       or not devart_private.withholds_code(new.project_id) then
+        return new;
+    end if;
+    if old.status = 'IN_PROGRESS' and new.last_error <> v_cause
+       and new.last_error is distinct from old.last_error then
+        update devart_private.issue_turns u
+        set withheld_errors = coalesce(u.withheld_errors, '{}')
+            || jsonb_build_object(old.attempt, new.last_error)
+        where u.task_id = new.id;
+        new.last_error := v_cause || e'\n' || v_mark;
+    end if;
+    if new.status = 'DONE' and old.status <> 'DONE' and new.result is not null then
+        update devart_private.issue_turns u set withheld_result = new.result
+        where u.task_id = new.id;
+        new.result := case
+            when old.status <> 'IN_PROGRESS'
+                then new.result || jsonb_build_object('summary', v_mark)
+            when devart_private.reply_in(new.result) is null then to_jsonb(v_mark)
+            else jsonb_build_object(
+                'comment', jsonb_build_object('body', devart_private.reply_in(new.result))) end;
+    end if;
+    return new;
+end
+$$;
+-- A fork or a replay of a turn has its repository, but no conversation.
+create or replace trigger tasks_withhold_outcome
+    before update of last_error, result on devart.tasks
+    for each row when (new.repository is not null)
+    execute function devart_private.withhold_outcome();
+
+-- A request for changes has the code of each line that it comments on.
+create or replace function devart_private.withhold_note()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.issue_turns u set withheld_note = new.comment
+    from devart.approvals a
+    where new.is_revision and a.id = new.approval_id and u.task_id = a.subject_id
+      and a.detail ? 'proposal_id' and devart_private.withholds_code(a.project_id);
+    if found then
+        perform devart_private.check_length('comment', new.comment, 20000);
+        new.comment := devart_private.withheld_mark();
+    end if;
+    return new;
+end
+$$;
+create or replace trigger approval_votes_withhold_note before insert on devart.approval_votes
+    for each row execute function devart_private.withhold_note();
+
+create or replace function devart_private.whole_note(p_approval devart.approvals)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select u.withheld_note from devart_private.issue_turns u
+        where u.task_id = p_approval.subject_id and p_approval.note = devart_private.withheld_mark()
+    ), p_approval.note)
+$$;
+
+-- An approver who may not read prompts gets no output of commands, as in devart.proposal.
+-- Errors: those of visible_task, 42501.
+create or replace function devart.turn_texts(task_id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task constant devart.tasks := devart_private.visible_task(task_id);
+    v_whole constant devart.tasks := devart_private.whole_turn(v_task);
+    v_has_output constant boolean := not devart.is_withheld(task_id);
+begin
+    if (v_has_output or devart.may_write('people')) is not true then
+        raise exception 'Your role may not read prompts in this project, so it may not read the '
+            'texts of an issue''s turn either.' using errcode = '42501';
+    end if;
+    return (
+        select jsonb_build_object(
+            'description', v_whole.description, 'result', devart.readable_json(v_whole.result),
+            'last_error', (case when v_has_output then v_whole else v_task end).last_error,
+            'errors', coalesce(case when v_has_output then u.withheld_errors end, '{}'),
+            'summary', p.body)
+        from devart_private.issue_turns u cross join devart_private.last_proposal(u.task_id) l
+        left join devart_private.proposals p on p.id = l.id
+        where u.task_id = v_task.id);
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/github/issue_events.sql ----
 
 begin;
@@ -58442,12 +58943,18 @@ begin
 end
 $$;
 
+create or replace function devart_private.is_work_command(p_text text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select coalesce(p_text ~* '^\s*/devart([\s:,]|$)', false)
+$$;
+
 -- Reads the request for a turn in an event, or returns null. Its id identifies the event.
 create or replace function devart_private.turn_request(
     p_event text, p_payload jsonb, p_label text
 )
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+set search_path = pg_catalog, pg_temp as $$
 declare
     v_event constant text := concat_ws('.', p_event, p_payload ->> 'action');
     v_head constant text := coalesce(p_payload #>> array[p_event, 'head_sha'], p_payload ->> 'sha');
@@ -58463,13 +58970,14 @@ begin
             'kind', 'label', 'id', p_payload #> '{issue,updated_at}', 'issue', v_issue,
             'at', p_payload #> '{issue,updated_at}')
         when v_event = 'issue_comment.created'
-            and p_payload #>> '{comment,body}' ~* '^\s*/devart([\s:,]|$)'
+            and devart_private.is_work_command(p_payload #>> '{comment,body}')
         then jsonb_build_object(
             'kind', 'comment', 'id', p_payload #> '{comment,id}', 'issue', v_issue,
             'at', p_payload #> '{comment,created_at}', 'comment', jsonb_build_object(
                 'id', p_payload #> '{comment,id}', 'body', p_payload #> '{comment,body}'))
         when v_event = 'pull_request_review.submitted'
-            and lower(p_payload #>> '{review,state}') in ('changes_requested', 'commented')
+            and (lower(p_payload #>> '{review,state}') in ('changes_requested', 'commented')
+                or devart_private.is_work_command(p_payload #>> '{review,body}'))
             -- With a token instead of an App, devart's own reviews come from a writer.
             and not coalesce(p_payload #>> '{review,body}', '') ^@ '<!-- devart:'
         then jsonb_build_object(
@@ -58499,7 +59007,8 @@ declare
     v_rule constant devart.github_rules := devart_private.rule_of_repository(v_name, 'work');
     v_request constant jsonb := devart_private.turn_request(p_event, p_payload, v_rule.label);
     v_is_on_issue constant boolean := v_request ->> 'issue' is not null;
-    v_number constant int := devart_private.github_integer(p_payload #> '{issue,number}');
+    v_number constant int := devart_private.github_integer(
+        coalesce(p_payload #> '{issue,number}', p_payload #> '{pull_request,number}'));
     v_issue devart_private.issues;
     v_subject text;
     v_task_id uuid;
@@ -58516,6 +59025,12 @@ begin
         v_issue.number := v_number;
     else
         v_issue := devart_private.issue_of_pull_event(p_payload);
+        -- On any other pull request, a command gets an explanation if its sender is a writer.
+        if v_issue.id is null and devart_private.is_work_command(
+            v_request #>> array[v_request ->> 'kind', 'body']
+        ) then
+            v_issue.number := v_number;
+        end if;
     end if;
     if v_issue.number is null or v_issue.project_id <> v_rule.project_id then
         return devart_private.github_answer(
@@ -58527,7 +59042,7 @@ begin
     v_subject := devart_private.github_name(
         concat_ws(' ', v_key, v_issue.number, v_request ->> 'kind', v_request ->> 'id'));
     select u.task_id into v_task_id from devart_private.issue_turns u where u.subject = v_subject;
-    if found then
+    if found and v_request ->> 'kind' <> 'checks' then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
     end if;
     perform devart_private.note_installation(p_payload);
@@ -58538,6 +59053,7 @@ begin
             'id', v_subject, 'delivery_id', p_delivery_id, 'repository_key', v_key,
             'login', left(p_payload #>> '{sender,login}', 100),
             'at', coalesce(devart_private.github_moment(v_request -> 'at'), now()),
+            'known', devart_private.included_in_turns(v_issue.id, v_request ->> 'head_sha'),
             'since', (
                 select max(u.event_at) from devart_private.issue_turns u
                 where u.issue_id = v_issue.id and u.kind in ('label', 'comment')
@@ -58684,7 +59200,7 @@ set search_path = pg_catalog, pg_temp as $$
     where t.id = p_task_id and t.status <> all (devart_private.finished_statuses())
 $$;
 
--- Creates a turn. p_turn has its message, and the columns of issue_turns that describe its event.
+-- Creates a turn. p_turn has its message and logs, and the columns of issue_turns for its event.
 create or replace function devart_private.insert_issue_turn(p_turn jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -58696,6 +59212,12 @@ declare
     v_rule constant devart.github_rules := devart_private.rule_of_issue(v_issue);
     v_task devart.tasks;
 begin
+    -- A message about a change can quote its code (turn_privacy.sql).
+    if devart_private.withholds_code(v_issue.project_id)
+       and (v_turn.is_on_issue is not true or v_issue.pull_number is not null) then
+        v_turn.withheld_message := (p_turn ->> 'message')::devart.task_description;
+        p_turn := p_turn || jsonb_build_object('message', devart_private.withheld_mark());
+    end if;
     insert into devart.tasks as t (
         title, description, priority, required_capabilities, payload, trust, repository,
         project_id, conversation)
@@ -58713,6 +59235,9 @@ begin
     v_turn.event_at := coalesce(v_turn.event_at, now());
     v_turn.is_on_issue := v_turn.is_on_issue is true;
     insert into devart_private.issue_turns values (v_turn.*);
+    perform devart_private.attach_log(v_task, l)
+    from jsonb_array_elements(nullif(p_turn -> 'logs', 'null')) l;
+    perform devart_private.inherit_logs(v_turn) where v_turn.kind <> 'checks';
     perform devart_private.give_task_budget(v_task.id, v_rule.budget_usd);
     perform devart_private.report_turn(v_task);
     return to_jsonb(v_task.id);
@@ -58758,6 +59283,29 @@ begin
 end
 $$;
 
+-- The outcome of a request on a pull request that has no conversation. A command gets a reply.
+create or replace function devart_private.refuse_turn_request(p_event jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_place devart_private.issues;
+begin
+    if p_event ->> 'branch' is not null then
+        return devart_private.github_answer('ignored', 'its conversation was deleted');
+    end if;
+    v_place.name := p_event ->> 'repository';
+    v_place.number := p_event ->> 'issue_number';
+    v_place.installation_id := p_event ->> 'installation_id';
+    perform devart_private.message_about_issue('github.comment', v_place, jsonb_build_object(
+        'pull_number', v_place.number,
+        'kind', 'devart/refusal/' || (p_event #>> array[p_event ->> 'kind', 'id']),
+        'body', 'Nothing was started, because devart changes only its own pull requests, for the '
+            'issues that it is working on. Comment `/devart` on an issue instead.'));
+    return devart_private.github_answer(
+        'ignored', 'devart works only on issues, and on the pull requests that it opened');
+end
+$$;
+
 -- Starts the turn of a message that the bridge has checked. Returns the outcome of its delivery.
 create or replace function devart_private.take_turn_request(
     p_event jsonb, p_title text, p_message text
@@ -58769,11 +59317,12 @@ declare
         devart_private.rule_of_repository(p_event ->> 'repository', 'work');
     v_is_for_checks constant boolean := p_event ->> 'kind' = 'checks';
     v_issue devart_private.issues;
+    v_checks jsonb;
     v_task_id uuid;
 begin
     perform devart_private.lock_check_names(p_event ->> 'repository_key');
     select u.task_id into v_task_id from devart_private.issue_turns u
-    where u.subject = p_event ->> 'id';
+    where u.subject = p_event ->> 'id' and not p_event ? 'checks';
     if found then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
     elsif v_rule.label is null or devart_private.is_archived(v_rule.project_id) then
@@ -58786,12 +59335,12 @@ begin
     where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
       and p_event ->> 'pull_state' in ('closed', 'merged') and i.pull_state = 'open';
     v_issue := devart_private.issue_for_request(v_rule.project_id, p_event, p_title);
+    v_checks := devart_private.turn_for_checks(v_issue.id, p_event);
     if v_issue.id is null then
-        return devart_private.github_answer('ignored', 'its conversation was deleted');
-    elsif v_is_for_checks and '{checks,checks,checks}' = array(
-        select u.kind from devart_private.issue_turns u
-        where u.issue_id = v_issue.id and u.subject is not null order by u.created_at desc limit 3
-    ) then
+        return devart_private.refuse_turn_request(p_event);
+    elsif p_event ? 'checks' and v_checks is null then
+        return devart_private.github_answer('ignored', 'each failed check already has a turn');
+    elsif v_is_for_checks and devart_private.checks_have_used_their_turns(v_issue.id) then
         return devart_private.github_answer(
             'ignored', 'checks have started three turns in a row: comment /devart to continue');
     end if;
@@ -58809,11 +59358,13 @@ begin
             'issue_id', v_issue.id, 'kind', p_event -> 'kind', 'subject', p_event -> 'id',
             'sender', p_event -> 'login', 'event_at', p_event -> 'at', 'message', p_message,
             'is_on_issue', p_event ->> 'issue' is not null,
-            'checked_commit', p_event -> 'head_sha')));
+            'checked_commit', p_event -> 'head_sha', 'thread_id', p_event -> 'thread_id',
+            'included', p_event -> 'included') || coalesce(v_checks, '{}')));
 end
 $$;
 
--- For the bridge. event is the message from request_turn. problem says why no turn starts.
+-- For the bridge. event is the message from request_turn, to which it may add pull_state,
+-- thread_id, included and checks (issue_checks.sql). problem says why no turn starts.
 create or replace function devart_private.start_issue_turn(
     event jsonb, title text, message text, problem text
 )
@@ -58841,12 +59392,6 @@ begin
 end
 $$;
 
-create or replace function devart_private.reply_in(p_result jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select left(devart_private.decoded_result(p_result) #>> '{comment,body}', 60000)
-$$;
-
 -- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
 -- secrets, so only fixed words and a line number are taken from it.
 create or replace function devart_private.public_cause(p_error text)
@@ -58860,19 +59405,26 @@ set search_path = pg_catalog, pg_temp as $$
             '(larger than 64 KiB|not a regular file)'),
         '`' || m.parts[1] || '` in `.github/devart.yml` '
             || coalesce(m.parts[2], 'failed'),
-        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed' end)
+        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
+            when devart_private.names_outage(p_error)
+                then 'The model''s provider was still unavailable after a day' end)
     from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
         '(?: [(]it (changed tracked files))?') m (parts)
 $$;
 
 -- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
--- it has lasted longer than the runner waits for a checkout.
+-- it has lasted longer than the runner waits for a checkout. After an outage, the provider must
+-- also have answered.
 create or replace function devart_private.may_be_declined_again(p_task devart.tasks)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_task.status = 'IN_PROGRESS' and p_task.claimed_at > now() - interval '30 seconds'
-        and exists (
+    select p_task.status = 'IN_PROGRESS' and exists (
             select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
+        and (p_task.claimed_at > now() - interval '30 seconds'
+            or devart_private.outage_deadline(p_task.id) is not null and not exists (
+                select from devart.model_calls c
+                where c.task_id = p_task.id and c.attempt = p_task.attempt
+                  and c.outcome = 'succeeded' and c.replay_of is null))
 $$;
 
 -- Updates the comment on the issue. It is public, so it has no costs and no errors.
@@ -58885,6 +59437,8 @@ declare
     v_is_declined constant boolean :=
         devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
     v_text constant text := case
+        when v_is_declined and devart_private.outage_deadline(p_task.id) is not null
+            then 'The model''s provider is unavailable. devart keeps trying for up to a day.'
         when v_is_declined then format('This issue is waiting for an agent that can work on it. '
             '`devart why %s` has the reason.', p_task.id)
         when p_task.status = 'TODO' and p_task.attempt = 0 then 'devart has queued this issue.'
@@ -58895,7 +59449,7 @@ declare
         when p_task.status = 'DONE' then 'The agent finished without a change.' || case
             when (select u.continues from devart_private.issue_turns u
                   where u.task_id = p_task.id) is null then ''
-            when devart_private.reply_in(p_task.result) is null
+            when not devart_private.has_only_replied(p_task)
                 then ' It dropped its earlier, unpublished change.'
             else ' Comment `/devart` to continue with its earlier, unpublished change.' end
         when p_task.status = 'FAILED'
@@ -58905,7 +59459,8 @@ declare
         when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
         when v_state = 'rejected' then 'The agent''s change was not approved.'
         else 'The work was cancelled.'
-    end || coalesce(' Pull request: #' || v_issue.pull_number, '');
+    end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
+        || coalesce(' Pull request: #' || v_issue.pull_number, '');
 begin
     update devart_private.issue_turns u set is_declined = v_is_declined
     where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
@@ -58941,19 +59496,6 @@ begin
 end
 $$;
 
--- Posts the comment in a turn's result, where its message was written.
-create or replace function devart_private.post_reply(p_task_id uuid, p_result jsonb)
-returns void language sql
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.message_about_issue('github.comment', i, jsonb_build_object(
-        'pull_number',
-            case when u.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
-        'kind', 'devart/reply/' || p_task_id, 'body', r.body))
-    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
-        devart_private.reply_in(p_result) r (body)
-    where u.task_id = p_task_id and r.body <> ''
-$$;
-
 -- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn.
 create or replace function devart_private.follow_issue_turn()
 returns trigger language plpgsql security definer
@@ -58979,6 +59521,9 @@ begin
         devart_private.concurrency_key_id(new.project_id, new.concurrency_key))
     where old.status in ('WAITING', 'AWAITING_APPROVAL')
       and new.status = any (devart_private.finished_statuses());
+    update devart_private.issue_turns u set outage_since = null
+    where u.task_id = new.id and u.outage_since is not null
+      and new.status not in ('TODO', 'SCHEDULED', 'IN_PROGRESS');
     perform devart_private.report_turn(new);
     perform devart_private.post_reply(new.id, new.result) where new.status = 'DONE';
     return null;
@@ -59009,6 +59554,61 @@ $$;
 create or replace trigger tasks_forget_issue_turns after delete on devart.tasks
     referencing old table as old_tasks
     for each statement execute function devart_private.forget_issue_turns();
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/issue_replies.sql ----
+
+begin;
+-- The agent's reply to the user who asked for a turn. It is posted only when the turn is DONE, so
+-- the reply of a proposal waits until that is published.
+
+create or replace function devart_private.reply_in(p_result jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select left(devart_private.decoded_result(p_result) #>> '{comment,body}', 60000)
+$$;
+
+-- The output file in which the runner stores a preset's last message.
+create or replace function devart_private.uploaded_reply(p_task_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(devart_private.as_text(string_agg(p.content, '' order by p.start)), 60000)
+    from devart_private.files f join devart_private.file_parts p on p.upload_id = f.upload_id
+    where f.task_id = p_task_id and f.kind = 'output' and f.is_complete
+      and f.name = 'proposal.reply'
+$$;
+
+-- The turn whose event on GitHub this one answers: itself, unless it only reworks a proposal.
+create or replace function devart_private.answered_turn(p_turn devart_private.issue_turns)
+returns devart_private.issue_turns language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select u.* from devart_private.issue_turns u
+    where u.issue_id = p_turn.issue_id and u.created_at <= p_turn.created_at
+      and u.subject is not null and u.kind not in ('revision', 'outdated')
+    order by u.created_at desc limit 1
+$$;
+
+-- Posts a finished turn's reply where the request was made.
+create or replace function devart_private.post_reply(p_task_id uuid, p_result jsonb)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.message_about_issue('github.comment', i, jsonb_build_object(
+        'pull_number',
+            case when a.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
+        'thread_id', a.thread_id, 'commit', coalesce(p.commit_id, u.commit_id),
+        'kind', 'devart/reply/' || p_task_id, 'body', r.body))
+    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    left join devart_private.proposals p on p.id = (devart_private.last_proposal(p_task_id)).id
+        and p.state = 'published' and p.commit_id = p_result ->> 'commit',
+        devart_private.answered_turn(u) a, lateral (select case
+            when p.id is null then coalesce(
+                devart_private.reply_in(p_result), devart_private.uploaded_reply(p_task_id))
+            -- A new pull request already shows its own text.
+            when not p.opens_pull_request or left(p.reply, 20000) <> p.body then p.reply
+        end) r (body)
+    where u.task_id = p_task_id and u.subject is not null and r.body ~ '[^[:space:]]'
+$$;
 reset role;
 commit;
 
@@ -59079,13 +59679,53 @@ create or replace function devart_private.outcome_of_turn(p_task devart.tasks)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select concat_ws(e'\n\n', case
+            when p.state = 'published' and p.commit_id = p.parent then 'Your title was published.'
             when p.state = 'published' then 'Your change was published as ' || p.commit_id || '.'
             when p_task.status = 'DONE' then 'You made no change.'
             when p.id is not null then concat('Your change was not published. ', p.error)
             else concat('The turn did not finish. ', left(p_task.last_error, 500)) end,
-        'Your reply was: ' || left(nullif(coalesce(p.body, p_task.result #>> '{}'), ''), 4000))
+        'Your reply was: ' || left(
+            nullif(coalesce(p.reply, p.body, p_task.result #>> '{}'), ''), 4000))
     from devart_private.last_proposal(p_task.id) l
     left join devart_private.proposals p on p.id = l.id
+$$;
+
+-- For the prompt and the comment on the issue. Null unless the turn leaves a conflict.
+create or replace function devart_private.why_not_merged(p_task_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select 'A user must resolve the conflicts with the base branch, because '
+        || u.merge_problem || '.'
+    from devart_private.issue_turns u where u.task_id = p_task_id
+$$;
+
+-- The proposal that a turn revises. Turns between them may have failed before they proposed.
+create or replace function devart_private.revised_proposal(p_task_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive earlier (task_id, proposal_id) as (
+        select p_task_id, null::uuid
+        union
+        select u.continues, (devart_private.last_proposal(u.continues)).id
+        from earlier e join devart_private.issue_turns u on u.task_id = e.task_id
+        where e.proposal_id is null
+    )
+    select e.proposal_id from earlier e where e.proposal_id is not null
+$$;
+
+-- The texts of the proposal that a turn continues, which an approver may have edited.
+create or replace function devart_private.continued_texts(p_turn devart_private.issue_turns)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(e'\n\n', '## The unpublished change that you continue',
+        'Its title is: ' || coalesce(p.pull_request_title, p.title),
+        e'Its commit message is:\n\n' || p.commit_message,
+        e'Its text is:\n\n' || nullif(p.body, ''),
+        'These ignored files were left out of it, and the checkout does not have them. Make those '
+            || 'that it needs again, and use `git add --force`: '
+            || nullif(left(array_to_string(p.left_out, ', '), 5000), ''))
+    from devart_private.proposals p
+    where p.id = (select devart_private.revised_proposal(p_turn.task_id))
 $$;
 
 -- The first turn has the issue, so it stays when a long conversation is shortened.
@@ -59098,7 +59738,8 @@ set search_path = pg_catalog, pg_temp as $$
         select row_number() over (order by u.created_at) as place,
             concat_ws(e'\n\n', t.description, '### Outcome', devart_private.outcome_of_turn(t))
                 as text
-        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+        from devart_private.issue_turns u join devart.tasks s on s.id = u.task_id,
+            devart_private.whole_turn(s) t
         where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
           and u.subject is not null
     ), sized as (
@@ -59110,26 +59751,56 @@ set search_path = pg_catalog, pg_temp as $$
             e'\n\n' order by s.place)
             || case when p_has_patch then ''
                 else e'\n\nThe checkout has only the changes that were published.' end
+            || coalesce(e'\n\n' || devart_private.continued_texts(p_turn), '')
             || e'\n\n## This turn',
-        p_task.description)
+        p_task.description, devart_private.why_not_merged(p_turn.task_id))
     from sized s
 $$;
 
+-- Whether a turn has failed, or was cancelled because its request for more budget was not granted.
+create or replace function devart_private.was_cut_short(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status = 'FAILED' or p_task.status = 'CANCELLED' and exists (
+        select from devart.approvals a
+        where a.subject = 'budget' and a.subject_id = p_task.id
+          and a.decision in ('reject', 'expire') and a.decided_at >= p_task.finished_at)
+$$;
+
+-- Whether a turn that is DONE without a proposal has left an earlier turn's change to the next one.
+-- After a merge, any edit is proposed, so the agent has only left the conflicts alone.
+create or replace function devart_private.has_only_replied(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.reply_in(p_task.result) is not null or u.merge_commit is not null
+    from devart_private.issue_turns u where u.task_id = p_task.id
+$$;
+
 -- The turn whose patch this one starts with: the last that made a change, if that change was sent
--- back or failed. A turn that only replied leaves it to the next one.
+-- back or cut short. A turn that only replied leaves it to the next one.
 create or replace function devart_private.turn_to_continue(p_turn devart_private.issue_turns)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.state in ('returned', 'outdated')
-        or t.status = 'FAILED' and p_turn.kind <> 'checks' then t.id end
+        or devart_private.was_cut_short(t) and p_turn.kind <> 'checks' then t.id end
     from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
       and u.subject is not null and (p.state <> 'withdrawn'
           or t.status = 'DONE'
-              and (devart_private.reply_in(t.result) is null or p_turn.kind = 'checks')
-          or t.status = 'FAILED' and devart_private.patch_of_turn(t.id) is not null)
+              and (not devart_private.has_only_replied(t) or p_turn.kind = 'checks')
+          or devart_private.was_cut_short(t) and devart_private.patch_of_turn(t.id) is not null)
     order by u.created_at desc limit 1
+$$;
+
+-- The commit that a turn's patch has merged, or null. An agent may ignore its checkout's merge.
+create or replace function devart_private.merge_in_patch(p_task_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p.id is null then u.merge_commit else p.merge_commit end
+    from devart_private.issue_turns u
+    left join devart_private.proposals p on p.id = (devart_private.last_proposal(p_task_id)).id
+    where u.task_id = p_task_id
 $$;
 
 -- Errors: those of lock_lease.
@@ -59161,32 +59832,40 @@ begin
           and o.buried_at is null and o.payload ->> 'id' = task_id::text
     ) then
         if not devart_private.message_about_issue(
-            'github.checkout', v_issue, jsonb_build_object('id', task_id)
+            'github.checkout', v_issue, jsonb_build_object('id', task_id, 'inherited_merge',
+                devart_private.merge_in_patch(devart_private.turn_to_continue(v_turn)))
         ) then
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
         end if;
     end if;
-    select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id)
+    select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id,
+        'merge_commit', devart_private.merge_in_patch(u.task_id))
     into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || jsonb_build_object(
         'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
+        'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
+        'accepts_verification', true,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),
-        'prompt', devart_private.prompt_of_turn(v_task, v_turn, v_patch is not null));
+        'prompt', devart_private.prompt_of_turn(
+            devart_private.whole_turn(v_task), v_turn, v_patch is not null));
 end
 $$;
 
 drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
+drop function if exists devart_private.set_turn_commit(
+    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb);
 
 -- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
 -- diff that approvers see is relative to it.
 create or replace function devart_private.set_turn_commit(
     task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
     is_closed boolean, base_commit text default null, environment jsonb default null,
-    submodules jsonb default null
+    submodules jsonb default null, merge_commit text default null, merge_problem text default null,
+    pull_request_title text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -59211,7 +59890,12 @@ begin
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
             base_commit = base_commit, environment = environment, submodules = submodules,
-            continues = devart_private.turn_to_continue(v_turn)
+            merge_commit = merge_commit, merge_problem = merge_problem,
+            pull_request_title = pull_request_title, continues = (
+                -- Without its merge, a patch would propose the base's changes as the agent's own.
+                select c from devart_private.turn_to_continue(v_turn) c,
+                    devart_private.merge_in_patch(c) m
+                where m is null or m = merge_commit)
         where u.task_id = task_id;
     end if;
 end
@@ -59350,6 +60034,439 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/github/issue_lists.sql ----
+
+begin;
+-- The issues of the current project, and their totals by repository.
+
+-- The cost of an issue's turns and their child tasks, as in task_costs, without forks and replays.
+create or replace function devart_private.cost_of_issue(p_issue_id uuid)
+returns numeric language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    with recursive work (id) as (
+        select u.task_id from devart_private.issue_turns u
+        where u.issue_id = p_issue_id and u.subject is not null
+        union
+        select t.id from work w join devart.tasks t on t.parent_task_id = w.id
+    )
+    select coalesce(sum(c.amount_usd), 0) from devart.charges c
+    where c.task_id = any (array(select w.id from work w))
+      and c.kind in ('settle', 'overage', 'adjustment')
+$$;
+
+create or replace function devart_private.state_of_issue(
+    p_pull_state text, p_status devart.task_status, p_proposal_state text
+)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_pull_state in ('merged', 'closed') then p_pull_state
+        when p_status = 'AWAITING_APPROVAL' then 'needs_approval'
+        when p_status in ('IN_PROGRESS', 'WAITING') then 'working'
+        when p_status <> all (devart_private.finished_statuses()) then 'queued'
+        when p_status = 'FAILED' then 'failed'
+        when p_pull_state = 'open' then 'in_review'
+        when p_status = 'DONE' then 'no_change'
+        when p_proposal_state = 'rejected' then 'rejected'
+        else 'cancelled' end
+$$;
+
+-- task_id is the current turn: the oldest unfinished one, or else the last.
+-- Errors: 22023 max_rows out of range.
+create or replace function devart.list_issues(
+    repository text default null, before uuid default null, max_rows int default 50
+)
+returns table (
+    id uuid, repository_name text, number int, title text, url text, state text, pull_number int,
+    pull_url text, task_id uuid, turns bigint, cost_usd numeric, created_at timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id constant uuid := devart.current_project();
+begin
+    perform devart_private.check_max_rows(max_rows);
+    return query
+    select i.id, i.name, i.number, i.title, i.url, devart_private.state_of_issue(
+            i.pull_state, c.status, (devart_private.last_proposal(c.id)).state),
+        i.pull_number, i.pull_url, c.id, c.turns, devart_private.cost_of_issue(i.id), c.first_at
+    from devart_private.issues i, lateral (
+        select t.id, t.status, count(*) over () as turns, min(u.created_at) over () as first_at
+        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+        where u.issue_id = i.id and u.subject is not null
+        order by case when t.status <> all (devart_private.finished_statuses())
+            then u.created_at end, u.created_at desc
+        limit 1) c
+    where i.project_id = v_project_id and devart_private.sees_project(v_project_id)
+      and (repository is null or lower(i.name) = lower(repository))
+      and (before is null or i.id < before)
+    order by i.id desc limit max_rows;
+end
+$$;
+
+-- The cost for each merge includes the work that was not merged, since that was paid for too.
+create or replace function devart.issue_totals()
+returns table (
+    repository text, issues bigint, pull_requests bigint, merged bigint, merged_share float8,
+    cost_usd numeric, cost_per_merge_usd numeric
+)
+language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select s.name, s.issues, s.pull_requests, s.merged, s.merged::float8 / s.issues, s.usd,
+        round(s.usd / nullif(s.merged, 0), 6)
+    from (
+        select i.name, count(*) as issues, count(i.pull_number) as pull_requests,
+            count(*) filter (where i.pull_state = 'merged') as merged,
+            sum(devart_private.cost_of_issue(i.id)) as usd
+        from devart_private.issues i
+        where i.project_id = (select devart.current_project())
+          and (select devart_private.sees_project(devart.current_project())) and exists (
+              select from devart_private.issue_turns u
+              where u.issue_id = i.id and u.subject is not null)
+        group by i.name) s
+    order by lower(s.name)
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/proposals/proposal_verification.sql ----
+
+begin;
+-- A runner's record of the commands that it ran on a proposed tree, and the status that follows.
+
+-- Errors: 22023.
+create or replace function devart_private.check_proposed_json(
+    p_field text, p_value jsonb, p_schema jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_value, p_field, 1 << 20);
+    perform devart_private.refuse_argument(p_field || (m ->> 'path'), m ->> 'problem')
+    from devart_private.misfit(p_schema, p_value) m where m is not null;
+end
+$$;
+
+-- Returns the record to store, without its null fields. Errors: 22023, 42501 a task token.
+create or replace function devart_private.checked_verification(p_record jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_runs constant jsonb := '{"type": "array", "items": {
+        "type": "object", "required": ["stage", "name", "command", "seconds"],
+        "additionalProperties": false, "properties": {
+            "stage": {"enum": ["setup", "services", "verify"]},
+            "name": {"type": "string"}, "command": {"type": "string"},
+            "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
+            "problem": {"type": "string"},
+            "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
+            "output": {"type": "string", "maxLength": 16384}}}}';
+    v_schema jsonb := '{"type": "object", "required": ["tree", "commands"],
+        "additionalProperties": false, "properties": {
+            "tree": {"type": "string", "pattern": "^[0-9a-f]{40}$"},
+            "repairs": {"type": "integer", "minimum": 0, "maximum": 1000},
+            "repaired_paths": {"type": "array", "maxItems": 500, "items": {"type": "string"}}}}';
+begin
+    if coalesce(p_record, 'null') = 'null' then
+        return null;
+    elsif devart.my_task_id() is not null then
+        perform devart_private.refuse_argument(
+            'verification', 'needs the agent''s key instead of a task token', '42501');
+    end if;
+    v_schema['properties']['commands'] := v_runs;
+    v_schema['properties']['parent_commands'] := v_runs;
+    p_record := jsonb_strip_nulls(p_record);
+    perform devart_private.check_proposed_json('verification', p_record, v_schema)
+    where p_record <> '{"skipped": "no_sandbox"}';
+    return p_record;
+end
+$$;
+
+-- The [stage, name, command] of each run in a list, or of each that did not pass.
+create or replace function devart_private.commands_among(p_runs jsonb, p_only_failed boolean)
+returns jsonb[] language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select jsonb_build_array(r.run -> 'stage', r.run -> 'name', r.run -> 'command')
+        from jsonb_array_elements(p_runs) with ordinality r (run, place)
+        where not p_only_failed or r.run -> 'exit_code' is distinct from '0' or r.run ? 'problem'
+        order by r.place)
+$$;
+
+-- The same for the scripts of .github/devart.yml. It is empty if the file has no verify.
+create or replace function devart_private.commands_to_verify(p_task_id uuid)
+returns jsonb[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select c.command from devart_private.issue_turns u, lateral (
+            select jsonb_build_array(s.key, s.key, u.environment -> s.key), s.place
+            from (values ('setup', -1), ('services', 0)) s (key, place)
+            where u.environment ->> s.key is not null
+            union all
+            select jsonb_build_array('verify', v.entry -> 'name', v.entry -> 'command'), v.place
+            from jsonb_path_query(u.environment, '$.verify[*]') with ordinality v (entry, place)
+        ) c (command, place)
+        where u.task_id = p_task_id and u.environment #> '{verify,0}' is not null order by c.place)
+$$;
+
+-- Why a proposal's record does not count, or null if it does.
+create or replace function devart_private.why_not_verified(p_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when s.stored = '{}' then 'The default branch has no verify in .github/devart.yml.'
+        when p.verification is null and p.files = '[]' and p.merge_commit is null
+            then 'Only the title changes.'
+        when p.verification is null
+            then 'The change comes from an SDK or an older runner, which do not run verify.'
+        when p.verification ? 'skipped' then 'The runner has no --sandbox.'
+        when p.verification ->> 'tree' <> p.tree then 'The commands ran on another tree.'
+        -- The bridge stores the diff only after it has derived the same tree from the files.
+        when p.diff is null then 'The bridge has not confirmed the proposed tree.'
+        when r.ran <> e.expected[:cardinality(r.ran)]
+            then 'The commands that ran differ from those in .github/devart.yml.'
+        when r.ran <> e.expected
+            and devart_private.commands_among(p.verification -> 'commands', true) = '{}'
+            then 'Not all commands in .github/devart.yml ran.' end
+    from devart_private.proposals p, devart_private.commands_to_verify(p.task_id) s (stored),
+        devart_private.commands_among(p.verification -> 'commands', false) r (ran),
+        lateral (
+            select case when r.ran[1] = '["setup", "--setup", ""]' and s.stored[1] ->> 0 <> 'setup'
+                then r.ran[:1] end || s.stored) e (expected)
+    where p.id = p_id
+$$;
+
+create or replace function devart_private.verification_runs(p_runs jsonb, p_has_output boolean)
+returns jsonb language sql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_agg(r.run || jsonb_build_object(
+        'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
+        'output', case when p_has_output then coalesce(r.run ->> 'output', '') end
+    ) order by r.place), '[]')
+    from jsonb_array_elements(p_runs) with ordinality r (run, place)
+$$;
+
+-- It omits a record that does not count, whose commands could be taken for a pass.
+create or replace function devart_private.verification_of(
+    p_id uuid, p_has_output boolean default false
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'status', case when w.reason is not null then 'not_verified'
+            when f.failed = '{}' then 'passed' else 'failed' end,
+        'reason', w.reason, 'tree', v.record -> 'tree',
+        'agent', (select a.name from devart.agents a where a.id = p.agent_id and w.reason is null),
+        'commands',
+            devart_private.verification_runs(coalesce(v.record -> 'commands', '[]'), p_has_output),
+        'parent_commands',
+            devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
+        'also_fails_without_change', f.failed <> '{}'
+            and f.failed <@ devart_private.commands_among(v.record -> 'parent_commands', true),
+        'repairs', coalesce((v.record -> 'repairs')::int, 0),
+        'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
+    from devart_private.proposals p, devart_private.why_not_verified(p.id) w (reason),
+        lateral (select case when w.reason is null then p.verification end) v (record),
+        devart_private.commands_among(v.record -> 'commands', true) f (failed)
+    where p.id = p_id
+$$;
+
+-- The result of verification_of in one line, for chat. It has no text that the agent wrote.
+create or replace function devart_private.verification_in_words(p_verification jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
+        'Verification ', p_verification ->> 'status', ': ',
+        left(string_agg(c ->> 1, ', '), 300), '.',
+        case when (p_verification -> 'also_fails_without_change')::boolean
+            then ' It also fails without this change.' end,
+        ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.'))
+    from unnest(devart_private.commands_among(
+        jsonb_strip_nulls(p_verification -> 'commands'), p_verification ->> 'status' = 'failed')) c
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/proposals/proposal_texts.sql ----
+
+begin;
+-- The texts that are published with a change: its titles, commit message, summary and reply.
+
+-- Errors: 22023.
+create or replace function devart_private.check_proposed_texts(
+    p_title text, p_pull_request_title text, p_commit_message text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_argument(t.field, 'must be one line of 1 to 200 characters')
+    from (values ('title', p_title), ('pull_request_title', p_pull_request_title)) t (field, text)
+    where t.text ~ '[[:cntrl:]]|^ *$' or char_length(t.text) > 200;
+    perform devart_private.refuse_argument('commit_message', 'must have 1 to 5000 characters')
+    where p_commit_message !~ '[^[:space:]]' or char_length(p_commit_message) > 5000;
+end
+$$;
+
+drop function if exists devart_private.text_of_proposal;
+
+-- Completes the texts that an agent gave, from the proposal that it revises or with defaults.
+create or replace function devart_private.with_all_texts(
+    p_new devart_private.proposals, p_replaces_body boolean
+)
+returns devart_private.proposals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_comment constant text := devart_private.reply_in(to_jsonb(p_new.body));
+    v_text constant text := coalesce(regexp_replace(
+        p_new.body, '(```[a-z]*[[:space:]]*)?[{][[:space:]]*"comment".*$', '') || v_comment,
+        p_new.body, '');
+    v_old record;
+begin
+    select p.tree, p.title, p.body, p.commit_message, p.pull_request_title, p.created_at,
+        case when not p.opens_pull_request or p.reply <> p.body then p.reply end as reply
+    into v_old
+    from devart_private.proposals p
+    where p.id = (select devart_private.revised_proposal(p_new.task_id));
+    select coalesce(p_new.title, v_old.title, case
+        when i.pull_number is null then left(i.title, 200)
+        when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
+    into p_new.title
+    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    where u.task_id = p_new.task_id;
+    -- The old message would override a new title.
+    p_new.commit_message := coalesce(
+        p_new.commit_message, case when p_new.title = v_old.title then v_old.commit_message end);
+    p_new.pull_request_title := coalesce(p_new.pull_request_title, v_old.pull_request_title);
+    p_new.reply := left(
+        coalesce(devart_private.reply_in(to_jsonb(p_new.reply)), p_new.reply, v_comment), 20000);
+    p_new.reply := case when p_new.reply ~ '[^[:space:]]' then p_new.reply end;
+    -- The earlier reply stays with its summary, unless an approver may have objected to it.
+    if p_replaces_body is not true and v_old.reply is not null and not exists (
+        select from devart_private.issue_turns u
+        where u.issue_id = (devart_private.issue_of_task(p_new.task_id)).id
+          and u.kind = 'revision' and u.created_at > v_old.created_at
+    ) then
+        p_new.reply := left(
+            concat_ws(e'\n\n---\n\n', v_old.reply, nullif(p_new.reply, v_old.reply)), 20000);
+    end if;
+    p_new.body := left(case when p_replaces_body then v_text
+        when v_old.tree = p_new.tree or v_old.body = v_text then v_old.body
+        else concat_ws(e'\n\n---\n\n', nullif(v_old.body, ''), nullif(v_text, '')) end, 20000);
+    return p_new;
+end
+$$;
+
+-- Covers everything of the proposal that is published.
+create or replace function devart_private.digest_of_proposal(p_it devart_private.proposals)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select encode(sha256(sha256(p_it.blobs) || convert_to(jsonb_build_array(
+        p_it.parent, p_it.merge_commit, p_it.tree, p_it.files, p_it.title, p_it.body,
+        p_it.commit_message, p_it.pull_request_title, p_it.reply)::text, 'UTF8')), 'hex')
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/proposals/proposal_edits.sql ----
+
+begin;
+-- An approver's edit of a pending proposal's texts. It replaces the approval request, so that no
+-- vote counts for a text that its voter has not seen.
+
+-- A null leaves its text unchanged. The reply may be a copy of the body, and the commit's subject a
+-- copy of the title. Such a copy follows the edit, or else the removed words would be published.
+create or replace function devart_private.with_edited_texts(
+    p_old devart_private.proposals, p_title text, p_body text, p_reply text, p_commit_message text
+)
+returns devart_private.proposals language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_new devart_private.proposals := p_old;
+begin
+    if p_old.pull_request_title is null then
+        v_new.title := coalesce(p_title, p_old.title);
+    else
+        v_new.pull_request_title := coalesce(p_title, p_old.pull_request_title);
+    end if;
+    v_new.commit_message := coalesce(p_commit_message, p_old.commit_message);
+    if split_part(v_new.commit_message, e'\n', 1) = p_old.title then
+        v_new.commit_message :=
+            v_new.title || substr(v_new.commit_message, char_length(p_old.title) + 1);
+    end if;
+    v_new.body := coalesce(p_body, p_old.body);
+    v_new.reply := coalesce(p_reply, p_old.reply);
+    v_new.reply := case when v_new.reply = p_old.body and v_new.reply = p_old.reply then v_new.body
+        else v_new.reply end;
+    v_new.reply := case when v_new.reply ~ '[^[:space:]]' then v_new.reply end;
+    return v_new;
+end
+$$;
+
+-- Errors: those of lock_pending_approval and check_voter.
+create or replace function devart_private.store_proposal_edit(p_new devart_private.proposals)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- Every edit ends the approval, so this also proves that p_new is based on the current texts.
+    v_approval constant devart.approvals := devart_private.lock_pending_approval(p_new.approval_id);
+    v_digest constant text := devart_private.digest_of_proposal(p_new);
+begin
+    perform devart_private.check_voter(v_approval, 'approve');
+    update devart_private.proposals p
+    set title = p_new.title, pull_request_title = p_new.pull_request_title, body = p_new.body,
+        reply = p_new.reply, commit_message = p_new.commit_message, digest = v_digest,
+        edited_by = coalesce(devart.my_user_id(), '00000000-0000-0000-0000-000000000000')
+    where p.id = p_new.id;
+    update devart.approvals a set status = 'EXPIRED', decided_at = now() where a.id = v_approval.id;
+    -- The log is permanent, so it gets no texts.
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
+    select devart_private.actor(), 'update', 'proposals', p_new.id,
+        e || jsonb_build_object('digest', p_new.digest),
+        e || jsonb_build_object('digest', v_digest), v_approval.project_id
+    from devart_private.issue_of_task(p_new.task_id) i,
+        jsonb_build_object('name', i.name || '#' || i.number, 'task_id', p_new.task_id) e;
+    perform devart_private.decide_proposal(p_new.id, null);
+end
+$$;
+
+-- Errors: P0002, 22023 a text, 42501 the caller may not approve it, 55000 the digest is stale or
+-- the proposal is not pending.
+create or replace function devart.edit_proposal(
+    id uuid, digest text, title text default null, body text default null, reply text default null,
+    commit_message text default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_old devart_private.proposals;
+    v_new devart_private.proposals;
+begin
+    perform devart_private.require_supervisor('people');
+    perform devart_private.task_of_visible_proposal(id);
+    perform devart_private.check_proposed_texts(title, null, commit_message);
+    perform devart_private.refuse_argument(t.field, 'must have at most 20000 characters')
+    from (values ('body', body), ('reply', reply)) t (field, text)
+    where char_length(t.text) > 20000;
+    select p.* into v_old from devart_private.proposals p where p.id = id;
+    v_new := devart_private.with_edited_texts(v_old, title, body, reply, commit_message);
+    if digest is distinct from v_old.digest then
+        perform devart_private.refuse_argument(
+            'digest', 'The proposal has changed. Read it again before you edit it.', '55000');
+    elsif v_new is distinct from v_old then
+        perform devart_private.refuse_argument(
+            'id', 'Only a proposal that is waiting for approval can be edited.', '55000')
+        where v_old.state <> 'pending';
+        perform devart_private.store_proposal_edit(v_new);
+    end if;
+    return devart.proposal(id);
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/proposals/proposal_intake.sql ----
 
 begin;
@@ -59374,19 +60491,13 @@ create or replace function devart_private.check_proposed_files(p_files jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_schema constant jsonb := '{"type": "array", "minItems": 1, "items": {
+    v_schema constant jsonb := '{"type": "array", "items": {
         "type": "object", "required": ["path"], "additionalProperties": false, "properties": {
             "path": {"type": "string", "minLength": 1, "maxLength": 4096},
             "mode": {"enum": ["100644", "100755", "120000", "160000", null]},
             "blob": {"type": ["string", "null"], "pattern": "^[0-9a-f]{40}$"}}}}';
-    v_misfit jsonb;
 begin
-    perform devart_private.check_json(p_files, 'files', 1 << 20);
-    v_misfit := devart_private.misfit(v_schema, coalesce(p_files, '[]'));
-    if v_misfit is not null then
-        perform devart_private.refuse_argument(
-            'files' || (v_misfit ->> 'path'), v_misfit ->> 'problem');
-    end if;
+    perform devart_private.check_proposed_json('files', coalesce(p_files, 'null'), v_schema);
     perform devart_private.refuse_argument(
         'files', 'must list each path once, with both a mode and a blob or with neither')
     from jsonb_array_elements(p_files) f
@@ -59417,15 +60528,22 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
--- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue.
+drop function if exists devart.propose_change(uuid, uuid, text, text, jsonb, text, text),
+    devart_private.store_proposal(uuid, uuid, text, text, jsonb, text, text);
+
+-- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue, 42501 a
+-- verification from a task token.
 create or replace function devart.propose_change(
     task_id uuid, lease_token uuid, parent text, tree text, files jsonb, title text default null,
-    body text default null
+    body text default null, verification jsonb default null, left_out text[] default null,
+    commit_message text default null, pull_request_title text default null,
+    replaces_body boolean default false, reply text default null, merge_commit text default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
+    v_new devart_private.proposals;
     v_id uuid := (
         select p.id from devart_private.proposals p
         where p.task_id = task_id and p.lease_digest = sha256(uuid_send(lease_token))
@@ -59433,8 +60551,15 @@ declare
 begin
     if v_id is null then
         perform devart_private.lock_lease(task_id, lease_token);
-        v_id := devart_private.store_proposal(
-            task_id, lease_token, parent, tree, files, title, left(coalesce(body, ''), 20000));
+        select task_id, parent, merge_commit, tree, files, title, pull_request_title,
+            commit_message, left(body, 100000), left(reply, 100000), array(select unnest(left_out))
+        into v_new.task_id, v_new.parent, v_new.merge_commit, v_new.tree, v_new.files, v_new.title,
+            v_new.pull_request_title, v_new.commit_message, v_new.body, v_new.reply, v_new.left_out;
+        v_new.verification := devart_private.checked_verification(verification);
+        perform devart_private.check_proposed_texts(title, pull_request_title, commit_message);
+        v_new := devart_private.with_all_texts(v_new, replaces_body);
+        perform devart_private.check_proposed_change(v_new);
+        v_id := devart_private.store_proposal(v_new, lease_token);
     end if;
     return (
         select jsonb_build_object('id', p.id, 'state', p.state, 'error', p.error)
@@ -59442,83 +60567,86 @@ begin
 end
 $$;
 
--- The text for the whole change: that of the continued proposal, and then the agent's new text,
--- with its reply as plain text.
-create or replace function devart_private.text_of_proposal(
-    p_turn devart_private.issue_turns, p_tree text, p_body text
-)
-returns text language sql stable
+-- Errors: 22023, 55000.
+create or replace function devart_private.check_proposed_change(p_new devart_private.proposals)
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select left(concat_ws(e'\n\n---\n\n', nullif(p.body, ''),
-        case when p.tree is distinct from p_tree then nullif(nullif(n.text, p.body), '') end
-    ), 20000)
-    from devart_private.last_proposal(p_turn.continues) l
-    left join devart_private.proposals p on p.id = l.id,
-        coalesce(regexp_replace(p_body, '(```[a-z]*[[:space:]]*)?[{][[:space:]]*"comment".*$', '')
-            || (devart_private.final_json_object(p_body) #>> '{comment,body}'), p_body) n (text)
+declare
+    v_turn constant devart_private.issue_turns :=
+        (select u from devart_private.issue_turns u where u.task_id = p_new.task_id);
+begin
+    if v_turn.subject is null then
+        perform devart_private.refuse_argument('task_id',
+            'Only a turn that a work rule started can propose a change.', '55000');
+    elsif (p_new.parent = v_turn.commit_id) is not true then
+        perform devart_private.refuse_argument('parent', 'must be the commit of the checkout');
+    elsif nullif(p_new.merge_commit, v_turn.merge_commit) is not null then
+        perform devart_private.refuse_argument('merge_commit', 'must be that of the checkout');
+    elsif coalesce(p_new.tree, '') !~ '^[0-9a-f]{40}$' then
+        perform devart_private.refuse_argument('tree', 'must be the id of a git tree');
+    elsif p_new.files = '[]' and p_new.merge_commit is null and (p_new.pull_request_title is null
+        or (devart_private.issue_of_task(p_new.task_id)).pull_state is distinct from 'open'
+    ) then
+        perform devart_private.refuse_argument('files',
+            'must not be empty, except for a merge or a new title of an open pull request');
+    end if;
+    perform devart_private.check_proposed_files(p_new.files);
+    perform devart_private.check_proposed_json('left_out', to_jsonb(p_new.left_out),
+        '{"maxItems": 100, "items": {"type": "string", "maxLength": 4096}}');
+end
+$$;
+
+-- Deletes the task's output file proposal.blobs, and returns its content. Null if there is none.
+create or replace function devart_private.take_proposed_blobs(p_task_id uuid)
+returns bytea language sql
+set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.files f
+    where f.task_id = p_task_id and f.kind = 'output' and f.is_complete
+      and f.name = 'proposal.blobs'
+    returning (
+        select coalesce(string_agg(p.content, '' order by p.start), '')
+        from devart_private.file_parts p where p.upload_id = f.upload_id)
 $$;
 
 create or replace function devart_private.store_proposal(
-    p_task_id uuid, p_lease_token uuid, p_parent text, p_tree text, p_files jsonb, p_title text,
-    p_body text
+    p_new devart_private.proposals, p_lease_token uuid
 )
 returns uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task_id);
-    v_turn constant devart_private.issue_turns :=
-        (select u from devart_private.issue_turns u where u.task_id = p_task_id);
-    v_upload devart_private.files;
-    v_blobs bytea;
     v_id uuid;
     v_objection text;
 begin
-    select f.* into v_upload from devart_private.files f
-    where f.task_id = p_task_id and f.kind = 'output' and f.is_complete
-      and f.name = 'proposal.blobs';
-    if v_turn.subject is null then
-        perform devart_private.refuse_argument('task_id',
-            'Only a turn that a work rule started can propose a change.', '55000');
-    elsif (p_parent = v_turn.commit_id) is not true then
-        perform devart_private.refuse_argument('parent', 'must be the commit of the checkout');
-    elsif coalesce(p_tree, '') !~ '^[0-9a-f]{40}$' then
-        perform devart_private.refuse_argument('tree', 'must be the id of a git tree');
-    elsif p_title ~ '[[:cntrl:]]|^ *$' or char_length(p_title) > 200 then
-        perform devart_private.refuse_argument('title', 'must be one line of 1 to 200 characters');
-    elsif v_upload.upload_id is null then
+    p_new.blobs := devart_private.take_proposed_blobs(p_new.task_id);
+    if p_new.files = '[]' then
+        p_new.blobs := '';
+    elsif p_new.blobs is null then
         perform devart_private.refuse_argument(
             'files', 'Upload the output file proposal.blobs first.');
     end if;
-    perform devart_private.check_proposed_files(p_files);
-    select coalesce(string_agg(p.content, '' order by p.start), '') into v_blobs
-    from devart_private.file_parts p where p.upload_id = v_upload.upload_id;
-    delete from devart_private.files f where f.upload_id = v_upload.upload_id;
-    p_title := coalesce(p_title, case
-        when v_issue.pull_number is null then left(v_issue.title, 200)
-        when v_turn.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end);
-    perform devart_private.post_reply(p_task_id, to_jsonb(p_body));
-    p_body := devart_private.text_of_proposal(v_turn, p_tree, p_body);
     insert into devart_private.proposals as p (
-        task_id, agent_id, lease_digest, parent, tree, files, blobs, title, body, digest,
+        task_id, agent_id, lease_digest, parent, merge_commit, tree, files, blobs, title,
+        pull_request_title, commit_message, body, reply, verification, left_out, digest,
         opens_pull_request, patch_file_id)
-    select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_parent, p_tree, p_files, v_blobs,
-        p_title, p_body, encode(sha256(sha256(v_blobs) || convert_to(jsonb_build_array(
-            p_parent, p_tree, p_files, p_title, p_body)::text, 'UTF8')), 'hex'),
-        v_issue.pull_number is null, devart_private.patch_of_turn(t.id)
-    from devart.tasks t where t.id = p_task_id
+    select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_new.parent, p_new.merge_commit,
+        p_new.tree, p_new.files, p_new.blobs, p_new.title, p_new.pull_request_title,
+        p_new.commit_message, p_new.body, p_new.reply, p_new.verification, p_new.left_out,
+        devart_private.digest_of_proposal(p_new),
+        (devart_private.issue_of_task(t.id)).pull_number is null, devart_private.patch_of_turn(t.id)
+    from devart.tasks t where t.id = p_new.task_id
     returning p.id into v_id;
-    v_objection := devart_private.objection_to_files(p_files, v_upload.size);
+    v_objection := devart_private.objection_to_files(p_new.files, octet_length(p_new.blobs));
     if v_objection is not null then
         perform devart_private.end_proposal(
             v_id, 'refused', 'The change was refused. ' || v_objection);
         return v_id;
     end if;
-    perform devart_private.withdraw_tool_request(p_task_id, null);
+    perform devart_private.withdraw_tool_request(p_new.task_id, null);
     -- The wait outlasts the retries of the bridge's messages.
     perform devart_private.begin_wait(
-        p_task_id, p_lease_token, 'time', null, now() + interval '31 days');
-    update devart.task_waits w set proposal_id = v_id where w.task_id = p_task_id;
-    perform devart_private.send_proposal('github.inspect', v_id, p_task_id);
+        p_new.task_id, p_lease_token, 'time', null, now() + interval '31 days');
+    update devart.task_waits w set proposal_id = v_id where w.task_id = p_new.task_id;
+    perform devart_private.send_proposal('github.inspect', v_id, p_new.task_id);
     return v_id;
 end
 $$;
@@ -59556,7 +60684,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_call devart.tool_calls;
 begin
-    select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id, p.arguments::text
+    select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id,
+        (p.arguments || jsonb_build_object('digest', p.digest,
+            'verified', devart_private.verification_of(p.id) ->> 'status' = 'passed'))::text
     into v_call.task_id, v_call.agent_id, v_call.attempt, v_call.retry_count, v_call.project_id,
         v_call.arguments
     from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = p_id;
@@ -59567,6 +60697,36 @@ begin
     v_call.digest := devart_private.tool_digest(v_call);
     return v_call;
 end
+$$;
+
+-- Whether a user must approve it, whatever the policies say. An edit alone never publishes.
+create or replace function devart_private.proposal_needs_approval(p_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (devart_private.rule_of_issue(i)).needs_approval is not false
+        or p.edited_by is not null
+        or devart_private.commands_to_verify(p.task_id) <> '{}'
+            and devart_private.verification_of(p.id) ->> 'status' <> 'passed'
+        or devart_private.restored_at(p.task_id) is not null
+        or devart_private.ends_in_doubt(p.task_id)
+    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i where p.id = p_id
+$$;
+
+-- What the inbox's rows and chat messages show. Every member of the project can read it.
+create or replace function devart_private.proposal_in_short(p_id uuid)
+returns jsonb language sql
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
+        'verification_text', devart_private.verification_in_words(v),
+        'files', jsonb_array_length(p.diff),
+        'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
+        'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
+        -- The caller may be the bridge, which sees no costs.
+        'cost_usd', devart_private.as_devart(
+            'select to_jsonb(c.total_usd) from devart.task_costs(($1 ->> 0)::uuid) c',
+            jsonb_build_array(p.task_id)))
+    from devart_private.proposals p, devart_private.verification_of(p.id) v where p.id = p_id
 $$;
 
 -- p_kind is approval or policies, as for tool_approval_request.
@@ -59590,10 +60750,9 @@ begin
             case when devart_private.ends_in_doubt(p_call.task_id)
                 then ' The agent did not make a tool call that it had asked about.' end),
         v_request.quorum, p_call.agent_id,
-        v_request.detail || jsonb_build_object('proposal_id', p_id),
-        now() + make_interval(secs => greatest(
-            devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8),
-        'external')
+        v_request.detail || jsonb_build_object(
+            'proposal_id', p_id, 'proposal', devart_private.proposal_in_short(p_id)),
+        now() + devart_private.proposal_lifetime(), 'external')
     returning a.* into v_request;
     p_call.approval_id := v_request.id;
     perform devart_private.record_tool_call(p_call, 'waiting', 'waiting');
@@ -59603,8 +60762,8 @@ begin
 end
 $$;
 
--- Runs when the diff is known, and again with its approval, since policies and their counts may
--- have changed. The caller has locked the task.
+-- Runs when the diff is known, after an edit, and again with its approval, since policies and their
+-- counts may have changed. The caller has locked the task.
 create or replace function devart_private.decide_proposal(p_id uuid, p_approval devart.approvals)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -59622,10 +60781,8 @@ declare
             'grant', devart_private.answer_facts(null, null),
             'call', jsonb_build_object(
                 'needs_confirmation', false, 'runs_each_attempt', false,
-                'has_task', true, 'is_once', true, 'is_under_policy', true, 'needs_approval',
-                (devart_private.rule_of_issue(v_issue)).needs_approval is not false
-                    or devart_private.restored_at(v_call.task_id) is not null
-                    or devart_private.ends_in_doubt(v_call.task_id)),
+                'has_task', true, 'is_once', true, 'is_under_policy', true,
+                'needs_approval', devart_private.proposal_needs_approval(p_id)),
             'approval', v_answer, 'policies', jsonb_build_object(
                 'answer', v_answer, 'cannot_wait', false, 'is_premature', false),
             'objections', devart_private.objections_among(v_verdicts)))));
@@ -59689,7 +60846,7 @@ begin
     elsif p_approval.decision = 'revise' then
         perform devart_private.return_to_new_turn(
             v_id, 'revision', 'The approver requested changes.',
-            concat(e'The approver requested changes:\n\n', p_approval.note));
+            concat(e'The approver requested changes:\n\n', devart_private.whole_note(p_approval)));
     elsif p_approval.decision = 'expire' then
         perform devart_private.end_proposal(
             v_id, 'refused', 'The approval request expired. Retry the task to ask again.');
@@ -59718,6 +60875,19 @@ begin
 end
 $$;
 
+-- What a pull request may say about a verification: the names of its commands, but no output.
+-- Null if the proposal is not verified.
+create or replace function devart_private.public_verification(p_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('has_passed', v ->> 'status' = 'passed',
+        'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
+            && @.exit_code == 0 && @.problem == null).name'),
+        'failed', jsonb_path_query_array(
+            v, '$.commands[*] ? (!(@.exit_code == 0) || @.problem != null).name'))
+    from devart_private.verification_of(p_id) v where v ->> 'status' in ('passed', 'failed')
+$$;
+
 -- Returns no row if there is nothing to do. A withdrawn proposal with a commit may be on GitHub.
 -- Errors: 55000 the work is stopped.
 create or replace function devart_private.proposal_for_bridge(id uuid)
@@ -59732,7 +60902,13 @@ begin
             'state', p.state, 'parent', p.parent, 'tree', p.tree, 'files', p.files,
             'title', p.title, 'body', p.body, 'branch', i.branch, 'base_ref', u.base_ref,
             'is_on_branch', u.is_on_branch, 'pull_number', i.pull_number,
-            'issue_number', i.number, 'commit', p.commit_id),
+            'issue_number', i.number, 'commit', p.commit_id, 'commit_message', p.commit_message,
+            'pull_request_title', p.pull_request_title, 'merge_commit', p.merge_commit,
+            'verification', devart_private.public_verification(p.id),
+            'is_ready', (devart_private.rule_of_issue(i)).ready is true, 'reviewer', (
+                select f.sender from devart_private.issue_turns f
+                where f.issue_id = i.id and f.is_on_issue and f.subject is not null
+                order by f.created_at limit 1)),
         coalesce(p.blobs, '')
     from devart_private.proposals p
     join devart_private.issue_turns u on u.task_id = p.task_id
@@ -59742,8 +60918,12 @@ begin
 end
 $$;
 
--- files is the diff against GitHub's parent, as devart.proposal returns it.
-create or replace function devart_private.store_proposal_diff(id uuid, files jsonb)
+drop function if exists devart_private.store_proposal_diff(uuid, jsonb);
+
+-- files is the diff against GitHub's parent or the merged commit, as devart.proposal returns it.
+create or replace function devart_private.store_proposal_diff(
+    id uuid, files jsonb, dropped_paths text[] default '{}'
+)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -59751,11 +60931,11 @@ begin
     if devart_private.lock_proposal(id) is distinct from 'inspecting' then
         return;
     end if;
-    update devart_private.proposals p set diff = files, arguments = (
+    update devart_private.proposals p set diff = files, dropped_paths = dropped_paths, arguments = (
         select jsonb_build_object(
             'repository', i.name, 'branch', i.branch,
             'paths', jsonb_path_query_array(p.files, '$[*].path'),
-            'added_lines', l.added, 'deleted_lines', l.deleted,
+            'added_lines', coalesce(l.added, 0), 'deleted_lines', coalesce(l.deleted, 0),
             'opens_pull_request', p.opens_pull_request, 'digest', p.digest)
         from devart_private.issue_of_task(p.task_id) i, (
             select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
@@ -59838,9 +61018,13 @@ begin
         perform devart_private.end_proposal(
             id, 'withdrawn', 'The issue or its pull request is closed.', is_pushed);
     elsif outcome is distinct from 'outdated' then
-        perform devart_private.end_proposal(id, 'refused', concat(case when is_pushed
-            then 'The commit was pushed, but it has no pull request. Retry the task to open one: '
-            else 'The change was refused: ' end, problem), is_pushed);
+        perform devart_private.end_proposal(id, 'refused', concat(case
+            when is_pushed is not true then 'The change was refused: '
+            when p.opens_pull_request then
+                'The commit was pushed, but it has no pull request. Retry the task to open one: '
+            else 'The commit was pushed, but its pull request was not updated: ' end, problem),
+            is_pushed)
+        from devart_private.proposals p where p.id = id;
     elsif exists (
         select from devart_private.proposals p
         join devart_private.issue_turns u on u.task_id = p.task_id
@@ -59893,6 +61077,32 @@ begin
 end
 $$;
 
+-- Errors: P0002.
+create or replace function devart_private.task_of_visible_proposal(p_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = p_id);
+begin
+    if v_id is null or not devart_private.may_see_task(v_id) then
+        perform devart_private.refuse_argument(
+            'id', format('No proposal has the id %s.', p_id), 'P0002');
+    end if;
+    return v_id;
+end
+$$;
+
+-- The paths in which a turn's files differ from the proposal that it revises. Null without one.
+create or replace function devart_private.paths_changed_since(p_task_id uuid, p_files jsonb)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select distinct f.path
+        from jsonb_to_recordset(p.files || p_files) f (path text, mode text, blob text)
+        group by f.path, f.mode, f.blob having count(*) = 1 order by f.path)
+    from devart_private.proposals p where p.id = (select devart_private.revised_proposal(p_task_id))
+$$;
+
 -- A change is as private as a task's files, except that those who can approve it can read it.
 -- Errors: P0002, 42501.
 create or replace function devart.proposal(id uuid)
@@ -59900,19 +61110,16 @@ returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = id);
+    v_task_id constant uuid := devart_private.task_of_visible_proposal(id);
     v_issue constant devart_private.issues := devart_private.issue_of_task(v_task_id);
 begin
-    if v_task_id is null or not devart_private.may_see_task(v_task_id) then
-        perform devart_private.refuse_argument(
-            'id', format('No proposal has the id %s.', id), 'P0002');
-    elsif devart_private.is_api_caller() and not devart.may_write('people') then
+    if devart_private.is_api_caller() and not devart.may_write('people') then
         perform devart.check_content_access(v_task_id);
     end if;
     return (
         select jsonb_build_object(
             'id', p.id, 'task_id', t.id, 'state', p.state, 'error', p.error, 'title', p.title,
-            'body', p.body, 'message', t.description, 'issue_text', (
+            'body', p.body, 'message', (devart_private.whole_turn(t)).description, 'issue_text', (
                 select f.description
                 from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
@@ -59922,6 +61129,11 @@ begin
             'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
             'cost_usd', coalesce((select c.total_usd from devart.task_costs(t.id) c), 0),
             'patch_file_id', p.patch_file_id, 'created_at', p.created_at,
+            'verification', devart_private.verification_of(p.id, devart.reads_prompts()),
+            'left_out', p.left_out, 'commit_message', p.commit_message, 'reply', p.reply,
+            'pull_request_title', p.pull_request_title, 'edited_by', p.edited_by,
+            'merge_commit', p.merge_commit, 'dropped_paths', p.dropped_paths,
+            'changed_paths', devart_private.paths_changed_since(p.task_id, p.files),
             'issue', devart_private.issue_json(v_issue), 'files', p.diff)
         from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = id);
 end
@@ -64648,6 +65860,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select p.key as policy, p.value ? 'total' as has_total, t as written,
             devart_private.policy_pattern(t) as pattern
         from jsonb_each(p_policies) p, jsonb_array_elements_text(p.value -> 'tools') t
+        -- devart's own tool exists before its first call, and is never renamed.
+        where t <> 'publish_change'
     ), checked as materialized (
         select p.key, p.value ->> 'else' as action, c.reads, c.problem
         from jsonb_each(p_policies) p, devart_private.recheck_policy(p.value) c
@@ -64672,6 +65886,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         from known u join known o on o.last_at < u.first_at,
             devart_private.rename_score(o.last_id, u.last_id) s (score)
         where u.effect is distinct from 'pure' and s.score is not null
+          and u.name <> 'publish_change'
           and not u.subject like any (array(select c.pattern from pattern c))
           and o.subject like any (array(select c.pattern from pattern c))
     ) n on n.place = 1 and n.subject like p.pattern
@@ -68250,6 +69465,15 @@ begin
 end
 $$;
 
+-- The output of a turn's commands is as private as its prompts. False for any other task.
+create or replace function devart.is_withheld(task_id uuid)
+returns boolean language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select not devart.reads_prompts() and exists (
+        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+        where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id))
+$$;
+
 -- Returns whether the task is assigned to the calling agent, was created by it, or is a child of a
 -- task that it is running. With a task token: whether it is that task or one of its children. This
 -- is a definer function because a policy on tasks cannot query tasks.
@@ -68295,6 +69519,17 @@ begin
     select t.id from devart.tasks t
     where t.status = 'IN_PROGRESS' and t.agent_id = devart.my_agent_id();
 end
+$$;
+
+-- Returns whether the task is an issue's turn, and the caller a member who may not read prompts.
+-- The output of a turn's commands can quote its code.
+create or replace function devart.is_withheld(task_id uuid)
+returns boolean language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+        where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id)
+    ) and not devart.reads_prompts()
 $$;
 
 -- tasks
@@ -68352,7 +69587,8 @@ create policy events_read on devart.events for select to authenticated
 
 -- task_logs: appended by append_task_logs only
 create policy task_logs_read on devart.task_logs for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and ((select devart.reads_prompts()) or not devart.is_withheld(task_id)));
 create policy task_logs_read_own on devart.task_logs for select to devart_agent
     using (devart.is_my_task(task_id));
 
@@ -68793,6 +70029,9 @@ comment on function devart.complete_step_json is
 comment on function devart.fail_step is
     'Records a step''s error. The step can run again; one with the effect once needs approval '
     'first.';
+comment on function devart.task_activity is
+    'Lists the model calls of a task, oldest first, each with its new messages and its response as '
+    'JSON texts. messages is null if they are not stored. Requires the right to read prompts.';
 comment on function devart.append_task_logs is
     'Appends up to 1,000 lines to a task''s log. A task keeps 50,000 lines and 8 MiB; at that '
     'limit a last line marks the cut, and later lines are dropped.';
@@ -69112,6 +70351,16 @@ comment on function devart.github_feedback is
     'their current task. With approved, the exact text must have been approved.';
 comment on function devart.task_pull_request is
     'Returns the pull request of a task or its run, with the changed files once they are fetched.';
+comment on function devart.list_issues is
+    'Lists the issues of the current project with their state, pull request and cost, newest '
+    'first.';
+comment on function devart.issue_totals is
+    'Returns the share of issues that was merged and the cost for each merge, by repository.';
+comment on function devart.is_withheld is
+    'Returns whether a task is the turn of an issue whose log the caller may not read.';
+comment on function devart.turn_texts is
+    'Returns the whole message, result and errors of an issue''s turn, and its summary, or null. '
+    'For approvers, and for members who may read prompts.';
 comment on function devart.task_checkout is
     'Returns the repository, commit and prompt of a task, or null if it has no checkout. The '
     'commit is null until the bridge has fetched it.';
@@ -69123,7 +70372,10 @@ comment on function devart.propose_change is
     'proposal.blobs, in the format of git cat-file --batch, and its patch as proposal.patch.';
 comment on function devart.task_issue is
     'Returns the issue of a task with its pull request, turns and cost, or null.';
-comment on function devart.proposal is 'Returns a proposal with its diff.';
+comment on function devart.proposal is 'Returns a proposal with its diff and verification.';
+comment on function devart.edit_proposal is
+    'Edits the texts of a pending proposal that still has this digest, and returns it. A new '
+    'approval request replaces the old one, whose votes no longer count.';
 comment on function devart.webhook_deliveries is
     'Lists GitHub webhook deliveries, newest first, with the reason for any that started no work.';
 comment on function devart.redeliver_github is
@@ -69670,6 +70922,8 @@ comment on column devart.github_rules.needs_approval is
     'For work, whether each proposal needs approval. Policies apply regardless.';
 comment on column devart.github_rules.checkout is
     'For pull requests, whether a review may fetch the repository.';
+comment on column devart.github_rules.ready is
+    'For work, whether a pull request opens ready for review, unless its verification failed.';
 comment on column devart.github_rules.submodules is
     'For work, the private repositories that turns may fetch as submodules, in lowercase.';
 comment on column devart.github_rules.priority is
@@ -70332,10 +71586,15 @@ grant execute on function devart_private.refuse_title() to devart_realtime;
 -- Task logs, and task tokens that last as long as their lease
 grant select on devart.task_logs to authenticated, devart_agent;
 grant execute on function devart.append_task_logs to devart_agent;
+grant execute on function
+    devart.task_activity, devart.is_withheld, devart.turn_texts, devart.list_issues,
+    devart.issue_totals
+    to authenticated;
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
 
 -- Issues and proposals
+grant execute on function devart.edit_proposal to authenticated;
 grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket
     to devart_agent;
 grant execute on function devart.task_issue, devart.proposal to authenticated;

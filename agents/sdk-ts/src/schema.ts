@@ -131,6 +131,8 @@ export interface components {
         };
         /** @description The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`. */
         Checkout: {
+            /** @description Whether a proposal can have `verification`. */
+            accepts_verification?: boolean;
             /** @description For a turn: the head of the default branch when `commit` was fixed. */
             base_commit?: string | null;
             /** @description For a turn: the name of the default branch. */
@@ -155,9 +157,13 @@ export interface components {
              * @description The limit on a proposal's changed files.
              */
             max_files: number;
+            /** @description The base's commit to merge, if the pull request conflicts with it. */
+            merge_commit?: string | null;
             patch?: components["schemas"]["EarlierPatch"] | null;
             /** @description The issue, the earlier turns and this turn's message. */
             prompt?: string | null;
+            /** @description The current title. Null without a pull request. */
+            pull_request_title?: string | null;
             repository: string;
             /**
              * @description For a turn: the submodules of `base_commit`. Fetch entry N, counted from 0, from the git
@@ -233,6 +239,8 @@ export interface components {
         EarlierPatch: {
             /** Format: uuid */
             file_id: string;
+            /** @description The checkout's `merge_commit`, if the patch already contains that merge. */
+            merge_commit?: string | null;
             /** @description The commit that it was made for. */
             parent: string;
             /** Format: uuid */
@@ -398,15 +406,31 @@ export interface components {
         NewProposal: {
             /** @description The text of a new pull request. It is cut at 20,000 characters. */
             body?: string | null;
+            /** @description The commit's whole message, which takes the place of `title` there. */
+            commit_message?: string | null;
             files: components["schemas"]["ProposedFile"][];
             /** Format: uuid */
             lease_token: string;
+            /** @description Up to 100 new files and folders of the agent that are not proposed. */
+            left_out?: string[] | null;
+            /** @description The checkout's `merge_commit`, if the tree merges it. `files` are then relative to it. */
+            merge_commit?: string | null;
             /** @description The commit of the checkout. */
             parent: string;
+            /** @description The title of the pull request, new or existing. If one is open, `files` may then be empty. */
+            pull_request_title?: string | null;
+            /**
+             * @description Whether `body` replaces the text of the proposal that this one revises. By default it is
+             *     appended if the files have changed.
+             */
+            replaces_body?: boolean | null;
+            /** @description Posted where the request was made, once the change is published. It is cut like `body`. */
+            reply?: string | null;
             /** @description The title of the commit, and of a new pull request. */
             title?: string | null;
             /** @description The id of the changed tree. */
             tree: string;
+            verification?: components["schemas"]["NewVerification"] | null;
         };
         /** @description A question to ask. */
         NewQuestion: {
@@ -582,6 +606,24 @@ export interface components {
             wait?: number | null;
             /** @description The keys of the enclosing steps, and the ids of the enclosing tool calls. */
             within?: string[] | null;
+        };
+        /**
+         * @description A runner's record: either `skipped` alone, or at least `tree` and `commands`. It needs the
+         *     agent's key, and may have 1 MiB.
+         */
+        NewVerification: {
+            /** @description The checkout's scripts in order. The list may end after a failure. */
+            commands?: components["schemas"]["VerificationRun"][] | null;
+            /** @description The same scripts without the change. */
+            parent_commands?: components["schemas"]["VerificationRun"][] | null;
+            /** @description Up to 500 paths that the repairs changed. */
+            repaired_paths?: string[] | null;
+            /** Format: int32 */
+            repairs?: number | null;
+            /** @description Why nothing ran: `no_sandbox`. */
+            skipped?: string | null;
+            /** @description The id of the tree on which `commands` ran. */
+            tree?: string | null;
         };
         /** @description The condition that a task waits for: exactly one of `event`, `until` and `children`. */
         NewWait: {
@@ -1168,6 +1210,23 @@ export interface components {
         Use: {
             /** @description SHA-256, in hexadecimal, of the bytes that are sent or run now. */
             digest: string;
+        };
+        /** @description One run of a script. It passed if `exit_code` is 0 and there is no `problem`. */
+        VerificationRun: {
+            /** @description Empty for `--setup`. */
+            command: string;
+            /** Format: int32 */
+            exit_code?: number | null;
+            /** @description The key under `verify`, or `setup`, `services` or `--setup`. */
+            name: string;
+            /** @description Null for a caller who may not read prompts. */
+            output?: string | null;
+            /** @description Another cause of failure, such as a timeout. */
+            problem?: string | null;
+            /** Format: double */
+            seconds: number;
+            /** @description `setup`, `services` or `verify`. */
+            stage: string;
         };
         /** @description A named command that checks a change. */
         VerifyCommand: {

@@ -138,7 +138,7 @@ export class Repository {
     return { parent, tree, files };
   }
 
-  async #source(): Promise<Api["Checkout"] & { commit: string; pull_request_title?: string | null }> {
+  async #source(): Promise<Api["Checkout"] & { commit: string }> {
     for (const deadline = performance.now() + COMMIT_MS; performance.now() < deadline; ) {
       const source = await this.lease.send<Api["Checkout"]>("checkout", {});
       if (source.commit) return { ...source, commit: source.commit };
