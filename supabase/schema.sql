@@ -42893,6 +42893,23 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.tool_calls c where c.task_id = p_call.task_id and c.attempt = p_call.attempt
 $$;
 
+-- Whether code may have passed on a third wording of a model's text: each of the two later calls
+-- follows a new response, and the last is as similar to the run as the one that a user was shown.
+create or replace function devart_private.is_reworded_again(
+    p_run devart.tool_calls, p_shown devart.tool_calls, p_call devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select bool_and(exists (
+            select r.id from devart_private.responses_of(p_call, a.later) r
+            except
+            select r.id from devart_private.responses_of(p_call, a.earlier) r))
+        and devart_private.shared_arguments(p_run.arguments, p_call.arguments)
+            >= greatest(devart_private.shared_arguments(p_run.arguments, p_shown.arguments), 1)
+    from (values (p_run.attempt, p_shown.attempt), (p_shown.attempt, p_call.attempt))
+        a (earlier, later)
+$$;
+
 -- The decisions that users have made about a run, for suspects_of_call.
 create or replace function devart_private.decisions_about_run(
     p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb
@@ -42904,9 +42921,10 @@ set search_path = pg_catalog, pg_temp as $$
         'is_consumed', a.consumed_at is not null,
         'is_about_call', (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence),
         'is_about_run', coalesce(a.detail ->> 'closest' = p_run.id::text, true),
-        'is_about_variant', (devart_private.arguments_are_variant(
-                p_run.arguments, devart_private.timed_arguments(shown),
-                (select devart_private.timed_arguments(p_call)), a.decision = 'approve')
+        'is_about_variant', ((devart_private.arguments_are_variant(
+                    p_run.arguments, devart_private.timed_arguments(shown),
+                    (select devart_private.timed_arguments(p_call)), a.decision = 'approve')
+                or a.decision = 'reject' and devart_private.is_reworded_again(p_run, shown, p_call))
             and not devart_private.is_other_effect(p_call, shown, p_options)
             and (a.decision = 'reject' or devart_private.still_counts(a))
             and devart_private.differing_fields(shown, p_call.task_id, p_options -> 'context')

@@ -305,6 +305,17 @@ test("a possible repeat shows both calls, and the earlier result is used", async
   await inspect(page, "task-earlier-result");
 });
 
+test("the earlier result is not used for another recipient", async () => {
+  const task = await reworded();
+  await page.keyboard.press("Shift+U");
+  await isQueued(task);
+  const last = claim();
+  await last.model("It is 10:10");
+  const other = { ...notify(""), arguments: JSON.stringify({ text: "It is on its way.", to: "bob@example.org" }) };
+  assert.equal(await last.tool(other), "waiting");
+  sql(`select devart.cancel_task('${task}')`);
+});
+
 test("a possible repeat runs too if the approver says so", NIGHTLY, async () => {
   const task = await reworded();
   await decide("Run this one too");
