@@ -35,6 +35,7 @@ pub struct VerificationRun {
     pub exit_code: Option<i32>,
     /// Another cause of failure, such as a timeout.
     pub problem: Option<String>,
+    #[schema(minimum = 0, maximum = 1000000000)]
     pub seconds: f64,
     /// Null for a caller who may not read prompts.
     #[schema(value_type = Option<String>, max_length = 16384)]
