@@ -44,6 +44,10 @@ impl World {
             .await?
             .expect(201);
         let held = claim(&db.owner, agent.id).await?.context("a task")?;
+        // Filling B makes every running task an issue's turn, so A's must be one beforehand.
+        sqlx::raw_sql(include_str!("../../support/issue_turns.sql"))
+            .execute(&db.owner)
+            .await?;
         let token = mcp::task_token(&api, &agent, &held).await?;
         let mut callers = Vec::new();
         for (name, client) in [
