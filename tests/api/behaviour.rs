@@ -87,7 +87,7 @@ async fn who_waits_behind_gets_a_task(db: &Database, stuck: &Agent) -> Result<()
 }
 
 #[tokio::test]
-async fn waiting_claims_of_an_agent_that_may_take_no_more_keep_others_from_nothing() -> Result<()> {
+async fn waiting_claims_of_a_full_agent_do_not_block_other_agents() -> Result<()> {
     let db = Database::create().await?;
     db.set("max_tasks_in_hand", json!(1)).await?;
     let full = db.agent(&[]).await?;
@@ -97,7 +97,7 @@ async fn waiting_claims_of_an_agent_that_may_take_no_more_keep_others_from_nothi
 }
 
 #[tokio::test]
-async fn waiting_claims_of_an_agent_that_is_passed_over_keep_others_from_nothing() -> Result<()> {
+async fn waiting_claims_of_a_skipped_agent_do_not_block_other_agents() -> Result<()> {
     for sql in [
         "insert into devart_private.declined_tasks
          select gen_random_uuid(), $1, now() + interval '1 hour' from generate_series(1, 1000)",
@@ -112,7 +112,7 @@ async fn waiting_claims_of_an_agent_that_is_passed_over_keep_others_from_nothing
 }
 
 #[tokio::test]
-async fn a_repeated_request_with_one_key_is_answered_the_same_and_done_once() -> Result<()> {
+async fn idempotent_request_runs_once_and_repeats_its_response() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.client(db.person("supervisor").await?);
@@ -247,7 +247,7 @@ async fn an_agents_keys_rotate_and_a_revoked_one_ends_at_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_stopping_api_answers_those_who_wait_and_ends_well() -> Result<()> {
+async fn shutdown_responds_to_waiting_requests_and_exits_cleanly() -> Result<()> {
     let db = Database::create().await?;
     let mut api = Api::start(&db).await?;
     let http = api.agent(&db.agent(&[]).await?);
@@ -269,7 +269,7 @@ async fn a_stopping_api_answers_those_who_wait_and_ends_well() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_api_goes_on_after_a_restart_of_postgres() -> Result<()> {
+async fn api_recovers_after_a_postgres_restart() -> Result<()> {
     let cluster = cluster::durable().await?;
     let api = Api::start_with(&cluster.authenticator_url(DATABASE), &[]).await?;
     let admin = cluster.psql(
@@ -291,7 +291,7 @@ async fn the_api_goes_on_after_a_restart_of_postgres() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_service_is_charged_until_it_refuses_with_what_remains() -> Result<()> {
+async fn over_budget_charge_is_refused_with_the_remaining_amount() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let admin = api.client(db.person("admin").await?);
@@ -319,7 +319,7 @@ async fn a_service_is_charged_until_it_refuses_with_what_remains() -> Result<()>
 }
 
 #[tokio::test]
-async fn the_openapi_document_describes_what_answers() -> Result<()> {
+async fn openapi_document_lists_the_main_routes() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let document = api.anonymous.get("/api/openapi.json").await?.expect(200);

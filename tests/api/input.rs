@@ -99,7 +99,7 @@ async fn bad_paths_and_queries_are_refused_by_name() -> Result<()> {
 }
 
 #[tokio::test]
-async fn without_a_valid_token_nothing_is_told() -> Result<()> {
+async fn request_without_a_valid_token_reveals_nothing() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     for client in [
@@ -131,7 +131,7 @@ async fn without_a_valid_token_nothing_is_told() -> Result<()> {
 }
 
 #[tokio::test]
-async fn somebody_elses_task_is_forbidden_and_a_stale_lease_a_conflict() -> Result<()> {
+async fn foreign_task_is_forbidden_and_a_stale_lease_is_a_conflict() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
@@ -160,7 +160,7 @@ async fn somebody_elses_task_is_forbidden_and_a_stale_lease_a_conflict() -> Resu
 }
 
 #[tokio::test]
-async fn bad_members_of_other_bodies_are_named_too() -> Result<()> {
+async fn invalid_fields_of_other_request_bodies_are_named() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let admin = api.client(db.person("admin").await?);

@@ -38,7 +38,7 @@ async fn set_role(db: &Database, person: Caller, role: Option<&str>) -> Result<(
 }
 
 #[tokio::test]
-async fn a_person_who_may_do_less_now_gets_no_answer_from_before() -> Result<()> {
+async fn demoted_user_gets_no_stored_response() -> Result<()> {
     let db = Database::create().await?;
     let person = db.person("supervisor").await?;
     let api = Api::start(&db).await?;
@@ -62,7 +62,7 @@ async fn a_person_who_may_do_less_now_gets_no_answer_from_before() -> Result<()>
 }
 
 #[tokio::test]
-async fn nor_does_a_script_whose_issuer_may_do_less() -> Result<()> {
+async fn service_account_of_a_demoted_issuer_gets_no_stored_response() -> Result<()> {
     let db = Database::create().await?;
     let issuer = db.person("supervisor").await?;
     let api = Api::start(&db).await?;
@@ -78,7 +78,7 @@ async fn nor_does_a_script_whose_issuer_may_do_less() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_an_answer_let_begin_under_a_lease_is_not_told_again_without_it() -> Result<()> {
+async fn stored_response_that_starts_work_needs_a_live_lease() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;
@@ -132,7 +132,7 @@ async fn what_an_answer_let_begin_under_a_lease_is_not_told_again_without_it() -
 }
 
 #[tokio::test]
-async fn an_agent_that_may_not_act_gets_no_answer_from_before() -> Result<()> {
+async fn agent_that_may_not_act_gets_no_stored_response() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -160,7 +160,7 @@ async fn an_agent_that_may_not_act_gets_no_answer_from_before() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_that_lost_its_task_gets_no_answer_for_it_from_before() -> Result<()> {
+async fn agent_that_lost_its_task_gets_no_stored_response() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -199,7 +199,7 @@ async fn an_agent_that_lost_its_task_gets_no_answer_for_it_from_before() -> Resu
 }
 
 #[tokio::test]
-async fn keys_of_charges_are_forgotten_when_no_hold_of_theirs_can_be_open() -> Result<()> {
+async fn charge_idempotency_keys_expire_once_no_hold_can_be_open() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let mut holds = Vec::new();
@@ -227,7 +227,7 @@ async fn keys_of_charges_are_forgotten_when_no_hold_of_theirs_can_be_open() -> R
 }
 
 #[tokio::test]
-async fn what_an_answer_let_begin_is_not_told_again_while_it_is_stopped() -> Result<()> {
+async fn stored_response_that_starts_work_is_withheld_during_a_stop() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let (agent, id) = (
@@ -301,7 +301,7 @@ async fn what_an_answer_let_begin_is_not_told_again_while_it_is_stopped() -> Res
 }
 
 #[tokio::test]
-async fn that_the_work_was_stopped_is_not_kept() -> Result<()> {
+async fn refusal_during_a_stop_is_not_stored() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let (agent, id) = (
@@ -328,8 +328,7 @@ async fn that_the_work_was_stopped_is_not_kept() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_reservation_is_not_told_again_while_the_substitute_is_paused_that_it_billed()
--> Result<()> {
+async fn repeated_reservation_is_refused_while_its_fallback_is_paused() -> Result<()> {
     let db = Database::create().await?;
     let substitute = service(&db.owner, "substitute", "100").await?;
     let columns = json!({"name": "first", "budget_usd": 1, "substitute_service_id": substitute});

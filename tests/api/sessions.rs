@@ -24,7 +24,7 @@ async fn account(db: &Database, email: &str) -> Result<Uuid> {
 }
 
 #[tokio::test]
-async fn a_password_opens_a_session_and_a_wrong_one_does_not_tell_why() -> Result<()> {
+async fn password_opens_a_session_and_a_failed_login_reveals_no_reason() -> Result<()> {
     let db = Database::create().await?;
     let id = account(&db, "ada@example.org").await?;
     let api = Api::start(&db).await?;
@@ -108,7 +108,7 @@ async fn a_demotion_is_immediate() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_has_at_most_two_live_keys_and_an_expired_one_is_dead() -> Result<()> {
+async fn agent_has_at_most_two_live_keys_and_an_expired_key_is_refused() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let supervisor = api.client(db.person("supervisor").await?);

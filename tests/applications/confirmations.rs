@@ -87,7 +87,7 @@ async fn a_customer_confirms_or_declines_the_exact_call() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_confirmation_replaces_no_approval_by_a_user() -> Result<()> {
+async fn customer_confirmation_does_not_replace_user_approval() -> Result<()> {
     let world = World::start().await?;
     let admin = world.api.client(world.db.person("admin").await?);
     let mut for_users = refund(5, 0);
@@ -173,7 +173,7 @@ async fn a_user_decides_when_a_deploy_changes_a_call_that_ran_for_the_customer()
 }
 
 #[tokio::test]
-async fn a_tool_words_its_confirmation_and_the_warning_stays() -> Result<()> {
+async fn custom_confirmation_text_keeps_the_warning() -> Result<()> {
     let world = World::start().await?;
     let worded = |usd: u32, question: &str| {
         let mut call = refund(usd, 0);

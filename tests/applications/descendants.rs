@@ -18,7 +18,7 @@ async fn statuses(world: &World) -> Result<Value> {
 }
 
 #[tokio::test]
-async fn stop_cancels_the_descendants_and_their_effects_count_as_the_turns() -> Result<()> {
+async fn stop_cancels_descendants_and_attributes_their_effects_to_the_turn() -> Result<()> {
     let world = World::start().await?;
     let task = begin(&world, "Refund", json!({})).await?;
     let done = child_of(&world, &task.id).await?;

@@ -74,7 +74,7 @@ async fn a_transcript_outlasts_its_stream_but_not_its_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_stopped_turn_tells_the_agent_its_results_and_the_customer_its_outcomes() -> Result<()> {
+async fn stopped_turn_gives_results_to_the_agent_and_outcomes_to_the_customer() -> Result<()> {
     let world = World::start().await?;
     let task = begin(&world, "Refund both", json!({})).await?;
     let chunk = json!({
@@ -106,7 +106,7 @@ async fn a_stopped_turn_tells_the_agent_its_results_and_the_customer_its_outcome
 }
 
 #[tokio::test]
-async fn a_replaced_turn_is_forgotten_by_all_but_the_guard() -> Result<()> {
+async fn replaced_turn_is_visible_only_to_the_guard() -> Result<()> {
     let world = World::start().await?;
     let first = begin(&world, "first", json!({})).await?;
     first.complete("1").await?;

@@ -55,7 +55,7 @@ async fn a_decision_is_final() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_asked_may_withdraw() -> Result<()> {
+async fn requester_may_withdraw() -> Result<()> {
     let db = Database::create().await?;
     let requester = db.person("supervisor").await?;
     let (task_id, approval_id) = request(&db, requester).await?;
@@ -69,7 +69,7 @@ async fn whoever_asked_may_withdraw() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nothing_is_rejected_without_a_reason_which_its_task_keeps() -> Result<()> {
+async fn rejection_requires_a_reason_which_the_task_stores() -> Result<()> {
     let db = Database::create().await?;
     let (task_id, approval_id) = request(&db, db.person("supervisor").await?).await?;
     let mut session = db.session_as(db.person("supervisor").await?).await?;
@@ -123,7 +123,7 @@ async fn an_approved_task_still_waits_for_what_it_depends_on() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_edit_of_how_a_number_is_written_asks_anew() -> Result<()> {
+async fn editing_a_numbers_formatting_requires_a_new_approval() -> Result<()> {
     let db = Database::create().await?;
     let (task_id, _) = request(&db, db.person("supervisor").await?).await?;
     for payload in ["[1]", "[1.0]"] {
@@ -139,7 +139,7 @@ async fn an_edit_of_how_a_number_is_written_asks_anew() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_vote_for_ones_own_request_is_not_written_by_hand_either() -> Result<()> {
+async fn direct_vote_insert_obeys_the_self_approval_rules() -> Result<()> {
     let db = Database::create().await?;
     request(&db, db.person("supervisor").await?).await?;
     let vote = async |approves: bool, is_marked: bool| -> Result<String> {

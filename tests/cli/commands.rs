@@ -25,7 +25,7 @@ fn said(output: &Output) -> String {
 }
 
 #[test]
-fn a_reader_that_goes_away_is_no_trouble() -> Result<()> {
+fn closed_stdout_pipe_is_not_an_error() -> Result<()> {
     for arguments in [&["schema"][..], &["--help"], &["doctor"]] {
         let mut child = devart(arguments)?
             .stdout(Stdio::piped())
@@ -43,7 +43,7 @@ fn a_reader_that_goes_away_is_no_trouble() -> Result<()> {
 }
 
 #[test]
-fn a_full_disk_is_told() -> Result<()> {
+fn full_disk_on_stdout_fails_without_a_panic() -> Result<()> {
     for arguments in [&["schema"][..], &["doctor"]] {
         let full = File::options().write(true).open("/dev/full")?;
         let output = devart(arguments)?.stdout(full).output()?;
@@ -56,7 +56,7 @@ fn a_full_disk_is_told() -> Result<()> {
 }
 
 #[test]
-fn what_makes_no_sense_is_answered_by_a_sentence() -> Result<()> {
+fn invalid_arguments_give_an_error_message_without_a_panic() -> Result<()> {
     let long = "x".repeat(201);
     for arguments in [
         &[

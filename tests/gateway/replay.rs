@@ -144,7 +144,7 @@ async fn after_a_failure_that_a_killed_gateway_caused_earlier_calls_are_replayed
 }
 
 #[tokio::test]
-async fn a_rejected_request_or_an_error_that_was_overcome_does_not_keep_replay_on() -> Result<()> {
+async fn rejected_request_or_recovered_error_does_not_keep_replay_enabled() -> Result<()> {
     let world = World::start().await?;
     let (claim, client) = world.task().await?;
     chat(&client, "Hi").await?.expect(200);

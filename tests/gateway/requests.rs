@@ -89,7 +89,7 @@ async fn an_added_cap_is_modest_and_has_the_name_that_the_model_takes() -> Resul
 }
 
 #[tokio::test]
-async fn a_member_that_the_provider_refuses_is_left_out_or_renamed() -> Result<()> {
+async fn field_that_the_provider_refuses_is_omitted_or_renamed() -> Result<()> {
     let world = World::strict().await?;
     world.model("mistral", json!({})).await?;
     world.model("gpt-5", json!({})).await?;

@@ -18,7 +18,7 @@ const STAND_IN: &str = "http://127.0.0.1:8097";
 const KEY: &str = "echo key > my-app.2026-12-24.private-key.pem";
 
 #[tokio::test]
-async fn a_newcomer_gets_to_a_review_and_an_app() -> Result<()> {
+async fn guide_leads_to_a_review_and_an_app() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let github = StandIn::start().await?;

@@ -20,7 +20,7 @@ async fn models(db: &Database) -> sqlx::Result<Vec<String>> {
 }
 
 #[tokio::test]
-async fn without_a_key_the_bridge_embeds_by_itself() -> Result<()> {
+async fn bridge_embeds_locally_without_a_key() -> Result<()> {
     let db = database().await?;
     add(&db, "leases", "a worker that dies loses its lease").await?;
     add(&db, "prices", "what a token of a service costs").await?;
@@ -35,7 +35,7 @@ async fn without_a_key_the_bridge_embeds_by_itself() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_bad_document_keeps_none_of_the_others() -> Result<()> {
+async fn bad_document_does_not_block_others() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     for number in 0..20 {
         add(&db, &format!("{number}"), "a good one").await?;
@@ -55,7 +55,7 @@ async fn one_bad_document_keeps_none_of_the_others() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_text_that_brings_the_provider_down_keeps_none_of_the_others() -> Result<()> {
+async fn text_that_crashes_the_provider_does_not_block_others() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     for number in 0..20 {
         add(&db, &format!("{number}"), "a good one").await?;
@@ -80,7 +80,7 @@ async fn a_text_that_brings_the_provider_down_keeps_none_of_the_others() -> Resu
 }
 
 #[tokio::test]
-async fn what_a_new_model_refuses_is_asked_for_once_and_leaves_the_old_one() -> Result<()> {
+async fn document_refused_by_a_new_model_fails_and_loses_its_old_embedding() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     add(&db, "good", "a good one").await?;
     add(&db, "bad", REFUSED).await?;
@@ -106,7 +106,7 @@ async fn what_a_new_model_refuses_is_asked_for_once_and_leaves_the_old_one() -> 
 }
 
 #[tokio::test]
-async fn a_refusal_is_asked_for_again_when_the_bridge_starts() -> Result<()> {
+async fn refused_document_is_retried_when_the_bridge_starts() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     openai.plan([Trouble::Answer { status: 400 }]);
     add(&db, "t", "c").await?;
@@ -129,7 +129,7 @@ async fn a_refusal_is_asked_for_again_when_the_bridge_starts() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_busy_provider_puts_its_service_off_and_is_asked_again_afterwards() -> Result<()> {
+async fn busy_provider_is_deferred_and_retried() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     openai.plan([Trouble::Limited { retry_after: 3600 }]);
     add(&db, "t", "c").await?;
@@ -160,7 +160,7 @@ async fn a_busy_provider_puts_its_service_off_and_is_asked_again_afterwards() ->
 }
 
 #[tokio::test]
-async fn vectors_that_do_not_fit_are_told_of_and_not_stored() -> Result<()> {
+async fn vectors_with_wrong_dimensions_are_reported_and_not_stored() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     openai.plan([Trouble::Dimensions(3072)]);
     add(&db, "t", "c").await?;

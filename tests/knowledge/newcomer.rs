@@ -11,7 +11,7 @@ const FOLDER: &str = "mkdir docs
     printf '# Leases\\n\\nA worker that dies loses its lease.\\n' > leases.md; mv leases.md docs";
 
 #[tokio::test]
-async fn a_folder_is_added_and_found_by_every_door() -> Result<()> {
+async fn added_folder_is_searchable_through_every_interface() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let document = include_str!("../../docs/guides/knowledge.md");

@@ -148,8 +148,7 @@ async fn a_soft_limit_of_a_scope_alerts_and_refuses_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_cheaper_substitute_is_billed_when_the_scopes_limit_only_has_room_for_that() -> Result<()>
-{
+async fn cheaper_fallback_is_billed_when_only_it_fits_the_scopes_budget() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     budget(&db.owner, "agent", agent.id, "1").await?;
@@ -243,7 +242,7 @@ const UNNAMED: [&str; 3] = [
 ];
 
 #[tokio::test]
-async fn an_agent_that_names_no_task_spends_for_those_that_it_has_in_hand() -> Result<()> {
+async fn spend_without_a_task_id_counts_for_the_agents_claimed_tasks() -> Result<()> {
     for scope in ["task", "run", "user"] {
         for sql in UNNAMED {
             let db = Database::create().await?;
@@ -279,7 +278,7 @@ async fn an_agent_that_names_no_task_spends_for_those_that_it_has_in_hand() -> R
 }
 
 #[tokio::test]
-async fn what_an_agent_has_handed_in_limits_it_no_more() -> Result<()> {
+async fn budget_of_a_completed_task_no_longer_limits_its_agent() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -310,7 +309,7 @@ async fn line(db: &Database, depth: usize) -> Result<(Uuid, Uuid)> {
 }
 
 #[tokio::test]
-async fn a_budget_is_asked_at_any_depth_whether_it_is_older_than_the_line_or_not() -> Result<()> {
+async fn task_budget_applies_to_descendants_at_any_depth() -> Result<()> {
     for depth in [2, 101, 256, 257, 600] {
         let db = Database::create().await?;
         let id = service(&db.owner, "model", "1000").await?;
@@ -334,7 +333,7 @@ async fn a_budget_is_asked_at_any_depth_whether_it_is_older_than_the_line_or_not
 }
 
 #[tokio::test]
-async fn a_line_outlives_the_tasks_in_its_middle_and_one_statement_may_make_all_of_it() -> Result<()>
+async fn task_budget_covers_bulk_inserted_descendants_after_middle_tasks_are_deleted() -> Result<()>
 {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "1000").await?;

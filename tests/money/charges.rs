@@ -32,7 +32,7 @@ async fn a_charge_above_the_limit_is_refused_and_one_that_reaches_it_suspends() 
 }
 
 #[tokio::test]
-async fn a_suspension_writes_an_alert_for_a_topic_that_somebody_delivers() -> Result<()> {
+async fn suspension_writes_an_alert_for_an_enabled_topic() -> Result<()> {
     let db = Database::create().await?;
     for (topics, count) in [(json!([]), 0), (json!(["telegram.alert"]), 1)] {
         db.set("outbox_topics", topics).await?;
@@ -46,7 +46,7 @@ async fn a_suspension_writes_an_alert_for_a_topic_that_somebody_delivers() -> Re
 }
 
 #[tokio::test]
-async fn a_suspended_service_hands_over_to_its_substitute_and_says_so() -> Result<()> {
+async fn suspended_service_uses_its_fallback_and_reports_it() -> Result<()> {
     let db = Database::create().await?;
     let cheap = service(&db.owner, "cheap", "5").await?;
     let columns = json!({"name": "dear", "budget_usd": 1, "substitute_service_id": cheap});
@@ -69,7 +69,7 @@ async fn a_suspended_service_hands_over_to_its_substitute_and_says_so() -> Resul
 }
 
 #[tokio::test]
-async fn a_chain_passes_over_what_cannot_pay_and_refuses_when_nobody_can() -> Result<()> {
+async fn fallback_chain_skips_over_budget_services_and_refuses_if_all_are() -> Result<()> {
     let db = Database::create().await?;
     let mut next = None;
     let mut ids = Vec::new();
@@ -99,7 +99,7 @@ async fn a_chain_passes_over_what_cannot_pay_and_refuses_when_nobody_can() -> Re
 }
 
 #[tokio::test]
-async fn chains_never_lead_back_and_have_at_most_five_substitutes_above_and_below() -> Result<()> {
+async fn fallback_chains_are_acyclic_and_have_at_most_five_fallbacks() -> Result<()> {
     let db = Database::create().await?;
     let mut ids: Vec<Uuid> = Vec::new();
     for n in 0..6 {
@@ -163,7 +163,7 @@ async fn a_refusal_does_not_use_up_its_key() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_spent_already_is_charged_whatever_is_left_and_suspends() -> Result<()> {
+async fn incurred_cost_is_charged_over_budget_and_suspends_the_service() -> Result<()> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;
     let other = service(&db.owner, "other", "100").await?;
@@ -201,7 +201,7 @@ async fn what_is_spent_already_is_charged_whatever_is_left_and_suspends() -> Res
 }
 
 #[tokio::test]
-async fn what_is_spent_already_is_charged_for_a_task_that_is_lost_or_over_too() -> Result<()> {
+async fn incurred_cost_is_charged_for_a_lost_or_finished_task() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = service(&db.owner, "model", "10").await?;
@@ -232,7 +232,7 @@ async fn what_is_spent_already_is_charged_for_a_task_that_is_lost_or_over_too() 
 }
 
 #[tokio::test]
-async fn over_http_what_is_spent_is_charged_and_what_is_not_is_refused() -> Result<()> {
+async fn http_charges_an_incurred_cost_and_refuses_a_new_one() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "1").await?;
     let agent = db.agent(&[]).await?;

@@ -65,7 +65,7 @@ const ODD_ROWS: &str = r#"
 "#;
 
 #[tokio::test]
-async fn values_are_those_of_to_jsonb_whatever_they_are() -> Result<()> {
+async fn values_match_to_jsonb() -> Result<()> {
     let world = World::start().await?;
     world.sql(ODD).await?;
     let viewer = world.db.person("viewer").await?;
@@ -139,7 +139,7 @@ async fn large_values_are_left_out_where_they_did_not_change_or_are_too_large() 
 }
 
 #[tokio::test]
-async fn only_the_columns_that_are_wanted_come_and_the_key() -> Result<()> {
+async fn changes_have_only_the_selected_columns_and_the_key() -> Result<()> {
     let world = World::start().await?;
     let viewer = world.db.person("viewer").await?;
     let mut page = world.realtime.page().await?;

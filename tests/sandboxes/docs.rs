@@ -30,7 +30,7 @@ async fn printed(command: &mut Command) -> Result<String> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn each_block_of_python_prints_what_it_says() -> Result<()> {
+async fn python_examples_print_their_documented_output() -> Result<()> {
     let db = Database::create().await?;
     let runner = LocalRunner::start(&db).await?;
     let api = Api::start_with(&db.authenticator_url(), &runner.settings()).await?;
@@ -55,7 +55,7 @@ async fn each_block_of_python_prints_what_it_says() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn the_commands_of_the_page_work_by_hand() -> Result<()> {
+async fn documented_commands_work() -> Result<()> {
     let db = Database::create().await?;
     let runner = LocalRunner::start(&db).await?;
     let api = Api::start_with(&db.authenticator_url(), &runner.settings()).await?;

@@ -52,7 +52,7 @@ async fn decide(db: &Database, approval: Uuid, decision: &str) -> sqlx::Result<(
 }
 
 #[tokio::test]
-async fn with_an_approval_it_begins_once_more() -> Result<()> {
+async fn interrupted_once_step_reruns_after_approval() -> Result<()> {
     let (db, agent, asked, approval) = unsure().await?;
     // The agent that asked has lost the task.
     assert_eq!(
@@ -75,7 +75,7 @@ async fn with_an_approval_it_begins_once_more() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_knows_that_it_happened_says_so() -> Result<()> {
+async fn confirm_step_saves_the_result_and_closes_the_approval() -> Result<()> {
     let (db, agent, asked, _) = unsure().await?;
     let confirm = async |key: &str| {
         sqlx::query("select devart.confirm_step($1, $2, '{\"receipt\": 7}')")
@@ -102,7 +102,7 @@ async fn whoever_knows_that_it_happened_says_so() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_rejection_and_silence_cancel_the_task() -> Result<()> {
+async fn rejection_or_expiry_cancels_the_task() -> Result<()> {
     let (db, _, asked, approval) = unsure().await?;
     decide(&db, approval, "reject").await?;
     assert_eq!(status(&db.owner, asked.task_id).await?, "CANCELLED");
@@ -120,7 +120,7 @@ async fn a_rejection_and_silence_cancel_the_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whose_step_is_sent_back_is_told_why_and_may_take_another() -> Result<()> {
+async fn agent_gets_the_revision_note_and_may_begin_another_step() -> Result<()> {
     let (db, agent, asked, approval) = unsure().await?;
     decide(&db, approval, "revise").await?;
     let wake = wake_of(&db.owner, asked.task_id).await?;
@@ -148,7 +148,7 @@ async fn whose_step_is_sent_back_is_told_why_and_may_take_another() -> Result<()
 }
 
 #[tokio::test]
-async fn a_failed_one_is_not_known_to_have_done_nothing() -> Result<()> {
+async fn failed_once_step_needs_approval_to_rerun() -> Result<()> {
     let (db, _, held) = at_work().await?;
     begin(&db.owner, &held, "pay", "once").await?;
     let failed: String = sqlx::query_scalar("select devart.fail_step($1, $2, 'pay', 'timed out')")
@@ -174,7 +174,7 @@ async fn a_failed_one_is_not_known_to_have_done_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn work_from_outside_asks_before_the_first_time() -> Result<()> {
+async fn untrusted_task_needs_approval_before_the_first_run() -> Result<()> {
     let (db, agent, _) = at_work().await?;
     let task = create_outside(&db).await?;
     let held = next(&db, &agent).await?;
@@ -199,7 +199,7 @@ async fn work_from_outside_asks_before_the_first_time() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_yes_is_for_the_task_as_people_saw_it_and_in_this_life() -> Result<()> {
+async fn approval_is_void_after_task_edit_retry_or_voter_removal() -> Result<()> {
     for (what, change) in [
         (
             "edited",
@@ -231,7 +231,7 @@ async fn a_yes_is_for_the_task_as_people_saw_it_and_in_this_life() -> Result<()>
 }
 
 #[tokio::test]
-async fn an_edit_meanwhile_asks_people_about_what_it_is_now() -> Result<()> {
+async fn task_edit_renews_the_pending_approval() -> Result<()> {
     let (db, agent, asked, approval) = unsure().await?;
     sqlx::query("select devart.update_task($1, '{\"payload\": {\"to\": \"me\"}}')")
         .bind(asked.task_id)
@@ -255,7 +255,7 @@ async fn an_edit_meanwhile_asks_people_about_what_it_is_now() -> Result<()> {
 }
 
 #[tokio::test]
-async fn it_does_not_begin_while_the_work_is_stopped() -> Result<()> {
+async fn once_step_does_not_begin_during_a_stop() -> Result<()> {
     let (db, _, held) = at_work().await?;
     sqlx::query("select devart.emergency_stop('wait')")
         .execute(&db.owner)
@@ -272,7 +272,7 @@ async fn it_does_not_begin_while_the_work_is_stopped() -> Result<()> {
 }
 
 #[tokio::test]
-async fn it_stays_so_whatever_a_later_attempt_calls_it() -> Result<()> {
+async fn once_step_keeps_its_effect_in_later_attempts() -> Result<()> {
     let (db, agent, _, approval) = unsure().await?;
     decide(&db, approval, "approve").await?;
     for expected in ["RUNNING", "ASKED"] {
@@ -290,7 +290,7 @@ async fn it_stays_so_whatever_a_later_attempt_calls_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn while_the_service_of_its_task_is_paused_it_does_not_begin() -> Result<()> {
+async fn once_step_does_not_begin_while_its_service_is_paused() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -316,7 +316,7 @@ async fn while_the_service_of_its_task_is_paused_it_does_not_begin() -> Result<(
 }
 
 #[tokio::test]
-async fn a_token_for_one_task_begins_none_while_its_agent_is_paused() -> Result<()> {
+async fn task_token_cannot_begin_a_once_step_while_its_agent_is_paused() -> Result<()> {
     let (db, agent, held) = at_work().await?;
     let mut sandbox = db
         .session_as(Caller::OnTask {

@@ -108,7 +108,7 @@ async fn an_agent_saves_a_step_waits_and_goes_on() -> Result<()> {
 }
 
 #[tokio::test]
-async fn how_long_a_wait_lasts_is_counted_by_the_clock_of_the_database() -> Result<()> {
+async fn wait_duration_uses_the_database_clock() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;
@@ -132,7 +132,7 @@ async fn how_long_a_wait_lasts_is_counted_by_the_clock_of_the_database() -> Resu
 }
 
 #[tokio::test]
-async fn what_makes_no_sense_is_refused_with_its_field() -> Result<()> {
+async fn invalid_input_is_refused_with_its_field() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;

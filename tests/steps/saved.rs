@@ -19,7 +19,7 @@ fn running(tries: i32) -> Begun {
 }
 
 #[tokio::test]
-async fn the_next_attempt_is_told_what_the_one_before_saved() -> Result<()> {
+async fn next_attempt_receives_saved_results() -> Result<()> {
     let (db, agent, held) = at_work().await?;
     assert_eq!(begin(&db.owner, &held, "one", "pure").await?, running(1));
     // The answer was lost, and is asked for again.
@@ -113,7 +113,7 @@ async fn nothing_is_settled_with_a_hold_of_another_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn only_the_holder_of_the_lease_has_steps() -> Result<()> {
+async fn steps_require_the_lease() -> Result<()> {
     let (db, agent, held) = at_work().await?;
     begin(&db.owner, &held, "one", "pure").await?;
     let other = db.agent(&[]).await?;
@@ -140,7 +140,7 @@ async fn only_the_holder_of_the_lease_has_steps() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_reads_a_step_of_an_agent_that_read_strangers_is_from_outside() -> Result<()> {
+async fn reading_an_untrusted_step_marks_the_reader_untrusted() -> Result<()> {
     let (db, agent, held) = at_work().await?;
     let outside = create_outside(&db).await?;
     let mut own = db.session_as(agent.caller()).await?;
@@ -194,7 +194,7 @@ async fn a_saved_step_extends_the_lease() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_cannot_be_kept_is_refused_with_advice() -> Result<()> {
+async fn unstorable_result_is_refused_with_advice() -> Result<()> {
     let (db, _, held) = at_work().await?;
     begin(&db.owner, &held, "one", "pure").await?;
     let large = json!("x".repeat(1024 * 1024));
@@ -227,7 +227,7 @@ async fn what_cannot_be_kept_is_refused_with_advice() -> Result<()> {
 }
 
 #[tokio::test]
-async fn another_life_keeps_the_steps_and_an_edit_forgets_them() -> Result<()> {
+async fn retry_keeps_steps_and_an_edit_keeps_only_once_steps() -> Result<()> {
     let (db, agent, held) = at_work().await?;
     for key in ["one", "two"] {
         begin(

@@ -176,7 +176,7 @@ async fn future_blocked_unapproved_and_finished_tasks_are_not_handed_out() -> Re
 }
 
 #[tokio::test]
-async fn only_agents_in_service_get_tasks() -> Result<()> {
+async fn only_active_agents_get_tasks() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create(&db.owner, json!({"title": "t"})).await?;

@@ -49,7 +49,7 @@ async fn rows_inserted_directly_get_status_and_history_like_created_ones() -> Re
 }
 
 #[tokio::test]
-async fn an_edit_moves_a_task_to_where_it_then_belongs() -> Result<()> {
+async fn edit_recomputes_the_task_status() -> Result<()> {
     let db = Database::create().await?;
     let (plain, able) = (db.agent(&[]).await?, db.agent(&["rust"]).await?);
     let task_id = create(&db.owner, json!({"title": "t"})).await?;
@@ -106,7 +106,7 @@ async fn a_task_in_progress_can_neither_be_edited_nor_deleted() -> Result<()> {
 }
 
 #[tokio::test]
-async fn people_edit_a_due_task_by_a_statement_of_their_own() -> Result<()> {
+async fn direct_update_of_a_due_task_makes_it_todo() -> Result<()> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["rabbitmq.task"])).await?;
     let mut session = db.session_as(db.person("supervisor").await?).await?;

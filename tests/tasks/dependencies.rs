@@ -35,7 +35,7 @@ async fn a_task_waits_until_everything_it_depends_on_is_done() -> Result<()> {
 }
 
 #[tokio::test]
-async fn two_dependencies_finishing_at_once_let_the_task_go() -> Result<()> {
+async fn two_dependencies_finishing_concurrently_unblock_the_task() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let ids = [
@@ -63,7 +63,7 @@ async fn two_dependencies_finishing_at_once_let_the_task_go() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_depends_on_a_cancelled_task_is_cancelled_too() -> Result<()> {
+async fn cancellation_cascades_to_dependents() -> Result<()> {
     let db = Database::create().await?;
     let first = create(&db.owner, json!({"title": "1"})).await?;
     let second = create(&db.owner, json!({"title": "2", "depends_on": [first]})).await?;
@@ -77,7 +77,7 @@ async fn what_depends_on_a_cancelled_task_is_cancelled_too() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_circle_of_dependencies_is_refused() -> Result<()> {
+async fn dependency_cycle_is_refused() -> Result<()> {
     let db = Database::create().await?;
     let first = create(&db.owner, json!({"title": "1"})).await?;
     let second = create(&db.owner, json!({"title": "2", "depends_on": [first]})).await?;
@@ -117,7 +117,7 @@ async fn decide(
 }
 
 #[tokio::test]
-async fn a_task_that_needs_approval_waits_for_somebody_else() -> Result<()> {
+async fn task_that_needs_approval_waits_for_another_user() -> Result<()> {
     let db = Database::create().await?;
     let (author, other, viewer) = (
         db.person("supervisor").await?,
@@ -150,7 +150,7 @@ async fn a_task_that_needs_approval_waits_for_somebody_else() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_quorum_takes_as_many_people_as_it_says_and_one_no_is_enough() -> Result<()> {
+async fn approval_needs_the_full_quorum_and_one_rejection_ends_it() -> Result<()> {
     let db = Database::create().await?;
     db.set("approval_quorum", json!(2)).await?;
     let (one, two) = (db.person("supervisor").await?, db.person("admin").await?);
@@ -220,7 +220,7 @@ async fn a_dependency_that_is_done_twice_counts_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_holds_up_nothing_that_people_made() -> Result<()> {
+async fn agent_cannot_add_a_dependency_to_a_users_task() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let parent = create(

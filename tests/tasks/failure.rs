@@ -34,7 +34,7 @@ async fn a_failed_task_waits_for_its_backoff_and_no_less() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_without_retries_left_is_dead_until_somebody_retries_it() -> Result<()> {
+async fn task_without_retries_left_stays_failed_until_a_manual_retry() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = create(&db.owner, json!({"title": "t", "max_retries": 0})).await?;
@@ -173,7 +173,7 @@ async fn an_idempotency_key_makes_one_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_fails_for_good_when_its_retries_are_used_up() -> Result<()> {
+async fn task_fails_permanently_after_its_last_retry() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = create(&db.owner, json!({"title": "t", "max_retries": 2})).await?;

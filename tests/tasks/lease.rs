@@ -55,7 +55,7 @@ async fn rescued(db: &Database) -> Result<Value> {
 }
 
 #[tokio::test]
-async fn a_killed_workers_task_is_rescued_and_its_zombie_is_refused() -> Result<()> {
+async fn killed_workers_task_is_requeued_and_its_stale_lease_is_refused() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let task_id = create(&db.owner, json!({"title": "t"})).await?;

@@ -33,7 +33,7 @@ async fn without_a_token_alerts_are_logged_and_acknowledged() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_bridge_killed_before_it_acknowledges_tells_again() -> Result<()> {
+async fn bridge_killed_before_acknowledging_delivers_again() -> Result<()> {
     let it = Alerting::start().await?;
     it.telegram.plan([Trouble::Unanswered]);
     let bridge = it.bridge().await?;
@@ -76,7 +76,7 @@ async fn a_group_that_became_a_supergroup_is_followed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_chat_that_is_sent_on_and_on_is_refused_at_last() -> Result<()> {
+async fn endless_chat_migration_ends_the_delivery() -> Result<()> {
     let it = Alerting::start().await?;
     it.telegram.plan((1..=4).map(|to| Trouble::Moved { to }));
     let _bridge = it.bridge().await?;
@@ -86,7 +86,7 @@ async fn a_chat_that_is_sent_on_and_on_is_refused_at_last() -> Result<()> {
 }
 
 #[tokio::test]
-async fn trouble_with_one_chat_repeats_nothing_in_another() -> Result<()> {
+async fn failure_in_one_chat_causes_no_duplicate_in_another() -> Result<()> {
     let it = Alerting::start().await?;
     it.telegram.plan([answer(500, "Internal Server Error")]);
     let url = it.telegram.url();

@@ -7,7 +7,7 @@ use crate::support::guides::{blocks, follow};
 const DOCUMENT: &str = include_str!("../../docs/guides/workflows.md");
 
 #[tokio::test]
-async fn a_newcomer_gets_to_a_finished_run() -> Result<()> {
+async fn guide_leads_to_a_finished_run() -> Result<()> {
     let told = follow(DOCUMENT).await?;
     // As the document shows it, but for the times.
     let statuses = |text: &str| -> Vec<String> {

@@ -63,14 +63,14 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_raised_above_the_highest() {
+    fn aging_stops_at_the_highest_priority() {
         let ancient = (4, NOW - 50 * HOUR);
         let older = (1, NOW - 51 * HOUR);
         assert_eq!(sorted(&[ancient, older]), [older, ancient]);
     }
 
     #[test]
-    fn a_task_from_a_clock_ahead_keeps_its_place_behind_its_equals() {
+    fn task_with_a_future_timestamp_sorts_last_in_its_priority() {
         assert_eq!(sorted(&[(2, NOW + 5), (2, NOW)])[0], (2, NOW));
     }
 }

@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn what_anybody_has_asked_for_since_the_count_is_gone() {
+    fn later_requests_reduce_the_allowance() {
         let allowance = Allowance::of(100, asked(7, 0), 0);
         for (ever, room) in [(7, 100), (67, 40), (200, 0), (0, 0)] {
             assert_eq!(allowance.room(asked(ever, 0), 0), room);
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn so_is_what_was_under_way_then() {
+    fn requests_in_flight_reduce_the_allowance() {
         for (under_way, room) in [(30, 70), (130, 0)] {
             let asked = asked(500, under_way);
             assert_eq!(Allowance::of(100, asked, 0).room(asked, 0), room);
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn a_count_grows_old() {
+    fn allowance_expires() {
         let allowance = Allowance::of(800, asked(0, 0), 5);
         assert_eq!(allowance.room(asked(0, 0), 4 + GOOD_FOR_US), 800);
         assert_eq!(allowance.room(asked(0, 0), 5 + GOOD_FOR_US), 0);

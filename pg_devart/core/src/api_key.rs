@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_tells_whose_it_is() {
+    fn key_prefix_identifies_the_holder_kind() {
         for holder in Holder::ALL {
             let key = generate_for(holder);
             assert_eq!(parse(&key).map(|key| key.holder), Ok(holder));
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_malformed() {
+    fn malformed_keys_are_refused() {
         for text in [
             "",
             "dva",

@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_sentence_begins_with_the_field_that_the_detail_names() {
+    fn error_message_begins_with_the_field_name() {
         let error = ArgumentError::new("ttl", "must be more than 0");
         assert_eq!(error.to_string(), "ttl must be more than 0");
         assert_eq!(error.detail(), r#"{"field":"ttl"}"#);

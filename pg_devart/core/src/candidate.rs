@@ -141,13 +141,13 @@ mod tests {
     }
 
     #[test]
-    fn what_is_held_is_not_left_to_spend() {
+    fn holds_reduce_the_remaining_budget() {
         let room = candidate(ServiceState::Active, false).room();
         assert_eq!(room, Some(Decimal::ONE));
     }
 
     #[test]
-    fn what_all_hold_together_is_more_than_what_one_holds() {
+    fn share_check_counts_the_sum_of_all_holds() {
         let half = Some(Decimal::new(5, 1));
         let service = candidate(ServiceState::Active, false);
         assert!(service.is_held_within(half, 2.into()));
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_window_that_ended_leaves_the_whole_limit_and_no_suspension() {
+    fn window_reset_restores_the_limit_and_lifts_the_suspension() {
         let next_day = candidate(ServiceState::Suspended, true);
         assert_eq!(next_day.room(), Some(10.into()));
         assert!(!next_day.is_suspended());
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn spending_is_calm_until_the_threshold_is_reached() {
+    fn is_calm_only_below_the_alert_threshold() {
         let service = candidate(ServiceState::Active, false);
         assert!(service.is_calm(Decimal::ONE));
         assert!(!service.is_calm(2.into()), "reaching it is not");
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_soft_limit_refuses_nothing_and_the_hard_one_with_the_least_room_is_the_tightest() {
+    fn tightest_budget_is_the_hard_limit_with_the_least_remaining() {
         let budgets = [
             budget(BudgetScope::Agent, false, 20),
             budget(BudgetScope::Task, true, 4),
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn an_overdrawn_limit_leaves_zero_and_no_limit_leaves_no_sum() {
+    fn remaining_is_zero_when_overdrawn_and_none_without_a_limit() {
         let overdrawn = [budget(BudgetScope::Run, true, 12)];
         assert_eq!(remaining(Some(5.into()), &overdrawn), Some(Decimal::ZERO));
         assert_eq!(remaining::<()>(None, &[]), None);

@@ -14,18 +14,18 @@ mod tests {
     }
 
     #[test]
-    fn an_agent_needs_all_that_is_required_and_may_have_more() {
+    fn agent_needs_every_required_capability_and_may_have_more() {
         assert!(serves(&["rust", "python", "review"], &["python", "rust"]));
         assert!(!serves(&["rust"], &["python", "rust"]));
     }
 
     #[test]
-    fn what_requires_nothing_can_be_done_by_everybody() {
+    fn task_without_required_capabilities_matches_any_agent() {
         assert!(serves(&[], &[]));
     }
 
     #[test]
-    fn capabilities_are_compared_letter_by_letter() {
+    fn capabilities_are_compared_exactly() {
         assert!(!serves(&["Rust"], &["rust"]));
     }
 }

@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_look_that_handed_out_all_that_it_found_is_the_last() {
+    fn claim_ends_after_a_scan_without_refusals() {
         let mut tally = Tally::<()>::new(3);
         tally.claimed();
         assert!(!tally.after_look(), "the queue is empty");
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_refused_is_worth_one_more_look() {
+    fn refused_task_causes_one_more_scan() {
         for refusal in [Start::Parked, Start::GivenBack] {
             let mut tally = Tally::new(1);
             tally.tried("service", refusal);
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_handed_out_is_worth_another_look_for_a_hundred_times() {
+    fn rescans_for_unclaimable_tasks_are_bounded() {
         let mut tally = Tally::<()>::new(1);
         let looks = (1..).take_while(|_| {
             tally.set_aside();
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_that_has_enough_looks_no_further() {
+    fn full_claim_stops_scanning() {
         let mut tally = Tally::new(1);
         tally.tried("service", Start::Parked);
         tally.claimed();
@@ -160,14 +160,14 @@ mod tests {
     }
 
     #[test]
-    fn a_service_whose_task_was_given_back_is_passed_over_at_once() {
+    fn service_of_a_requeued_task_is_skipped_immediately() {
         let mut tally = Tally::new(1);
         tally.tried("poor", Start::GivenBack);
         assert_eq!(tally.unwanted(), ["poor"]);
     }
 
     #[test]
-    fn the_twentieth_task_that_must_wait_is_the_last_that_is_tried_of_its_service() {
+    fn service_is_skipped_after_twenty_parked_tasks() {
         let mut tally = Tally::new(1);
         (0..19).for_each(|_| tally.tried("poor", Start::Parked));
         assert!(tally.unwanted().is_empty());
@@ -176,14 +176,14 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_that_others_are_always_faster_than_gives_up_after_ten_looks() {
+    fn overtaken_claim_stops_after_ten_scans() {
         let mut tally = Tally::<()>::new(1);
         let looks = (1..).take_while(|_| tally.after_overtaken()).count();
         assert_eq!(looks + 1, 10);
     }
 
     #[test]
-    fn a_claim_that_has_something_does_not_run_after_what_others_changed() {
+    fn overtaken_claim_does_not_rescan_once_it_has_a_task() {
         let mut tally = Tally::<()>::new(2);
         tally.claimed();
         assert!(!tally.after_overtaken());

@@ -145,20 +145,20 @@ mod tests {
     }
 
     #[test]
-    fn something_must_be_told() {
+    fn cost_requires_an_amount_or_usage() {
         let refused = Cost::new("estimate_usd", None, None).expect_err("nothing is no cost");
         assert_eq!(refused.to_string(), "estimate_usd or usage must be given");
     }
 
     #[test]
-    fn dollars_go_before_usage_and_need_no_price() {
+    fn amount_overrides_usage_and_needs_no_price() {
         let cost = Cost::new("amount_usd", Some(usd("2")), Some(usage())).expect("a cost");
         assert!(!cost.needs_prices());
         assert_eq!(cost.at(None), Ok(usd("2")));
     }
 
     #[test]
-    fn usage_beside_dollars_says_the_most_that_it_can_come_to() {
+    fn usage_given_with_an_amount_sets_the_maximum_cost() {
         let prices = Prices::from_json(&json!({"request": 0.5}));
         let most = |amount: Option<&str>, prices: Option<&Prices>| {
             let cost = Cost::new("estimate_usd", amount.map(usd), Some(usage())).expect("a cost");
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn the_most_of_a_call_needs_a_price_and_a_cost_that_has_come_none() {
+    fn estimate_with_usage_needs_a_price_but_a_final_amount_does_not() {
         let cost = Cost::new("estimate_usd", Some(usd("2")), Some(usage())).expect("a cost");
         let unknown = Err(PriceError::UnknownUnit("request".to_owned()));
         assert_eq!(cost.estimate(None), unknown);
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_amount_written_otherwise_is_the_same_request() {
+    fn amount_formatting_does_not_change_the_request() {
         let written = |amount| Cost::of_amount(usd(amount)).to_json();
         assert_eq!(written("1.50"), written("1.5"));
         assert_ne!(written("1.5"), written("1.6"));

@@ -259,14 +259,14 @@ mod tests {
     }
 
     #[test]
-    fn a_leap_day_is_waited_for() {
+    fn leap_day_schedule_finds_the_next_leap_year() {
         let days = 365 + 365 + 31 + 28;
         assert_eq!(next("0 0 29 2 *", YEAR_2026), days * DAY);
         assert_eq!(next("0 0 29 feb *", YEAR_2026), days * DAY);
     }
 
     #[test]
-    fn a_date_and_a_weekday_are_alternatives() {
+    fn day_of_month_or_weekday_may_match() {
         assert_eq!(next("0 0 13 * fri", YEAR_2026), DAY);
         assert_eq!(next("0 0 * * 5", YEAR_2026), DAY);
         assert_eq!(next("0 0 * * 7", YEAR_2026), 3 * DAY);
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_named() {
+    fn invalid_expression_is_refused_with_its_cause() {
         for (text, told) in [
             (
                 "* * * *",
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_are_those_of_the_calendar() {
+    fn dates_match_the_calendar() {
         assert_eq!(month_and_day(0), (1, 1));
         assert_eq!(month_and_day(-1), (12, 31));
         assert_eq!(month_and_day(YEAR_2026 / DAY + 58), (2, 28));

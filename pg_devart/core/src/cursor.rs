@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_that_a_transaction_took_moves_the_cursors_when_it_commits() {
+    fn commit_advances_cursors_past_all_claimed_tasks() {
         let (mut taken, mut cursors) = (Taken::default(), Cursors::default());
         taken.add(1, vec![(QUEUE, 10)]);
         taken.add(1, vec![(QUEUE, 20), ((1, 4), 5)]);
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_settled_once_moves_nothing_again() {
+    fn second_settle_does_not_advance_cursors() {
         let (mut taken, mut cursors) = (Taken::default(), Cursors::default());
         taken.add(1, vec![(QUEUE, 10)]);
         taken.settle(&mut cursors);
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_subtransaction_took_is_forgotten_with_it_and_with_the_one_around_it() {
+    fn subtransaction_rollback_discards_nested_cursor_moves() {
         for rolled_back in [2, 3] {
             let (mut taken, mut cursors) = (Taken::default(), Cursors::default());
             taken.add(1, vec![(QUEUE, 10)]);
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_taken_before_a_subtransaction_started_outlives_it() {
+    fn subtransaction_rollback_keeps_earlier_cursor_moves() {
         let (mut taken, mut cursors) = (Taken::default(), Cursors::default());
         taken.add(2, vec![(QUEUE, 10)]);
         taken.roll_back(3);
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_transaction_took_that_is_given_up_moves_nothing() {
+    fn aborted_transaction_does_not_advance_cursors() {
         let (mut taken, mut cursors) = (Taken::default(), Cursors::default());
         taken.add(1, vec![(QUEUE, 10)]);
         taken.clear();

@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn who_needs_a_service_waits_until_it_serves_again() {
+    fn wait_ends_when_the_deferral_ends() {
         let one = deferrals(&[("one", 10, None)]);
         assert_eq!(one.waits_until("one", 9), Some(10));
         assert_eq!(one.waits_until("one", 10), None, "it ends by itself");
@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn who_looked_before_the_end_of_one_is_told_of_it_once() {
+    fn end_of_a_deferral_is_detected_once() {
         let both = deferrals(&[("one", 10, None), ("two", 20, None)]);
         let ended =
             [(0, 9), (9, 10), (10, 19), (19, 25)].map(|(from, to)| both.any_ended(from, to));
@@ -77,13 +77,13 @@ mod tests {
     }
 
     #[test]
-    fn a_substitute_that_serves_lets_nobody_wait() {
+    fn available_fallback_prevents_waiting() {
         let one = deferrals(&[("one", 10, Some("two"))]);
         assert_eq!(one.waits_until("one", 9), None);
     }
 
     #[test]
-    fn of_a_chain_the_first_that_serves_again_ends_the_wait() {
+    fn earliest_deferral_end_in_the_chain_ends_the_wait() {
         let chain = deferrals(&[
             ("one", 30, Some("two")),
             ("two", 10, Some("three")),
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_circle_ends() {
+    fn fallback_cycle_terminates() {
         let circle = deferrals(&[("one", 10, Some("two")), ("two", 20, Some("one"))]);
         assert_eq!(circle.waits_until("one", 0), Some(10));
     }

@@ -49,7 +49,7 @@ mod tests {
     }
 
     #[test]
-    fn a_delay_that_is_a_step_stays_what_it_is() {
+    fn delay_equal_to_a_step_is_not_rounded() {
         for step in [1, 5, 10, 12, 15, 3_000, 1_200_000] {
             assert_eq!(delay_step(step as f64), step);
         }

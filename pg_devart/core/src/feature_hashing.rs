@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_are_similar_by_their_words() {
+    fn similarity_follows_shared_words() {
         assert!(similarity("Stop the agents", "stop, the AGENTS!") > 0.999);
         let near = similarity("how agents are stopped", "stop an agent");
         let far = similarity("how agents are stopped", "prices of a service");
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_has_a_vector_too() {
+    fn text_without_words_has_a_vector() {
         assert!((similarity("", "...") - 1.0).abs() < 1e-6);
     }
 }

@@ -443,7 +443,7 @@ mod tests {
     }
 
     #[test]
-    fn what_everybody_can_read_is_let_through() {
+    fn portable_json_is_accepted() {
         for text in [
             "null",
             "0",
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_cannot_read_is_named() {
+    fn unportable_json_is_refused_with_its_problem() {
         for (text, expected) in [
             (nested(MAX_DEPTH + 1), JsonProblem::TooDeep),
             (nested(400), JsonProblem::TooDeep),
@@ -492,7 +492,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_is_as_long_as_postgres_writes_it() {
+    fn number_length_matches_postgres_output() {
         for (number, written) in [
             ("0", "0"),
             ("-0.5", "-0.5"),
@@ -512,7 +512,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_as_long_as_postgres_writes_it() {
+    fn text_length_matches_postgres_output() {
         for (text, written) in [
             (
                 r#"{"a":1,"b":[true,null]}"#,
@@ -531,7 +531,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_off_or_no_json_at_all_does_no_harm() {
+    fn truncated_or_invalid_json_does_not_panic() {
         let text = r#"{"a\ud83d\ude00": [-1.5e+10, "\u00fc\\"]} ü"#;
         for end in (0..text.len()).filter(|end| text.is_char_boundary(*end)) {
             for begin in (0..end).filter(|begin| text.is_char_boundary(*begin)) {
@@ -542,7 +542,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_that_cannot_be_stored_is_made_storable_and_shows_it() {
+    fn unstorable_characters_are_visibly_replaced() {
         for (json, text) in [
             (r#""plain \n ü \ud83d\ude00""#, "plain \n ü 😀"),
             (r#""a\u0000b""#, "a\u{2400}b"),
@@ -557,7 +557,7 @@ mod tests {
     }
 
     #[test]
-    fn problems_go_on_after_the_name_of_an_argument() {
+    fn problem_messages_state_the_limit() {
         assert_eq!(
             JsonProblem::TooLong(MAX_TASK_BYTES).to_string(),
             "must not be longer than 256 KiB"

@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_that_is_cut_off_is_damaged() {
+    fn truncated_value_is_reported_as_damaged() {
         for (stored, text) in STORED {
             let container = container(stored);
             for end in 0..container.len() {
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_as_long_as_they_are_written() {
+    fn number_length_limit_applies_to_its_text_form() {
         for (stored, expected) in [
             // 1e399, 1e400, 1e131071
             ("010000400a0000902800000000006300e803", Ok(())),
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_serde_json_takes_for_its_own_is_refused() {
+    fn key_reserved_by_serde_json_is_refused() {
         let stored = concat!(
             "010000201c000080010000002473657264655f6a736f6e3a3a707269766174653a3a4e",
             "756d62657231",

@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn an_at_sign_in_a_parameters_value_is_no_password() {
+    fn at_sign_in_a_parameter_is_not_parsed_as_a_password() {
         for url in [
             "postgres://h/db?user=me@corp&connect_timeout=5",
             "postgres://h/db?user=me@corp&",
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_of_the_network_stays_what_it_is() {
+    fn network_address_is_unchanged() {
         assert_means(
             "postgresql://u:p%40ss+w@host.example:5433/d%20b?sslmode=require&application_name=x+y",
             &[
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn options_and_their_spaces_arrive() {
+    fn options_keep_their_spaces() {
         assert_means(
             "postgres:///db?options=-c%20statement_timeout%3D5s&options[lock_timeout]=1s",
             &[
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn the_query_counts_more_than_the_address_and_hostaddr_more_than_host() {
+    fn query_overrides_the_address_and_hostaddr_overrides_host() {
         assert_means(
             "postgres://u@host/db?user=v&host=/run/pg&sslmode=require",
             &[("user", "v"), ("host", "/run/pg"), ("dbname", "db")],
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changes_no_outcome_is_passed_over() {
+    fn irrelevant_parameters_are_ignored() {
         assert_means(
             "postgres://host/?connect_timeout=5&keepalives=1&channel_binding=prefer\
              &target_session_attrs=any",
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_by_the_name_of_its_part() {
+    fn invalid_url_error_names_the_bad_part() {
         use LibpqUrlError::*;
         let named = str::to_owned;
         for (url, error) in [

@@ -28,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_status_in_which_a_task_would_stay_for_ever_needs_something_of_its_own() {
+    fn running_scheduled_and_waiting_tasks_need_a_lease_time_or_wait() {
         for status in TaskStatus::ALL {
             let with = |lease: bool, time: bool, wait: bool| {
                 missing(*status, || lease, || time, || wait).is_none()

@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn nineteen_costs_say_nothing() {
+    fn nineteen_costs_are_too_few_for_outliers() {
         let costs = mostly(1.0, &[100.0]);
         assert_eq!(outliers(Method::Mean, &costs), [100.0]);
         assert_eq!(Method::Mean.usual(&costs[1..], 2.0), None);
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn outliers_that_hide_each_other_from_the_mean_do_not_from_the_median() {
+    fn median_finds_outliers_that_mask_each_other_in_the_mean() {
         let usual = (0..16).map(|number| 1.0 + f64::from(number) / 100.0);
         let mut costs: Vec<f64> = usual.collect();
         costs.extend([50.0; 4]);
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cent_more_than_what_most_cost_does_not_stand_out_beside_larger_differences() {
+    fn one_cent_above_the_usual_cost_is_not_an_outlier_beside_larger_ones() {
         let costs = mostly(1.0, &[1.01, 2.0, 2.0]);
         assert_eq!(outliers(Method::Median, &costs), [2.0, 2.0]);
     }
@@ -202,7 +202,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn equal_costs_never_stand_out(cost in 0.0..1e12, count in LEAST_COSTS..300) {
+        fn equal_costs_are_never_outliers(cost in 0.0..1e12, count in LEAST_COSTS..300) {
             let costs = vec![cost; count];
             prop_assert!(outliers(Method::Mean, &costs).is_empty());
             prop_assert!(outliers(Method::Median, &costs).is_empty());

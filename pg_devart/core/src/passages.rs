@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_one_is_cut_at_titles_and_carries_them() {
+    fn long_document_is_split_at_headings_and_repeats_them() {
         let long = "word ".repeat(100);
         let long = long.trim();
         let text = format!("# A\n\n## B\n\n{long}\n\n## C\n{long}\n### D\n\n{long}\n# E\nend");
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_title_that_is_too_long_a_part_stands_above_its_text() {
+    fn overlong_heading_is_truncated_above_its_text() {
         let passages = split(&format!("# {}\n\ntext", "é".repeat(1000)));
         let letters = |text: &str| text.matches('é').count();
         assert_eq!(
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn code_is_no_title_and_stays_together() {
+    fn code_block_is_not_split_or_read_as_a_heading() {
         let text = "```sh\n# not a title\n\nmake up\n```";
         assert_eq!(split(text), [passage("", text)]);
     }
@@ -331,7 +331,7 @@ mod tests {
     /// As cl100k_base has it, the tokens of text-embedding-ada-002: 0.91 for a byte of the first, 1
     /// of the second, 0.72 of the last.
     #[test]
-    fn what_has_more_tokens_is_cut_shorter() {
+    fn token_dense_text_gets_shorter_passages() {
         for text in [
             "የሰው ልጅ ሁሉ ሲወለድ ነጻና በክብርና በመብትም እኩልነት ያለው ነው። ",
             "Բոլոր մարդիկ ծնվում են ազատ ու հավասար։ ",

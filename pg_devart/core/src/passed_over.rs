@@ -69,7 +69,7 @@ mod tests {
     const QUEUE: Queue = (1, 3);
 
     #[test]
-    fn a_long_walk_is_not_repeated_for_two_hundred_times_as_long() {
+    fn scan_position_is_kept_for_200_times_the_scan_duration() {
         let mut passed = PassedOver::default();
         assert_eq!(passed.position(QUEUE, 0), START);
         passed.walked(QUEUE, 7, 1_000, 1_030);
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn an_edited_task_is_found_within_two_seconds_unless_the_walk_itself_is_long() {
+    fn edited_task_is_found_within_two_seconds_unless_the_scan_is_slow() {
         for (walk_us, rest_us) in [
             (1_000, 200_000),
             (38_000, 2_000_000),
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn a_walk_over_deferred_tasks_is_repeated_as_seldom_as_a_full_look() {
+    fn deferred_tasks_are_rescanned_as_rarely_as_the_full_queue() {
         let mut passed = PassedOver::default();
         passed.walked_over_deferred(QUEUE, 7, 0, 1_000_000);
         assert_eq!(passed.position(QUEUE, 50_999_999), 7);
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_short_look_from_there_does_not_make_it_forgotten_sooner() {
+    fn short_scan_does_not_expire_the_saved_position_early() {
         let mut passed = PassedOver::default();
         passed.walked(QUEUE, 7, 0, 1_000);
         passed.walked(QUEUE, 8, 2_000, 2_001);

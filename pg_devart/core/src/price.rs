@@ -510,7 +510,7 @@ mod tests {
     }
 
     #[test]
-    fn usage_that_makes_no_sense_is_named() {
+    fn invalid_usage_is_refused_with_its_cause() {
         assert_eq!(Usage::from_json(&json!([1])), Err(PriceError::NotUsage));
         assert_eq!(Usage::from_json(&json!({})), Err(PriceError::NotUsage));
         let tiny = format!("-0.{}1", "0".repeat(40));
@@ -531,7 +531,7 @@ mod tests {
     }
 
     #[test]
-    fn callers_are_told_which_member_of_usage_makes_no_sense() {
+    fn usage_error_names_the_invalid_field() {
         let told = ArgumentError::from(PriceError::NotAQuantity("request".to_owned()));
         assert_eq!(
             told.to_string(),
@@ -570,7 +570,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_mix_each_unit_alone_is_told() {
+    fn affordable_usage_is_per_unit_without_a_mix() {
         let affordable = prices().affordable(None, usd("0.05")).expect("priced");
         assert_eq!(
             affordable.to_json(),
@@ -579,7 +579,7 @@ mod tests {
     }
 
     #[test]
-    fn what_costs_nothing_has_no_limit_to_tell() {
+    fn free_usage_has_no_affordable_limit() {
         assert_eq!(
             prices().affordable(Some(&usage(json!({"free": 3}))), usd("1")),
             None
@@ -592,7 +592,7 @@ mod tests {
     }
 
     #[test]
-    fn only_prices_make_usage_free_and_not_that_there_is_none_of_it() {
+    fn usage_is_free_by_zero_price_not_by_zero_quantity() {
         assert!(prices().is_free(&usage(json!({"free": 3}))));
         for costly in [json!({"free": 3, "request": 0}), json!({"gpu": 0})] {
             assert!(!prices().is_free(&usage(costly)));
@@ -610,14 +610,14 @@ mod tests {
     }
 
     #[test]
-    fn a_call_above_the_threshold_pays_the_dearer_price_for_all_of_it() {
+    fn call_above_the_threshold_pays_the_higher_price_for_all_units() {
         let cost = |tokens: i64| long_context().cost(&usage(json!({"input_token": tokens})));
         assert_eq!(cost(100), Ok(usd("1")), "the threshold itself is below");
         assert_eq!(cost(101), Ok(usd("2.02")));
     }
 
     #[test]
-    fn what_is_used_in_parts_costs_as_much_as_at_once() {
+    fn split_usage_costs_the_same_as_combined_usage() {
         let tokens = |count: i64| usage(json!({"input_token": count}));
         let more = |before, more| long_context().cost_of_more(&tokens(before), &tokens(more));
         assert_eq!(more(60, 40), Ok(usd("0.4")));
@@ -657,7 +657,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_affordable_costs_no_more_than_what_is_left_beyond_a_threshold_too() {
+    fn affordable_usage_fits_the_remaining_budget_with_tiered_prices() {
         for (remaining, tokens) in [("0.5", 50), ("1", 100), ("1.5", 100), ("4", 200)] {
             let alone = long_context()
                 .affordable(None, usd(remaining))

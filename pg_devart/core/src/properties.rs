@@ -76,14 +76,14 @@ mod tests {
         })]
 
         #[test]
-        fn an_api_key_is_a_whole_one(
+        fn only_well_formed_api_keys_parse(
             text in prop_oneof![spoiled_keys(), "dv[as]_\\w{12}_\\w{32}_\\w{6}"],
         ) {
             super::api_keys(&text);
         }
 
         #[test]
-        fn only_the_senders_signature_counts(
+        fn only_the_senders_signature_verifies(
             secret in "\\PC{0,3}",
             body in prop::collection::vec(any::<u8>(), 0..20),
             header in "(sha256=)?([0-9a-fA-F]{64}|\\PC{0,9})",

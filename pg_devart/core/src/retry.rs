@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn what_its_worker_asks_counts_when_it_is_longer() {
+    fn retry_after_overrides_a_shorter_backoff() {
         let after = |retry_after| {
             delay(Failure {
                 retry_after,
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn a_worker_that_may_not_put_it_off_for_long_does_so_for_the_longest_backoff() {
+    fn unprivileged_retry_after_is_capped_at_the_maximum_backoff() {
         let after = |retry_after| {
             let failure = Failure {
                 retry_after,
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_without_retries_left_has_failed_for_good() {
+    fn task_without_retries_left_fails_permanently() {
         let last = Failure {
             retry_count: 3,
             ..SECOND_OF_THREE
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_that_is_not_retryable_is_final_whatever_its_worker_asks() {
+    fn non_retryable_failure_ignores_retry_after() {
         let hopeless = Failure {
             retryable: false,
             retry_after: 10.0,

@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn people_come_before_tasks_and_tasks_before_time() {
+    fn status_precedence_is_approval_then_dependencies_then_schedule() {
         let waits = |for_people, for_tasks, for_time| {
             status(Waits {
                 for_people,
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_comes_to_a_worker_unchecked() {
+    fn every_transition_toward_running_is_checked() {
         for &from in TaskStatus::ALL {
             for to in [Todo, Scheduled, Blocked, InProgress] {
                 let was_checked = matches!(from, Todo | Scheduled) && to == InProgress;
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_begins_to_wait_for_people_needs_a_question() {
+    fn transition_to_awaiting_approval_requires_an_approval_request() {
         for &from in TaskStatus::ALL {
             let is_checked = check(from, AwaitingApproval) == Check::Question;
             assert_eq!(is_checked, from != AwaitingApproval, "from {from}");

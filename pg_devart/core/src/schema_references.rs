@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn what_can_be_written_out_may_be_referred_to() {
+    fn bounded_local_references_are_accepted() {
         let tree = json!({"properties": {
             "name": {"type": "string"}, "children": {"items": {"$ref": "#"}},
         }});
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_take_a_process_for_long_is_refused() {
+    fn explosive_looping_or_unsupported_references_are_refused() {
         let two =
             json!({"properties": {"a": {"$ref": "#"}}, "additionalProperties": {"$ref": "#"}});
         let around = json!({

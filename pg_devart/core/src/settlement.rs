@@ -113,27 +113,27 @@ mod tests {
     }
 
     #[test]
-    fn a_cost_below_the_hold_gives_the_rest_back() {
+    fn cost_below_the_hold_releases_the_rest() {
         assert_eq!(entries(3, open(10)), [("settle", 3), ("release", 7)]);
     }
 
     #[test]
-    fn a_cost_above_the_hold_is_charged_all_the_same() {
+    fn cost_above_the_hold_is_charged_in_full() {
         assert_eq!(entries(12, open(10)), [("settle", 10), ("overage", 2)]);
     }
 
     #[test]
-    fn a_cost_that_is_what_was_held_needs_one_row() {
+    fn cost_equal_to_the_hold_writes_one_row() {
         assert_eq!(entries(10, open(10)), [("settle", 10)]);
     }
 
     #[test]
-    fn a_call_that_cost_nothing_closes_its_hold_all_the_same() {
+    fn zero_cost_closes_the_hold() {
         assert_eq!(entries(0, open(10)), [("settle", 0), ("release", 10)]);
     }
 
     #[test]
-    fn a_late_cost_is_all_overage_as_nothing_is_held_any_more() {
+    fn late_cost_is_all_overage() {
         assert_eq!(entries(3, Held::GivenBack), [("overage", 3)]);
         assert_eq!(entries(0, Held::GivenBack), []);
         assert_eq!(
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_cost_adjusts_what_was_presumed_up_or_down() {
+    fn late_cost_adjusts_the_presumed_spend() {
         let presumed = Held::Presumed(10.into());
         assert_eq!(entries(3, presumed), [("adjustment", -7)]);
         assert_eq!(entries(12, presumed), [("adjustment", 2)]);
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn what_closes_a_hold_adds_up_to_it_and_what_is_spent_to_the_cost() {
+    fn ledger_rows_sum_to_the_hold_and_the_cost() {
         for cost in 0..=12 {
             for before in [Held::GivenBack, open(0), open(5), open(10)] {
                 let of_hold = Settlement::of(cost.into(), before);

@@ -378,7 +378,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_label_is_parsed_to_what_has_it() {
+    fn label_parses_to_its_variant() {
         for status in TaskStatus::ALL {
             assert_eq!(status.as_str().parse(), Ok(*status));
             assert_eq!(status.as_c_str().to_str(), Ok(status.as_str()));
@@ -386,7 +386,7 @@ mod tests {
     }
 
     #[test]
-    fn another_text_is_no_label() {
+    fn unknown_label_is_refused() {
         let refused = "todo".parse::<TaskStatus>().expect_err("labels are exact");
         assert_eq!(
             refused.to_string(),

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_is_done_no_more_is_waited_for_again() {
+    fn reopened_task_blocks_its_dependents_again() {
         for &to in TaskStatus::ALL {
             assert!(consequences(Done, to, false).blocks_dependents, "to {to}");
         }
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_is_told_of_ends_and_of_second_lives() {
+    fn run_is_notified_when_a_task_ends_or_is_retried() {
         assert_eq!(in_run(Todo, InProgress), None);
         assert_eq!(in_run(InProgress, Scheduled), None);
         assert_eq!(in_run(InProgress, Done), Some(InRun::Ends { well: true }));
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_skipped_task_holds_nobody_up() {
+    fn skipped_task_does_not_block_dependents() {
         for from in [Blocked, Todo, AwaitingApproval] {
             let of_skip = consequences(from, Skipped, false);
             assert_eq!(of_skip.dependents, Some(Dependents::Unblock), "from {from}");
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_becomes_todo_wakes_workers_and_invites() {
+    fn transition_to_todo_wakes_workers_and_sends_a_notification() {
         for from in [
             Blocked,
             AwaitingApproval,
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_retry_is_told_with_its_delay_and_a_new_time_for_a_waiting_task_is_not() {
+    fn only_a_retry_sends_a_delay_message() {
         let message = |from| consequences(from, Scheduled, false).message;
         assert_eq!(message(InProgress), Some(Message::Delay));
         assert_eq!(message(Blocked), None);
@@ -223,14 +223,14 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_for_good_is_told_as_dead_and_leaves_dependents_blocked() {
+    fn permanent_failure_is_dead_lettered_and_leaves_dependents_blocked() {
         let of_failure = consequences(InProgress, Failed, false);
         assert_eq!(of_failure.message, Some(Message::Dead));
         assert_eq!(of_failure.dependents, None);
     }
 
     #[test]
-    fn work_that_ends_frees_the_money_of_its_service() {
+    fn ending_an_attempt_ends_its_holds() {
         for to in [Done, Failed, Scheduled, Todo, Cancelled] {
             assert!(consequences(InProgress, to, true).ends_holds, "to {to}");
         }
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_its_agent_left_frees_its_money_and_ends_its_wait_however_it_goes_on() {
+    fn entering_waiting_ends_holds_and_leaving_it_ends_the_wait() {
         assert!(consequences(InProgress, Waiting, true).ends_holds);
         for to in [Todo, Cancelled, Failed, Done] {
             assert!(consequences(Waiting, to, false).ends_agents_wait, "to {to}");
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cancelled_task_frees_money_whatever_it_was_doing() {
+    fn cancellation_ends_holds_and_cancels_dependents() {
         for from in [Blocked, AwaitingApproval, Scheduled, Todo, InProgress] {
             let of_cancel = consequences(from, Cancelled, false);
             assert!(of_cancel.ends_holds, "from {from}");
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_ended_asks_people_again() {
+    fn reopened_task_needs_a_new_approval() {
         let asks = |from| consequences(from, AwaitingApproval, false).asks;
         for from in [Done, Skipped, Failed, Cancelled] {
             assert_eq!(asks(from), Some(Asking::Again), "from {from}");
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_waits_for_money_no_more_ends_its_wait() {
+    fn task_that_stops_waiting_for_budget_ends_its_budget_wait() {
         for to in [Todo, Cancelled, Failed, Blocked] {
             assert!(
                 consequences(AwaitingApproval, to, false).ends_budget_wait,

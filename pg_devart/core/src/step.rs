@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_done_is_never_done_again() {
+    fn completed_step_never_reruns() {
         for effect in [Pure, Idempotent, Once] {
             assert_eq!(verdict(None, effect, 1), Verdict::Run);
             assert_eq!(again(effect, Done, 1), Verdict::Done);
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_was_lost_is_given_again() {
+    fn step_begun_twice_in_one_attempt_reruns_unless_it_is_once() {
         for effect in [Pure, Idempotent] {
             assert_eq!(again(effect, Running, 2), Verdict::Rerun);
         }
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_that_was_for_once_stays_so_whatever_the_next_attempt_calls_it() {
+    fn once_step_keeps_its_effect_in_later_attempts() {
         let known = |effect| Known {
             effect,
             status: Running,
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_is_no_step() {
+    fn wait_cannot_be_begun_as_a_step() {
         assert_eq!(again(Wait, Done, 1), Verdict::Refuse);
     }
 }

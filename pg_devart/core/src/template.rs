@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn callers_are_told_what_is_wrong_with_their_template() {
+    fn template_error_explains_the_mistake() {
         for (error, told) in [
             (
                 TemplateError::UnknownVariable("who".to_owned()),
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_rendered_is_bounded_also_when_it_is_asked_for_many_times() {
+    fn output_is_bounded_with_repeated_placeholders() {
         let variables = json!({"long": "x".repeat(MAX_BYTES / 2)});
         assert!(render("{{long}}{{long}}", &variables).is_ok());
         for template in ["{{long}}{{long}}.", &"{{long}}".repeat(10_000)] {
@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_variable_is_told_in_short() {
+    fn unknown_variable_error_is_short() {
         let error = TemplateError::UnknownVariable("x".repeat(1_000));
         assert!(ArgumentError::from(error).to_string().len() < 200);
     }
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn open_and_empty_placeholders_say_where() {
+    fn unclosed_and_empty_placeholder_errors_have_a_position() {
         assert_eq!(
             render("é {{ a", &json!({})),
             Err(TemplateError::Unclosed(3))

@@ -30,14 +30,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_example_of_the_recommendation_is_valid() {
+    fn w3c_example_is_valid() {
         assert!(is_valid(
             "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
         ));
     }
 
     #[test]
-    fn what_only_looks_like_one_is_not() {
+    fn malformed_traceparent_is_invalid() {
         for text in [
             "",
             "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7",

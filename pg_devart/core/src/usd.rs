@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn an_amount_is_rounded_up_to_a_millionth_and_never_to_nothing() {
+    fn amount_rounds_up_to_a_millionth_and_never_to_zero() {
         assert_eq!(read("1.0000004"), Ok("1.000001".to_owned()));
         assert_eq!(read("1.0000005"), Ok("1.000001".to_owned()));
         assert_eq!(read("1.000000000"), Ok("1.000000".to_owned()));
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn a_trillion_is_too_much_and_the_millionth_below_it_is_not() {
+    fn amount_must_be_below_a_trillion() {
         assert_eq!(TOO_MUCH, Decimal::from(1_000_000_000_000_i64));
         assert_eq!(
             read("999999999999.999999"),
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_negative_or_no_number_is_refused() {
+    fn negative_or_non_numeric_amount_is_refused() {
         for negative in ["-0.000001", &format!("-0.{}1", "0".repeat(40))] {
             let refused = Err("must not be negative".to_owned());
             assert_eq!(read(negative), refused, "{negative}");

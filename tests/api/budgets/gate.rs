@@ -11,7 +11,7 @@ use crate::support::budget::{audit, service, standing, usd};
 use crate::support::http::send;
 
 #[tokio::test]
-async fn money_is_asked_for_settled_and_released() -> Result<()> {
+async fn money_is_reserved_settled_and_released() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.agent(&db.agent(&[]).await?);
@@ -81,7 +81,7 @@ async fn money_is_asked_for_settled_and_released() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_refusal_is_402_with_what_remains_and_what_would_do() -> Result<()> {
+async fn refusal_is_402_with_the_remaining_and_affordable_amounts() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.agent(&db.agent(&[]).await?);
@@ -141,7 +141,7 @@ async fn a_refusal_is_402_with_what_remains_and_what_would_do() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_unused_is_released_in_one_step_and_what_is_in_use_is_not() -> Result<()> {
+async fn releasing_as_unused_skips_a_dispatched_hold() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.agent(&db.agent(&[]).await?);

@@ -15,7 +15,7 @@ async fn claim_one(http: &Http) -> Result<Value> {
 }
 
 #[tokio::test]
-async fn a_task_waits_for_budget_and_goes_on_when_a_supervisor_decides() -> Result<()> {
+async fn task_waiting_for_budget_resumes_after_a_supervisors_decision() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.agent(&db.agent(&[]).await?);
@@ -76,7 +76,7 @@ async fn a_task_waits_for_budget_and_goes_on_when_a_supervisor_decides() -> Resu
 }
 
 #[tokio::test]
-async fn a_claim_over_http_carries_its_hold_and_the_status_list_what_is_held() -> Result<()> {
+async fn claim_response_and_status_list_show_the_hold() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.agent(&db.agent(&[]).await?);

@@ -21,7 +21,7 @@ fn run(work: &Work, arguments: &[&str]) -> Result<(bool, String)> {
 }
 
 #[tokio::test]
-async fn the_command_shows_every_byte_and_votes_as_whom_it_is_told() -> Result<()> {
+async fn command_shows_every_byte_and_votes_as_the_given_user() -> Result<()> {
     let work = Work::create().await?;
     let asked = work
         .ask("ls\u{1b}[2K\nrm -rf /", json!({"quorum": 2}))
@@ -59,7 +59,7 @@ async fn the_command_shows_every_byte_and_votes_as_whom_it_is_told() -> Result<(
 }
 
 #[tokio::test]
-async fn the_command_says_whose_own_request_was_approved() -> Result<()> {
+async fn command_shows_who_approved_their_own_request() -> Result<()> {
     let work = Work::create().await?;
     work.db.set("self_approval", json!(true)).await?;
     let id = work.ask("ls", json!({})).await?.id.to_string();
@@ -101,7 +101,7 @@ async fn the_command_shows_all_of_a_task_that_is_to_be_approved() -> Result<()> 
 }
 
 #[tokio::test]
-async fn no_failures_hide_what_people_are_asked() -> Result<()> {
+async fn failures_do_not_hide_pending_approvals() -> Result<()> {
     let work = Work::create().await?;
     sqlx::raw_sql(
         "insert into devart.tasks (title, status, finished_at)
@@ -126,7 +126,7 @@ async fn no_failures_hide_what_people_are_asked() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_command_says_what_strangers_may_have_written() -> Result<()> {
+async fn command_marks_untrusted_input() -> Result<()> {
     let work = Work::create().await?;
     let strangers: uuid::Uuid = sqlx::query_scalar(
         "insert into devart.tasks (title, trust) values ('from outside', 'external') returning id",

@@ -20,7 +20,7 @@ async fn delegate(session: &mut PgConnection, id: Uuid, to: Caller) -> sqlx::Res
 }
 
 #[tokio::test]
-async fn a_no_is_told_to_the_agent_with_its_reason() -> Result<()> {
+async fn agent_receives_a_rejection_with_its_reason() -> Result<()> {
     let work = Work::create().await?;
     let asked = work.ask(ACTION, json!({})).await?;
     let mut judge = work.judge().await?;
@@ -59,7 +59,7 @@ async fn a_no_is_told_to_the_agent_with_its_reason() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_answer_ends_with_the_life_of_its_task() -> Result<()> {
+async fn approval_is_void_after_manual_retry() -> Result<()> {
     let work = Work::create().await?;
     let asked = work.ask(ACTION, json!({})).await?;
     decide(&mut work.judge().await?, asked.id, "approve", None).await?;
@@ -82,7 +82,7 @@ async fn an_answer_ends_with_the_life_of_its_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_vote_can_be_given_to_somebody_else_and_is_gone() -> Result<()> {
+async fn delegation_transfers_the_vote() -> Result<()> {
     let work = Work::create().await?;
     let (asked_one, other) = (
         work.db.person("supervisor").await?,
@@ -118,7 +118,7 @@ async fn a_vote_can_be_given_to_somebody_else_and_is_gone() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_gives_a_vote_away_that_it_takes_beside_the_others() -> Result<()> {
+async fn delegation_that_makes_the_quorum_unreachable_is_refused() -> Result<()> {
     let work = Work::create().await?;
     let asked = work.ask(ACTION, json!({"quorum": 2})).await?;
     let (one, two) = (
@@ -139,7 +139,7 @@ async fn nobody_gives_a_vote_away_that_it_takes_beside_the_others() -> Result<()
 }
 
 #[tokio::test]
-async fn a_question_that_too_few_could_decide_is_refused() -> Result<()> {
+async fn request_with_too_few_approvers_is_refused() -> Result<()> {
     let work = Work::create().await?;
     let lease = work.take().await?;
     let mut agent = work.db.session_as(work.agent.caller()).await?;
@@ -175,7 +175,7 @@ async fn a_question_that_too_few_could_decide_is_refused() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_is_alone_may_approve_their_own_where_it_is_allowed_and_it_shows() -> Result<()> {
+async fn sole_user_may_self_approve_when_allowed_and_it_is_marked() -> Result<()> {
     let work = Work::create().await?;
     let mut session = work.db.session_as(work.author).await?;
     let arguments = json!({"title": "risky", "needs_approval": true});
@@ -201,7 +201,7 @@ async fn who_is_alone_may_approve_their_own_where_it_is_allowed_and_it_shows() -
 }
 
 #[tokio::test]
-async fn a_task_that_is_sent_back_asks_anew_once_it_is_edited_and_retried() -> Result<()> {
+async fn sent_back_task_needs_a_new_approval_after_edit_and_retry() -> Result<()> {
     let db = Database::create().await?;
     let arguments = json!({"title": "risky", "needs_approval": true});
     let id = create(&db.owner, arguments).await?;
@@ -238,7 +238,7 @@ async fn a_task_that_is_sent_back_asks_anew_once_it_is_edited_and_retried() -> R
 }
 
 #[tokio::test]
-async fn a_task_that_goes_on_without_the_answer_asks_nobody_any_more() -> Result<()> {
+async fn request_is_closed_when_its_task_continues_without_a_decision() -> Result<()> {
     let work = Work::create().await?;
     for end in [
         "update devart.tasks set status = 'TODO' where id = '{task}'",
@@ -256,7 +256,7 @@ async fn a_task_that_goes_on_without_the_answer_asks_nobody_any_more() -> Result
 }
 
 #[tokio::test]
-async fn the_same_action_with_more_at_stake_is_asked_again_unless_it_has_happened() -> Result<()> {
+async fn higher_stakes_need_a_new_approval_unless_the_action_already_ran() -> Result<()> {
     let work = Work::create().await?;
     let asked = work.ask(ACTION, json!({"cost_usd": "1"})).await?;
     decide(&mut work.judge().await?, asked.id, "approve", None).await?;
@@ -293,8 +293,7 @@ async fn the_same_action_with_more_at_stake_is_asked_again_unless_it_has_happene
 }
 
 #[tokio::test]
-async fn an_approved_action_waits_while_a_service_is_paused_whose_money_its_task_has() -> Result<()>
-{
+async fn approved_action_waits_while_its_tasks_service_is_paused() -> Result<()> {
     let work = Work::create().await?;
     let owner = &work.db.owner;
     let id = service(owner, "model", "10").await?;
@@ -319,7 +318,7 @@ async fn an_approved_action_waits_while_a_service_is_paused_whose_money_its_task
 }
 
 #[tokio::test]
-async fn whoever_leaves_takes_their_vote_along_however_often_it_was_passed_on() -> Result<()> {
+async fn delegated_vote_is_void_when_any_delegator_is_removed() -> Result<()> {
     for leaves in 0..2 {
         let work = Work::create().await?;
         let mut people = Vec::new();
@@ -344,7 +343,7 @@ async fn whoever_leaves_takes_their_vote_along_however_often_it_was_passed_on() 
 }
 
 #[tokio::test]
-async fn no_question_stands_for_centuries_by_years_less_their_days() -> Result<()> {
+async fn expiry_limit_holds_for_mixed_sign_intervals() -> Result<()> {
     let work = Work::create().await?;
     let ask = "select devart.request_approval($1, $2, 'ls', expires_in => $3::text::interval)";
     let lease = work.take().await?;

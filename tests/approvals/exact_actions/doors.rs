@@ -128,7 +128,7 @@ fn in_sqls_words(answer: &Answer) -> Result<String> {
 }
 
 #[tokio::test]
-async fn nobody_decides_what_is_their_own_or_twice_or_late_by_any_door() -> Result<()> {
+async fn own_duplicate_and_late_votes_are_refused_on_every_interface() -> Result<()> {
     let house = House::create().await?;
     let (db, work) = (&house.work.db, &house.work);
     let viewer = db.person("viewer").await?;
@@ -193,7 +193,7 @@ async fn nobody_decides_what_is_their_own_or_twice_or_late_by_any_door() -> Resu
 }
 
 #[tokio::test]
-async fn of_many_votes_at_once_by_all_doors_just_enough_decide() -> Result<()> {
+async fn concurrent_votes_across_interfaces_stop_at_the_quorum() -> Result<()> {
     votes(Database::create().await?).await
 }
 
@@ -228,7 +228,7 @@ pub async fn votes(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn only_what_was_approved_happens_and_once_by_any_door() -> Result<()> {
+async fn only_the_approved_action_runs_and_only_once_on_every_interface() -> Result<()> {
     let house = House::create().await?;
     let (db, work) = (&house.work.db, &house.work);
     let service = "insert into devart.service_registry (name) values ('cluster')";
@@ -296,7 +296,7 @@ async fn only_what_was_approved_happens_and_once_by_any_door() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_asks_and_is_answered_over_http() -> Result<()> {
+async fn agent_requests_approval_and_gets_the_decision_over_http() -> Result<()> {
     let house = House::create().await?;
     let work = &house.work;
     let agent = house.api.agent(&work.agent);

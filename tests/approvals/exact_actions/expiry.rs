@@ -7,7 +7,7 @@ use super::{ACTION, Work};
 use crate::support::queue::status;
 
 #[tokio::test]
-async fn when_nobody_decides_the_agent_is_told_or_the_task_ends() -> Result<()> {
+async fn expiry_notifies_the_agent_or_ends_the_task() -> Result<()> {
     for (on_expiry, after) in [("reject", "TODO"), ("cancel", "CANCELLED")] {
         let work = Work::create().await?;
         let asked = work.ask(ACTION, json!({"on_expiry": on_expiry})).await?;
@@ -30,7 +30,7 @@ async fn when_nobody_decides_the_agent_is_told_or_the_task_ends() -> Result<()> 
 }
 
 #[tokio::test]
-async fn people_are_asked_again_at_half_and_at_nine_tenths_of_the_time() -> Result<()> {
+async fn approvers_are_reminded_at_50_and_90_percent_of_the_timeout() -> Result<()> {
     let work = Work::create().await?;
     work.db
         .set("outbox_topics", json!(["telegram.alert"]))

@@ -36,7 +36,7 @@ async fn tried(session: &mut PgConnection, at: (Uuid, Uuid), action: &str, more:
 }
 
 #[tokio::test]
-async fn a_grant_answers_for_people_so_often_and_for_so_much_until_it_ends() -> Result<()> {
+async fn grant_approves_within_its_count_amount_and_expiry() -> Result<()> {
     let work = Work::create().await?;
     let (grant, approval) = ask_for(&work, work.owner, "git push origin feature/*").await?;
     let at = (work.task, work.take().await?);
@@ -111,7 +111,7 @@ async fn a_grant_whose_terms_were_changed_by_hand_grants_nothing() -> Result<()>
 }
 
 #[tokio::test]
-async fn work_from_outside_needs_people_whatever_was_granted() -> Result<()> {
+async fn untrusted_task_needs_approval_despite_a_grant() -> Result<()> {
     let work = Work::create().await?;
     let (_, approval) = ask_for(&work, work.owner, "**").await?;
     decide(&mut work.judge().await?, approval, "approve", None).await?;
@@ -130,7 +130,7 @@ async fn work_from_outside_needs_people_whatever_was_granted() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_grant_that_is_sent_back_is_none_and_says_why() -> Result<()> {
+async fn grant_sent_back_for_revision_ends_and_keeps_the_note() -> Result<()> {
     let work = Work::create().await?;
     let (grant, approval) = ask_for(&work, work.owner, "git push **").await?;
     let mut judge = work.judge().await?;

@@ -17,7 +17,7 @@ async fn inbox(work: &Work, caller: Caller) -> Result<Vec<Item>> {
 }
 
 #[tokio::test]
-async fn everybody_sees_all_that_waits_and_what_they_can_decide() -> Result<()> {
+async fn inbox_shows_all_pending_requests_and_which_the_user_can_decide() -> Result<()> {
     let work = Work::create().await?;
     let arguments = json!({"title": "risky", "needs_approval": true});
     create(&work.db.owner, arguments).await?;
@@ -55,8 +55,7 @@ async fn everybody_sees_all_that_waits_and_what_they_can_decide() -> Result<()> 
 }
 
 #[tokio::test]
-async fn what_an_agent_asks_that_has_read_strangers_is_marked_though_its_task_is_not() -> Result<()>
-{
+async fn request_of_an_agent_that_read_untrusted_input_is_marked_on_a_trusted_task() -> Result<()> {
     let work = Work::create().await?;
     let strangers: Uuid = sqlx::query_scalar(
         "insert into devart.tasks (title, trust) values ('from outside', 'external') returning id",

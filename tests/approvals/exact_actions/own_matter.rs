@@ -64,7 +64,7 @@ async fn ask_in_each_way(
 }
 
 #[tokio::test]
-async fn whose_agent_asks_or_who_made_or_edited_the_task_above_does_not_approve() -> Result<()> {
+async fn agent_owner_and_ancestor_task_creator_or_editor_cannot_approve() -> Result<()> {
     let db = Database::create().await?;
     let mut people = Vec::new();
     for _ in 0..4 {
@@ -92,7 +92,7 @@ async fn whose_agent_asks_or_who_made_or_edited_the_task_above_does_not_approve(
 }
 
 #[tokio::test]
-async fn whoever_changed_a_schedule_does_not_approve_what_it_starts() -> Result<()> {
+async fn schedule_editor_cannot_approve_its_runs() -> Result<()> {
     let db = Database::create().await?;
     let (author, editor) = (
         db.person("supervisor").await?,
@@ -139,7 +139,7 @@ async fn whoever_changed_a_schedule_does_not_approve_what_it_starts() -> Result<
 }
 
 #[tokio::test]
-async fn neither_a_deletion_nor_a_fork_makes_anothers_matter_of_ones_own() -> Result<()> {
+async fn deletion_or_fork_does_not_enable_self_approval() -> Result<()> {
     let db = Database::create().await?;
     let (one, other) = (
         db.person("supervisor").await?,
@@ -192,7 +192,7 @@ async fn neither_a_deletion_nor_a_fork_makes_anothers_matter_of_ones_own() -> Re
 
 /// Who is asked is looked at again when the votes are counted.
 #[tokio::test]
-async fn a_vote_counts_as_long_as_its_voter_is_asked() -> Result<()> {
+async fn approval_is_void_after_its_voter_loses_the_required_role() -> Result<()> {
     let work = super::Work::create().await?;
     let admin = work.db.person("admin").await?;
     let asked = work

@@ -10,7 +10,7 @@ use crate::support::queue::{create_many, history};
 use crate::support::{Database, sqlstate};
 
 #[tokio::test]
-async fn of_many_votes_at_once_just_enough_decide() -> Result<()> {
+async fn concurrent_votes_stop_at_the_quorum() -> Result<()> {
     votes(Database::create().await?).await
 }
 
@@ -39,7 +39,7 @@ pub async fn votes(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_many_uses_at_once_one_counts() -> Result<()> {
+async fn only_one_concurrent_use_of_an_approval_succeeds() -> Result<()> {
     uses(Database::create().await?).await
 }
 
@@ -60,7 +60,7 @@ pub async fn uses(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_many_tasks_at_once_no_more_use_a_grant_than_it_covers() -> Result<()> {
+async fn concurrent_tasks_do_not_exceed_a_grant() -> Result<()> {
     uses_of_a_grant(Database::create().await?).await
 }
 

@@ -13,8 +13,7 @@ use crate::support::queue::{claim, create};
 use crate::support::{Caller, Database, sqlstate};
 
 #[tokio::test]
-async fn an_expired_hold_whose_call_did_not_go_out_is_given_back_and_a_late_cost_recorded_once()
--> Result<()> {
+async fn expired_undispatched_hold_is_released_and_a_late_cost_recorded_once() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve_undispatched(&db.owner, id, "4").await?);
@@ -38,8 +37,7 @@ async fn an_expired_hold_whose_call_did_not_go_out_is_given_back_and_a_late_cost
 }
 
 #[tokio::test]
-async fn whoever_needs_the_money_of_such_a_hold_gets_it_without_waiting_for_maintenance()
--> Result<()> {
+async fn reservation_reclaims_an_expired_hold_without_maintenance() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve_undispatched(&db.owner, id, "9").await?);
@@ -52,7 +50,7 @@ async fn whoever_needs_the_money_of_such_a_hold_gets_it_without_waiting_for_main
 }
 
 #[tokio::test]
-async fn a_hold_lasts_as_long_as_it_was_asked_to() -> Result<()> {
+async fn hold_lasts_for_its_requested_ttl() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let lasts: Vec<bool> = sqlx::query_scalar(
@@ -77,7 +75,7 @@ async fn a_hold_lasts_as_long_as_it_was_asked_to() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_an_operator_holds_for_a_task_that_waits_lasts_as_long() -> Result<()> {
+async fn operators_hold_for_a_queued_task_survives_maintenance() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let task = create(&db.owner, json!({"title": "t"})).await?;
@@ -101,7 +99,7 @@ async fn what_an_operator_holds_for_a_task_that_waits_lasts_as_long() -> Result<
 }
 
 #[tokio::test]
-async fn holds_of_living_leases_stay_however_many_come_due_together() -> Result<()> {
+async fn holds_with_live_leases_survive_mass_expiry() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "250").await?;
@@ -155,7 +153,7 @@ async fn reserve_while(db: &Database, ending: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_hold_that_was_just_being_made_ends_with_its_agent_or_task() -> Result<()> {
+async fn hold_racing_with_deactivation_or_cancellation_is_ended() -> Result<()> {
     let db = Database::create().await?;
     for ending in [
         "select devart.set_agent_activation($1, false), $2::uuid",

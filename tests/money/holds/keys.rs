@@ -22,7 +22,7 @@ async fn the_same_key_gives_the_same_hold_and_not_another() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_agents_key_is_not_anothers() -> Result<()> {
+async fn idempotency_keys_are_scoped_to_the_agent() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let mut holds = Vec::new();

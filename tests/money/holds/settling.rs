@@ -12,7 +12,7 @@ use crate::support::queue::{claim, create, expire_lease};
 use crate::support::{Database, sqlstate};
 
 #[tokio::test]
-async fn held_money_is_not_there_for_others_until_it_is_settled_or_released() -> Result<()> {
+async fn reserved_money_is_unavailable_until_settled_or_released() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let first = reserve(&db.owner, id, "6").await?;
@@ -38,7 +38,7 @@ async fn held_money_is_not_there_for_others_until_it_is_settled_or_released() ->
 }
 
 #[tokio::test]
-async fn a_settlement_above_the_hold_is_the_truth_and_suspends_at_the_limit() -> Result<()> {
+async fn settlement_above_the_hold_is_charged_in_full_and_suspends_at_the_limit() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve(&db.owner, id, "1").await?);
@@ -62,8 +62,7 @@ async fn a_settlement_above_the_hold_is_the_truth_and_suspends_at_the_limit() ->
 }
 
 #[tokio::test]
-async fn settling_again_with_the_same_cost_is_answered_the_same_and_with_another_refused()
--> Result<()> {
+async fn repeated_settlement_is_idempotent_and_a_different_cost_is_refused() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve(&db.owner, id, "5").await?);

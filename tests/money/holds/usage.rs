@@ -105,7 +105,7 @@ async fn a_refusal_says_how_much_would_have_been_admitted() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_price_of_the_future_is_not_in_force_and_one_of_the_past_cannot_be_set() -> Result<()> {
+async fn future_price_is_not_yet_applied_and_backdating_is_refused() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     price(&db, id, "request", "1").await?;

@@ -76,13 +76,13 @@ fn no_prices(_: &'static str) -> Option<Prices> {
 }
 
 #[test]
-fn the_service_that_was_asked_for_is_billed_up_to_the_last_cent() {
+fn requested_service_is_billed_up_to_its_limit() {
     let offer = billed(choose(&[service("dear", 5)], &dollars(5), &[], &no_prices));
     assert_eq!((offer.index, offer.instead_because), (0, None));
 }
 
 #[test]
-fn the_first_substitute_that_can_pay_stands_in_and_the_reason_is_that_of_the_one_asked_for() {
+fn first_affordable_fallback_is_billed_with_the_requested_services_reason() {
     let chain = [
         with_status("asked for", ServiceState::Suspended),
         with_status("out of service", ServiceState::Disabled),
@@ -97,7 +97,7 @@ fn the_first_substitute_that_can_pay_stands_in_and_the_reason_is_that_of_the_one
 }
 
 #[test]
-fn a_refusal_tells_the_most_that_anybody_in_the_chain_could_pay() {
+fn refusal_reports_the_largest_remaining_amount_in_the_chain() {
     let chain = [service("dear", 1), service("cheap", 4), service("small", 2)];
     let refusal = refused(choose(&chain, &dollars(5), &[], &no_prices));
     assert_eq!(refusal.reason, Reason::BudgetExceeded);
@@ -109,7 +109,7 @@ fn a_refusal_tells_the_most_that_anybody_in_the_chain_could_pay() {
 }
 
 #[test]
-fn nothing_remains_where_no_amount_would_be_admitted() {
+fn disabled_service_reports_zero_remaining() {
     let chain = [with_status("asked for", ServiceState::Disabled)];
     let refusal = refused(choose(&chain, &dollars(5), &[], &no_prices));
     assert_eq!(
@@ -119,7 +119,7 @@ fn nothing_remains_where_no_amount_would_be_admitted() {
 }
 
 #[test]
-fn the_tightest_budget_refuses_by_its_name() {
+fn refusal_names_the_tightest_budget() {
     let budgets = [
         budget("of the task", BudgetScope::Task, 4),
         budget("of the agent", BudgetScope::Agent, 3),
@@ -139,7 +139,7 @@ fn the_tightest_budget_refuses_by_its_name() {
 }
 
 #[test]
-fn a_price_that_the_service_asked_for_does_not_have_refuses_at_once() {
+fn missing_price_of_the_requested_service_refuses_immediately() {
     let cheap_has_one = |id| match id {
         "cheap" => Prices::from_json(&json!({"request": 1})),
         _ => None,
@@ -155,7 +155,7 @@ fn a_price_that_the_service_asked_for_does_not_have_refuses_at_once() {
 }
 
 #[test]
-fn a_substitute_without_the_price_is_passed_over() {
+fn fallback_without_the_price_is_skipped() {
     let middle_has_none = |id| match id {
         "middle" => None,
         _ => Prices::from_json(&json!({"request": 1})),
@@ -170,7 +170,7 @@ fn a_substitute_without_the_price_is_passed_over() {
 }
 
 #[test]
-fn a_refusal_for_usage_tells_how_much_of_it_can_be_paid() {
+fn refusal_reports_the_affordable_usage() {
     let priced = |_| Prices::from_json(&json!({"request": 2}));
     let refusal = refused(choose(&[service("dear", 5)], &requests(4), &[], &priced));
     let affordable = refusal.affordable.expect("it has a price").to_json();
@@ -178,7 +178,7 @@ fn a_refusal_for_usage_tells_how_much_of_it_can_be_paid() {
 }
 
 #[test]
-fn usage_beyond_what_money_can_hold_is_too_much_for_any_budget() {
+fn usage_that_overflows_the_amount_exceeds_any_budget() {
     let priced = |_| Prices::from_json(&json!({"request": 1}));
     let absurd = requests(1_000_000_000_000);
     let refusal = refused(choose(&[service("dear", 5)], &absurd, &[], &priced));
@@ -186,7 +186,7 @@ fn usage_beyond_what_money_can_hold_is_too_much_for_any_budget() {
 }
 
 #[test]
-fn what_is_free_is_billed_to_an_overdrawn_limit() {
+fn free_usage_is_admitted_on_an_overdrawn_budget() {
     let mut overdrawn = service("model", 100);
     overdrawn.held = 150.into();
     let offer = billed(choose(&[overdrawn.clone()], &dollars(0), &[], &|_| None));
@@ -208,7 +208,7 @@ fn what_is_free_is_billed_to_an_overdrawn_limit() {
 }
 
 #[test]
-fn what_is_free_is_billed_to_a_service_whose_limit_is_spent() {
+fn free_usage_is_admitted_on_an_exhausted_service() {
     let suspended = with_status("first", ServiceState::Suspended);
     let chain = [suspended, service("substitute", 10)];
     let offer = billed(choose(&chain, &dollars(0), &[], &|_| None));
@@ -219,7 +219,7 @@ fn what_is_free_is_billed_to_a_service_whose_limit_is_spent() {
 }
 
 #[test]
-fn nobody_takes_more_than_a_share_and_a_substitute_can_serve() {
+fn hold_above_the_share_is_refused_or_goes_to_the_fallback() {
     let share_of = |candidate: &Candidate<&'static str>, _: Decimal| {
         let (most, room) = (50.into(), 20.into());
         (candidate.id == "first").then_some(Share { most, room })
@@ -239,7 +239,7 @@ fn nobody_takes_more_than_a_share_and_a_substitute_can_serve() {
 }
 
 #[test]
-fn a_substitute_whose_money_only_this_agent_may_not_take_is_why() {
+fn refusal_names_the_agent_limit_that_blocks_the_fallback() {
     let share_of = |_: &Candidate<&'static str>, _: Decimal| {
         let (most, room) = (50.into(), 2.into());
         Some(Share { most, room })
@@ -266,7 +266,7 @@ fn a_substitute_whose_money_only_this_agent_may_not_take_is_why() {
 }
 
 #[test]
-fn an_estimate_of_nothing_is_a_guess_where_calls_cost_something() {
+fn zero_estimate_reserves_the_minimum_unless_usage_is_free() {
     let costly = |limit| Candidate {
         costs: true,
         ..service("model", limit)
@@ -283,7 +283,7 @@ fn an_estimate_of_nothing_is_a_guess_where_calls_cost_something() {
 }
 
 #[test]
-fn a_deferred_service_is_not_billed_and_its_substitute_is() {
+fn deferred_service_is_skipped_for_its_fallback() {
     let deferred = Candidate {
         deferred_until: Some(1),
         ..service("one", 100)

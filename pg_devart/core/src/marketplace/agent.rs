@@ -24,7 +24,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_program_is_in_one_place() {
+    fn manifest_needs_exactly_one_of_image_and_repository() {
         for (manifest, is_right) in [
             (json!({}), false),
             (json!({"image": "i"}), true),

@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_semantic_version_has_no_place() {
+    fn invalid_semver_has_no_sort_order() {
         for text in [
             "",
             "1",

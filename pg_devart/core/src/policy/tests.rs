@@ -96,7 +96,7 @@ fn reads_are_found_through_names() {
 }
 
 #[test]
-fn anything_but_true_is_a_reason() {
+fn condition_that_is_not_true_is_a_violation() {
     let reason = |arguments| {
         let fields = json!({"require": "0 < args.dollars <= 50"});
         judge(fields, &mut facts(arguments)).reason

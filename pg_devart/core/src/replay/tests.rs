@@ -198,7 +198,7 @@ fn a_field_differs_if_no_digest_fits() {
 }
 
 #[test]
-fn a_call_is_the_recorded_one_another_one_or_in_doubt() {
+fn call_is_classified_as_recorded_different_or_uncertain() {
     use calls::Verdict::{AskAboutFields, AskAboutMessage, Other, Same};
     let ask = || AskAboutFields(vec!["id".into()]);
     let written = |value: &str, is_reached: bool, attempt: i32| {

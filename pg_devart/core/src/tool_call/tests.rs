@@ -142,7 +142,7 @@ fn a_possible_repetition_comes_before_policies_unless_it_is_premature() {
 }
 
 #[test]
-fn only_their_own_request_answers_policies() {
+fn policy_objection_needs_its_own_approval_request() {
     let call = |flag: &str| json!({"is_under_policy": true, flag: true});
     let (once, own) = (call("is_once"), call("needs_approval"));
     let (confirmed, each) = (call("needs_confirmation"), call("runs_each_attempt"));

@@ -503,7 +503,7 @@ mod tests {
     }
 
     #[test]
-    fn what_compensates_waits_for_a_failure_and_may_read_of_it() {
+    fn compensation_waits_for_a_failure_and_may_read_the_failed_task() {
         let undo = json!({"payload_template": {"failed": "{{ tasks.pay.status }}"}});
         let checked = checked(json!([
             template("undo", undo),
@@ -519,7 +519,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_can_always_have_another_version() {
+    fn oversized_version_and_control_characters_in_the_name_are_refused() {
         for (head, told) in [
             (
                 json!({"version": i32::MAX}),
@@ -540,7 +540,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_compensates_for_a_compensation() {
+    fn compensation_cannot_have_a_compensation() {
         let with = |key: &str| json!({"when_exhausted": "compensate", "compensate_with": key});
         let templates = json!([
             template("pay", with("undo")),
@@ -555,7 +555,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told_with_template_and_place() {
+    fn errors_name_the_template_and_location() {
         let one = |more: Value| json!([template("a", json!({})), template("b", more)]);
         for (more, expected) in [
             (
@@ -611,7 +611,7 @@ mod tests {
     }
 
     #[test]
-    fn a_condition_says_when_a_result_meets_it() {
+    fn condition_on_a_result_needs_a_comparison() {
         let asks = |condition: &str| {
             let asks = json!({"depends_on": ["a"], "condition": condition});
             json!([template("a", json!({})), template("b", asks)])
@@ -626,7 +626,7 @@ mod tests {
     }
 
     #[test]
-    fn a_variable_is_a_condition_where_each_run_has_it() {
+    fn boolean_variable_is_a_condition_only_if_required_or_defaulted() {
         let with = |schema: Value| {
             let templates = [template("a", json!({"condition": "variables.is_new"}))];
             let definition = json!({

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_out_has_defaults() {
+    fn omitted_fields_get_defaults() {
         let definition = read(&json!({
             "name": "w", "templates": [{"key": "a", "title_template": "A"}]
         }));
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_follows_a_failure_has_two_names_of_which_one_is_given() {
+    fn on_failure_and_when_exhausted_are_exclusive_aliases() {
         let with = |members: Value| {
             let mut template = json!({"key": "a", "title_template": "A"});
             let known = template.as_object_mut().expect("an object");
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_told_with_its_template() {
+    fn error_names_its_template() {
         let template = json!({"key": "review", "title_template": "R", "depends_on": "plan"});
         let place = "templates.review.depends_on cannot be read: ";
         assert!(told(json!({"name": "w", "templates": [template]})).starts_with(place));

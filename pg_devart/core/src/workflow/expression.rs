@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn what_can_never_be_a_condition_or_a_list_is_known_without_values() {
+    fn invalid_condition_or_list_type_is_detected_statically() {
         let sample = json!({
             "variables": {"n": 1, "name": "text", "is_new": true, "is_old": true, "files": []},
             "given": {"is_new": true},
@@ -377,14 +377,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_is_known_without_values() {
+    fn read_paths_are_found_statically() {
         let read = paths("tasks.review.result.approved and variables.n > 2").expect("valid");
         let expected = ["tasks.review.result.approved", "variables.n"];
         assert!(read.iter().eq(expected.iter()));
     }
 
     #[test]
-    fn filters_are_as_people_know_them() {
+    fn common_filters_give_the_expected_results() {
         let context = json!({
             "variables": {"labels": ["b", "a", "b"]},
             "tasks": {"find": {"items": [
@@ -440,7 +440,7 @@ mod tests {
     }
 
     #[test]
-    fn of_null_all_is_null() {
+    fn null_propagates_through_expressions() {
         let context = json!({"variables": {}, "tasks": {"review": {"result": null}}});
         for (text, holds) in [
             ("tasks.review.result.score > 3", false),
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn what_there_is_not_is_known_without_values() {
+    fn unknown_functions_filters_and_tests_are_refused_statically() {
         for text in [
             "range(10)",
             "variables.n | tojson",
@@ -473,7 +473,7 @@ mod tests {
     }
 
     #[test]
-    fn neither_text_nor_work_is_without_limits() {
+    fn text_size_and_evaluation_work_are_bounded() {
         let context = context();
         for text in ["not ".repeat(100_000), "(".repeat(100_000)] {
             let told = refusal(condition(&text, &context));

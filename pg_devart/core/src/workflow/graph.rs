@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_comes_after_what_it_depends_on() {
+    fn nodes_sort_after_their_dependencies() {
         let depends_on = [vec![1, 2], vec![2], vec![], vec![]];
         let places = order(&depends_on).expect("no circle");
         for (node, before) in depends_on.iter().enumerate() {
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_circle_is_named_without_what_hangs_on_it() {
+    fn cycle_error_omits_downstream_nodes() {
         let circle = order(&[vec![1], vec![2], vec![3], vec![1], vec![]]);
         let mut circle = circle.expect_err("a circle");
         circle.sort_unstable();

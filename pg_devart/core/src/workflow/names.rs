@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_declared_or_before_can_be_read() {
+    fn only_declared_variables_and_earlier_tasks_are_readable() {
         assert_eq!(check("variables.name.deeper"), Ok(vec![]));
         assert_eq!(
             check("tasks.plan.result.files.0"),
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn null_has_everything_and_gives_null() {
+    fn path_through_null_reads_as_null() {
         let context = json!({"variables": {"pr": null}, "tasks": {"a": {"result": [null, 1]}}});
         let read = |path: &str| super::read(path.split('.'), &context);
         for path in [
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_schema_that_lets_more_in_declares_nothing() {
+    fn open_schema_does_not_restrict_variable_names() {
         let names = |schema: Value| Declared::by(&schema).names.map(|it| it.len());
         assert_eq!(names(json!({})), Some(0));
         assert_eq!(names(json!({"anyOf": [{"required": ["a"]}]})), Some(1));
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn below_a_variable_only_that_is_refused_which_cannot_be_there() {
+    fn nested_path_is_refused_only_if_the_schema_excludes_it() {
         let schema = json!({"$defs": {"shut": {"properties": {"a": {}}, "additionalProperties": false}},
             "properties": {"open": {"properties": {"n": {"type": "integer"}}}, "shut": {"$ref": "#/$defs/shut"}},
         });

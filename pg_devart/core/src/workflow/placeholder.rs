@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_expression_is_known_before_it_runs() {
+    fn invalid_expression_is_detected_statically() {
         let read = paths("tasks.a.result.files | join(variables.comma)");
         assert_eq!(
             read.expect("valid"),

@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unmet_condition_says_which() {
+    fn unmet_condition_is_named() {
         let mut template = planning("t");
         template.condition = Some("variables.n > 5".to_owned());
         let reason = "condition is not met: variables.n > 5".to_owned();
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_fails_with_its_reason() {
+    fn invalid_template_fails_planning_with_a_reason() {
         let told = |template: &Planning| match plan(template, &context()) {
             Plan::Failed(reason) => reason,
             other => panic!("no failure: {other:?}"),
@@ -286,14 +286,14 @@ mod tests {
     }
 
     #[test]
-    fn of_what_was_skipped_everything_is_null() {
+    fn result_fields_of_a_skipped_task_are_null() {
         let mut template = planning("t");
         template.payload_template = json!({"left": "{{ tasks.left.result.deep.er }}"});
         assert_eq!(payload(&tasks(&template)[0]), json!({"left": null}));
     }
 
     #[test]
-    fn only_a_list_is_a_list_whatever_became_of_the_task_that_gives_it() {
+    fn for_each_over_null_fails_unless_it_has_a_default() {
         let mut context = context();
         context["tasks"]["right"]["result"]["none"] = Value::Null;
         let mut template = planning("t");
@@ -423,7 +423,7 @@ mod tests {
     }
 
     #[test]
-    fn all_tasks_together_are_bounded() {
+    fn total_size_of_planned_tasks_is_bounded() {
         let text = "x".repeat(190_000);
         let context = json!({"tasks": {"plan": {
             "status": "DONE", "result": {"l": vec![0; 10_000], "text": text},

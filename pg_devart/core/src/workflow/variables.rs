@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn defaults_behind_references_count_unless_there_is_one_beside_them() {
+    fn referenced_default_applies_unless_a_sibling_default_overrides_it() {
         let schema = json!({
             "$defs": {
                 "n": {"default": 7}, "same": {"$ref": "#/$defs/n"},
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn what_refers_to_itself_is_filled_as_deep_as_it_is_given() {
+    fn recursive_schema_is_filled_to_the_depth_of_the_input() {
         let schema = json!({"properties": {
             "n": {"default": 1}, "next": {"$ref": "#", "default": {}},
             "loop": {"$ref": "#/properties/loop"},
@@ -217,13 +217,13 @@ mod tests {
     }
 
     #[test]
-    fn a_list_of_what_it_is_in_gets_its_default_once() {
+    fn recursive_list_gets_its_default_once() {
         let schema = json!({"properties": {"more": {"items": {"$ref": "#"}, "default": [{}]}}});
         assert_eq!(with_defaults(&schema, json!({})), json!({"more": [{}]}));
     }
 
     #[test]
-    fn references_cannot_make_much_more_than_a_run_may_have() {
+    fn defaults_from_references_are_bounded_in_size() {
         let mut parts = Map::new();
         for n in 0..10 {
             let next = json!({"$ref": format!("#/$defs/{}", n + 1)});
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn defaults_within_defaults_get_no_deeper_than_any_json_may() {
+    fn nested_defaults_respect_the_json_depth_limit() {
         let chain = |levels: usize| {
             let part = |n: usize| {
                 let next = json!({"$ref": format!("#/$defs/{}", n + 1)});
@@ -254,14 +254,14 @@ mod tests {
     }
 
     #[test]
-    fn many_parts_for_each_of_many_elements_are_too_much() {
+    fn large_schema_over_a_large_list_exceeds_the_work_limit() {
         let schema = json!({"items": {"allOf": vec![json!({}); 1200]}});
         let many = json!(vec![json!({}); 12_000]);
         assert_eq!(tried(&schema, many), Err(Unfilled::TooLong));
     }
 
     #[test]
-    fn other_names_are_refused_unless_the_schema_lets_them_in() {
+    fn undeclared_variables_are_refused_unless_the_schema_allows_them() {
         assert_eq!(applied(&json!({}))["additionalProperties"], false);
         let open = json!({"additionalProperties": {"type": "string"}});
         assert_eq!(

@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn work_ends_and_is_interrupted_before() {
+    fn work_is_bounded_and_checks_for_interrupts() {
         let looks = Cell::new(0);
         let look = || looks.set(looks.get() + 1);
         let work = Work::of_a_call(&look);

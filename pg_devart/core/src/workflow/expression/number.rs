@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn decimals_are_reckoned_with_as_people_do() {
+    fn arithmetic_is_decimal() {
         let told = |operation, one, other| {
             let result = calculate(operation, &number(one), &number(other));
             result.map(|result| result.to_string())
