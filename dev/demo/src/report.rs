@@ -125,7 +125,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_was_spent_is_added_exactly() {
+    fn spend_is_summed_exactly() {
         let history = json!({"charges": [
             {"kind": "hold", "amount_usd": 5}, {"kind": "release", "amount_usd": 4.9},
             {"kind": "settle", "amount_usd": 0.1}, {"kind": "settle", "amount_usd": 0.2},

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn places_in_the_sources_and_order_do_not_matter_and_schemas_come_first() {
+    fn source_locations_and_order_are_ignored_and_schemas_come_first() {
         let function = |line: u32, name: &str| {
             format!(
                 "{BEGIN}\n-- a/b.rs:{line}\n-- a::{name}\nCREATE  FUNCTION \"{name}\"()\n{END}\n\n"

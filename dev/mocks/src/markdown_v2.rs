@@ -68,13 +68,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn markup_is_taken_away() {
+    fn markup_is_stripped() {
         let parsed = parse("*a\\.b* costs `1.00 \\` \\\\`\\!");
         assert_eq!(parsed.as_deref(), Ok("a.b costs 1.00 ` \\!"));
     }
 
     #[test]
-    fn what_is_not_escaped_or_not_closed_is_refused() {
+    fn unescaped_or_unclosed_markup_is_refused() {
         for reserved in RESERVED.chars().filter(|it| !"*`".contains(*it)) {
             let refused = parse(&format!("a{reserved}b")).expect_err("refused");
             assert!(refused.contains(&format!("'{reserved}'")), "{refused}");

@@ -362,7 +362,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_of_a_stopped_cluster_has_what_is_in_it_and_is_another() {
+    fn copy_of_a_stopped_cluster_has_its_data_and_is_independent() {
         let options = || ClusterOptions {
             preload: false,
             ..ClusterOptions::for_tests()
@@ -381,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_sees_the_password_in_the_arguments_of_a_process() {
+    fn password_is_not_in_process_arguments() {
         let password = random::word(32);
         let cluster = Cluster::temporary(ClusterOptions {
             preload: false,

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn asking_for_more_than_there_is_names_the_place() {
+    fn insufficient_space_error_names_the_path() {
         let error = require(Path::new("/tmp/not/there"), u64::MAX, "a test").expect_err("refused");
         assert!(error.to_string().contains("/tmp/not/there"), "{error}");
     }

@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_lost_however_often_a_followed_log_is_moved_aside() {
+    fn following_a_log_loses_nothing_across_rotations() {
         let log = Written::new();
         let mut followed = Followed::open(&log.path).expect("opened");
         let mut next = || String::from_utf8(followed.next().expect("read")).expect("text");
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_that_was_emptied_goes_on_from_its_beginning() {
+    fn truncated_log_is_followed_from_its_start() {
         let log = Written::new();
         let mut followed = Followed::open(&log.path).expect("opened");
         log.add("a long line");
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_a_log_reaches_into_the_one_that_was_moved_aside() {
+    fn tail_includes_the_rotated_log() {
         let log = Written::new();
         log.add("one\ntwo\n");
         log.rotate();

@@ -28,7 +28,7 @@ mod tests {
     use crate::bridges::BRIDGES;
 
     #[test]
-    fn parts_ports_and_settings_belong_to_one_line_each() {
+    fn bridge_parts_ports_and_settings_are_unique() {
         let stand_ins = || BRIDGES.iter().filter_map(of);
         let parts = BRIDGES.iter().map(|it| it.part);
         let mut parts: Vec<_> = parts.chain(stand_ins().map(|it| it.part)).collect();
@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn topics_and_stand_ins_fit_their_bridge() {
+    fn topics_and_mocks_match_their_bridge() {
         for bridge in &BRIDGES {
             let of_bridge = format!("{}.", bridge.name);
             for topic in bridge.topics {
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_done_on_this_machine_needs_no_system_outside() {
+    fn sandboxes_run_locally_unless_a_cluster_is_configured() {
         let sandboxes = BRIDGES.iter().find(|it| it.name == "kubernetes");
         let sandboxes = sandboxes.expect("its line");
         assert!(sandboxes.missing(|_| false).is_empty());
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_bridge_needs_and_does_not_have_is_named() {
+    fn missing_bridge_settings_are_named() {
         let telegram = &BRIDGES[1];
         let has_token = |name: &str| name == "TELEGRAM_BOT_TOKEN";
         assert_eq!(telegram.missing(has_token), ["TELEGRAM_CHAT_ID"]);
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_key_something_stands_in_for_openai_when_it_is_asked_for() {
+    fn openai_is_mocked_on_request_without_a_key() {
         let openai = BRIDGES.iter().find(|it| it.name == "openai");
         let openai = openai.expect("its line");
         let runs = |settings: &[&str]| in_use(openai, |name| settings.contains(&name)).is_some();
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_does_instead_of_an_app() {
+    fn token_can_replace_a_github_app() {
         let github = BRIDGES.iter().find(|it| it.name == "github");
         let github = github.expect("its line");
         let has_token = |name: &str| name == "GITHUB_BRIDGE_TOKEN";

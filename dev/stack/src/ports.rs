@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn a_port_that_is_no_number_is_refused_by_name() {
+    fn non_numeric_port_is_refused_by_name() {
         let error = Ports::choose(&map(&[("DEVART_API_PORT", "http")]), &map(&[]), |_| true)
             .expect_err("refused");
         assert!(error.to_string().contains("DEVART_API_PORT"), "{error}");
@@ -388,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn defaults_are_those_that_the_documents_name() {
+    fn default_ports_match_the_docs() {
         let ports = Ports::choose(&map(&[]), &map(&[]), |_| true).expect("ports");
         let of = |part| ports.of(part).expect("a port");
         assert_eq!((of("rabbitmq-bridge"), of("telegram")), (8090, 8091));

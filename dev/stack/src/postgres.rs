@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_has_a_major_number_also_before_its_release() {
+    fn prerelease_version_has_a_major_number() {
         assert_eq!(major_of_version("PostgreSQL 18beta1"), Some(18));
         assert_eq!(major_of_version("PostgreSQL 16.14"), Some(16));
         assert_eq!(major_of_version("psql"), None);
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn a_data_directory_wants_the_version_that_made_it() {
+    fn data_directory_requires_the_version_that_created_it() {
         let data = std::env::temp_dir().join(format!("devart-{}", devart_common::random::word(8)));
         std::fs::create_dir(&data).expect("made");
         assert_eq!(Choice::of_data_dir(&data), None);

@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn the_api_is_asked_by_post_so_that_no_key_is_in_a_path() {
+    fn broker_auth_uses_post_to_keep_keys_out_of_paths() {
         let logins = AgentLogins {
             api_url: "http://127.0.0.1:8080".to_owned(),
             secret: "s3cret".to_owned(),

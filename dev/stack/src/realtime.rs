@@ -24,7 +24,7 @@ mod tests {
     use devart_common::random;
 
     #[test]
-    fn it_is_a_part_unless_supabase_tells_of_changed_rows() {
+    fn realtime_runs_unless_supabase_is_configured() {
         let repo = std::env::temp_dir().join(format!("devart-realtime-{}", random::word(8)));
         let layout = Layout { repo };
         std::fs::create_dir_all(layout.home()).expect("made");

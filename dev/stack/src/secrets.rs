@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn another_admin_or_password_counts_once_it_is_set() {
+    fn changed_admin_email_or_password_is_detected_until_recorded() {
         let first = Secrets::settle(&BTreeMap::new(), &BTreeMap::new());
         for (name, value) in [("ADMIN_PASSWORD", "x"), ("ADMIN_EMAIL", "me@example.org")] {
             let chosen = BTreeMap::from([(name.to_owned(), value.to_owned())]);
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_earlier_version_recorded_is_kept() {
+    fn secrets_of_an_earlier_version_are_kept() {
         let mut recorded = record(&Secrets::settle(&BTreeMap::new(), &BTreeMap::new()));
         let database = "postgres://devart_bridge_telegram:theirs@127.0.0.1:54320/devart";
         for (name, value) in [
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn agents_are_given_no_password_of_the_broker_and_the_one_they_had_stays_the_bridges() {
+    fn broker_password_is_kept_for_the_bridge_and_withheld_from_agents() {
         let earlier = ("RABBITMQ_URL", "amqp://devart:theirs@127.0.0.1:56720");
         let recorded = BTreeMap::from([(earlier.0.to_owned(), earlier.1.to_owned())]);
         let now = record(&Secrets::settle(&BTreeMap::new(), &recorded));

@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_is_visited_and_what_a_page_is_made_of_is_not() {
+    fn page_navigation_is_distinguished_from_asset_requests() {
         let is_visited = |path: &str, accept: &'static str| {
             let accept = (header::ACCEPT, HeaderValue::from_static(accept));
             is_visited(path, &HeaderMap::from_iter([accept]))

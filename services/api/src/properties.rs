@@ -102,24 +102,24 @@ mod tests {
         })]
 
         #[test]
-        fn json_that_is_taken_can_be_read_again(text in documents()) {
+        fn accepted_json_can_be_parsed_again(text in documents()) {
             super::json(&text);
         }
 
         #[test]
-        fn a_body_is_taken_or_refused_by_the_reason(payload in documents(), length in 0..200_usize) {
+        fn body_parses_or_fails_with_a_reason(payload in documents(), length in 0..200_usize) {
             let body = format!(r#"{{"title": "t", "payload": {payload}}}"#);
             super::bodies(body.as_bytes());
             super::bodies(&body.as_bytes()[..length.min(body.len())]);
         }
 
         #[test]
-        fn a_query_is_taken_or_refused_as_malformed(query in QUERY) {
+        fn query_is_accepted_or_refused_as_malformed(query in QUERY) {
             super::queries(&query);
         }
 
         #[test]
-        fn a_credential_is_a_bearers(value in "([bB]earer|Basic)?[ \t]{0,2}(dvs_)?\\PC{0,5}") {
+        fn only_bearer_credentials_parse(value in "([bB]earer|Basic)?[ \t]{0,2}(dvs_)?\\PC{0,5}") {
             super::credentials(value.as_bytes());
         }
     }

@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_changed_reaches_the_provider_byte_for_byte() {
+    fn unchanged_fields_reach_the_provider_byte_for_byte() {
         let request = chat(r#"{"z": {"b": 1.50, "a": "\u00e9"}, "model": "m", "n": 9, "n": 8}"#);
         assert_eq!(
             request.edited(&[("model", Value::from("up"))], &[]),

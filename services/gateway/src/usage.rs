@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn usage_of_nothing_is_no_report() {
+    fn zero_usage_counts_as_unreported() {
         let zeros = json!({"usage": {"prompt_tokens": 0, "completion_tokens": 0}});
         assert_eq!(units(Endpoint::Chat, zeros), Value::Null);
         assert_eq!(units(Endpoint::Chat, json!([])), Value::Null);

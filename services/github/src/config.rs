@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn without_app_and_token_there_is_no_github() {
+    async fn github_is_disabled_without_an_app_or_token() {
         let blank = [
             "--github-app-id=",
             "--github-app-private-key= ",
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_token_does_without_an_app() {
+    async fn token_works_without_an_app() {
         let config = parse(&["--github-bridge-token", "github_pat_hunter2"]);
         let github = config.github().expect("usable").expect("a token");
         assert_eq!(github.identity, Identity::Token);
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_cannot_work_is_named_and_no_secret_is_repeated() {
+    async fn invalid_settings_are_named_without_leaking_secrets() {
         let pem = "-----hunter2-----\\nhunter2";
         for (arguments, name) in [
             (&["--github-app-id", "1"][..], "GITHUB_APP_PRIVATE_KEY"),

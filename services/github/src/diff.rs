@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_range_is_within_one_part() {
+    fn range_must_be_within_one_hunk() {
         let shown = Shown::by(PATCH);
         assert!(shown.has_range(Side::Right, 1, 4));
         assert!(shown.has_range(Side::Left, 2, 3));
@@ -124,13 +124,13 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_looks_like_a_beginning_is_one_of_the_file() {
+    fn content_resembling_a_hunk_header_is_read_as_content() {
         let shown = Shown::by("@@ -1,2 +1,2 @@\n-@@ -7 +7 @@\n+@@ -9 +9 @@\n end");
         assert!(shown.has(Side::Right, 2) && !shown.has(Side::Right, 9));
     }
 
     #[test]
-    fn nonsense_shows_nothing() {
+    fn malformed_patch_shows_no_lines() {
         for patch in ["", "+a", "@@ -a +b @@\n+c", "@@ -99999999999 +1 @@\n+c"] {
             assert!(!Shown::by(patch).has(Side::Right, 1), "{patch}");
         }

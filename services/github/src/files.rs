@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_file_takes_no_place_of_others() {
+    fn large_patch_does_not_displace_smaller_ones() {
         let files = vec![
             file("lock", Some(MOST_BYTES)),
             file("one", Some(10)),
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_complete_is_not_called_truncated() {
+    fn complete_changes_are_not_marked_truncated() {
         let mut image = file("image.png", None);
         image.additions = 0;
         let files = vec![file("one", Some(10)), image];
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_kept_under_the_names_of_the_contract() {
+    fn stored_file_uses_the_contracts_field_names() {
         let theirs = json!({"filename": "b", "previous_filename": "a", "status": "renamed",
                             "additions": 0, "deletions": 0, "changes": 0, "sha": null});
         let file: File = serde_json::from_value(theirs).expect("a file");

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn what_github_says_of_the_end_of_a_limit_counts() {
+    fn rate_limit_ends_when_github_says() {
         let spent = [
             ("x-ratelimit-remaining", "0"),
             ("x-ratelimit-reset", IN_FIVE_MINUTES),
@@ -190,14 +190,14 @@ mod tests {
     }
 
     #[test]
-    fn a_length_that_is_none_is_not_taken_for_one() {
+    fn invalid_retry_after_is_ignored() {
         for nonsense in ["inf", "nan", "-5", "1e3", "Wed, 21 Oct 2026 07:28:00 GMT"] {
             assert_eq!(seconds(429, &[("retry-after", nonsense)], ""), Some(None));
         }
     }
 
     #[test]
-    fn missing_rights_are_no_limit() {
+    fn permission_error_is_not_a_rate_limit() {
         let left = [
             ("x-ratelimit-remaining", "4999"),
             ("x-ratelimit-reset", IN_FIVE_MINUTES),
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn silence_counts_until_it_is_over_and_grows_when_its_length_is_not_said() {
+    async fn pause_lasts_until_its_end_and_grows_without_a_stated_duration() {
         let limit = Limit::default();
         assert_eq!(limit.check(), Ok(()));
         let refusal = || Refusal {
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_last_request_of_the_hour_begins_the_silence() {
+    async fn last_request_of_the_hour_starts_the_pause() {
         let limit = Limit::default();
         let last = [
             ("x-ratelimit-remaining", "0"),

@@ -310,14 +310,14 @@ mod tests {
     }
 
     #[test]
-    fn what_fits_stays_as_it_is() {
+    fn text_within_the_limit_is_unchanged() {
         for text in ["", "ü\n", "```\nopen"] {
             assert_eq!(cut(text, text.chars().count()), text);
         }
     }
 
     #[test]
-    fn a_short_line_says_that_it_was_longer() {
+    fn truncation_is_marked() {
         assert_eq!(short("üüü", 2), "ü…");
         assert_eq!(short("üü", 2), "üü");
     }
@@ -359,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_open_is_closed() {
+    fn open_markup_is_closed() {
         let rest = "x\n".repeat(200);
         for (text, closing) in [
             ("```rust\nlet a;\n", "```"),
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn what_follows_is_not_hidden() {
+    fn open_markup_does_not_hide_following_text() {
         for (text, closing) in [
             ("whole", ""),
             ("```\nwhole\n```", ""),
@@ -409,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_closed_or_only_looks_open_stays() {
+    fn closed_or_literal_markup_is_unchanged() {
         let rest = "x".repeat(200);
         for text in [
             "```\na\n```\nb",
@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn the_closing_has_its_place_too() {
+    fn closing_fence_counts_toward_the_limit() {
         let text = "````\n".to_owned() + &"line\n".repeat(100);
         for room in 0..120 {
             cut_to(&text, room);

@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_github_refuses_for_good_is_told_apart_from_trouble() {
+    async fn permanent_refusals_are_distinguished_from_transient_errors() {
         for status in [400, 403, 404, 410, 422, 451] {
             let refused = refusal(status, &[], r#"{"message": "no"}"#).await;
             assert_eq!(refused.words, "GitHub: no");
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn limits_are_no_refusals() {
+    async fn rate_limits_are_not_refusals() {
         let limited = [
             refusal(403, &[("retry-after", "7")], "{}").await,
             refusal(429, &[("retry-after", "7")], "{}").await,
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_wrong_with_a_request_is_said_and_pages_are_not_repeated() {
+    async fn request_errors_are_quoted_and_html_pages_are_not() {
         let body = r#"{"message": "Validation Failed", "errors": ["Line could not be resolved",
                        {"resource": "CheckRun", "field": "head_sha", "code": "invalid"}]}"#;
         assert_eq!(

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_would_lead_elsewhere_is_no_repository() {
+    fn repository_name_that_alters_the_url_is_refused() {
         for text in ["octo-org/hello.world", "a/_"] {
             assert!(Repository::parse(text).is_some(), "{text}");
         }

@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_renamed_repository_is_followed_and_nobody_else_is() {
+    fn only_redirects_for_a_renamed_repository_are_followed() {
         let renamed = "https://github.example/api/v3/repositories/1/pulls/7?page=2";
         assert_eq!(
             sent_to(307, renamed).as_deref(),

@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_has_its_share_and_leaves_the_rest_to_others() {
+    fn connections_are_limited_per_address() {
         let places = places(3, 2);
         let held: Vec<_> = (0..3).map(|_| places.take(address(1))).collect();
         assert_eq!(held.iter().flatten().count(), 2);
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn there_are_no_more_places_than_descriptors() {
+    fn connection_limit_fits_the_file_descriptor_limit() {
         let few = Places::new(1_000, 1_000, OTHER_DESCRIPTORS + SIDE_DOOR + 2);
         let places = Arc::new(few);
         let held: Vec<_> = (0..4).map(|_| places.take(address(1))).collect();
@@ -425,7 +425,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_speaks_another_protocol_keeps_the_place() {
+    async fn upgraded_connection_keeps_its_slot() {
         let (sender, mut upgraded) = unbounded_channel();
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("bound");
@@ -458,7 +458,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn at_the_side_door_the_eldest_gives_way() {
+    async fn oldest_overflow_connection_is_evicted() {
         let door = SideDoor::default();
         let eldest = tokio::spawn(std::future::pending::<()>());
         door.let_in(eldest.abort_handle());

@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn behind_a_pooler_wakeups_need_a_way_past_it() {
+    fn wakeups_behind_a_pooler_need_a_direct_connection() {
         let mut args = PoolArgs {
             max_connections: 1,
             acquire_timeout: Duration::from_secs(1),
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_connection_is_told_from_a_wrong_statement() {
+    fn connection_error_is_distinguished_from_a_statement_error() {
         let reset = std::io::Error::from(std::io::ErrorKind::ConnectionReset);
         assert!(is_connection_error(&sqlx::Error::Io(reset)));
         assert!(!is_connection_error(&sqlx::Error::RowNotFound));

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn half_sent_heads_are_held_up_to_a_number_and_health_is_answered_beside_them() {
+    async fn partial_requests_are_capped_and_health_checks_still_respond() {
         let (_endpoint, address) = serving().await;
         let mut half_sent = Vec::new();
         for _ in 0..2 * HELD {

@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn the_database_tells_of_another_schema_in_the_words_that_are_understood() {
+    fn schema_mismatch_error_of_the_database_is_recognized() {
         let sql = include_str!("../../../sql/idempotent/system/readiness.sql");
         let sentence = DatabaseProblem::OlderSchema.to_string();
         assert!(sql.contains(&format!("then '{sentence}'")));

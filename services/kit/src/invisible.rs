@@ -23,7 +23,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_has_no_look_of_its_own_is_invisible() {
+    fn characters_without_a_glyph_are_invisible() {
         for hidden in "\0\t\n\u{AD}\u{200B}\u{200D}\u{202E}\u{3164}\u{FE0F}\u{E0061}".chars() {
             assert!(is_invisible(hidden), "{hidden:?}");
         }

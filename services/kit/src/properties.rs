@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn the_claims_that_others_are_drawn_from_are_good() {
+    fn seed_claims_are_valid() {
         let claims = format!("{{{MEMBERS}}}");
         let key = super::EncodingKey::from_secret(super::SECRET.as_bytes());
         let claims: super::Value = serde_json::from_str(&claims).expect("JSON");
@@ -86,7 +86,7 @@ mod tests {
         })]
 
         #[test]
-        fn a_token_is_for_the_one_whom_its_claims_name(
+        fn token_identifies_the_subject_of_its_claims(
             token in "(eyJ[0-9A-Za-z_-]{0,20}|\\PC{0,5})(\\.[0-9A-Za-z_=-]{0,20}){0,4}",
             claims in claims(),
         ) {

@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mere_connect_shortens_no_pause_and_a_good_connection_does() {
+    fn backoff_resets_only_after_a_healthy_connection() {
         let mut pauses = Pauses::new(Duration::from_millis(100), Duration::from_secs(1));
         let mut after = |seconds| pauses.after(Duration::from_secs(seconds)).as_millis();
         let lasted = [0, 1, 0, 29, 0, 30, 0];

@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_travels_can_be_read_again() {
+    fn secret_round_trips_as_text() {
         let secret = Secret::random();
         assert!(Secret::parse(&secret.text()) == Some(secret.clone()));
         assert!(secret != Secret::random());
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_token_before_opens_what_was_sealed_with_it() {
+    fn only_the_previous_token_unseals_its_successor() {
         let (first, next) = (Secret::random(), Secret::random());
         let sealed = hex::encode(first.seal(&next));
         assert!(first.unseal(&sealed) == Some(next.clone()));

@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_says_what_is_there_and_what_is_missing() {
+    fn schema_mismatch_names_the_current_and_required_migrations() {
         let (newest, rest) = MIGRATIONS.split_last().expect("files");
         let (before, _) = rest.split_last().expect("several files");
         let applied: Vec<String> = rest.iter().map(|name| (*name).to_owned()).collect();

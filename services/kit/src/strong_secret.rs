@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing_short_or_published_is_refused_with_a_way_out() {
+    fn missing_short_or_published_secret_is_refused_with_advice() {
         for (secret, why) in [
             ("", "missing"),
             ("  \n ", "missing"),
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_made_up_by_chance_is_taken() {
+    fn random_secret_is_accepted() {
         let mut bytes = [0_u8; 32];
         for _ in 0..100 {
             rand::fill(&mut bytes);
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn what_opens_a_server_of_this_machine_may_be_anything() {
+    fn any_secret_is_accepted_for_a_local_server() {
         for url in [
             "http://127.0.0.1:8095/v1",
             "http://localhost",
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_that_is_tried_first_is_refused_unless_its_server_is_here() {
+    fn weak_password_is_refused_unless_the_server_is_local() {
         let judge = |login: &str, host: &str| {
             require_password("the password", &format!("amqp://{login}{host}:5672/vhost"))
         };
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn our_own_example_publishes_none() {
+    fn example_settings_publish_no_secret() {
         let example = include_str!("../../../.env.example");
         let mut lines = example.lines().map(|line| line.trim_start_matches('#'));
         let line = lines.find(|line| line.starts_with("SUPABASE_JWT_SECRET="));

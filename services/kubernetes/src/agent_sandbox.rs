@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn why_a_keeper_has_no_pod_is_told() {
+    fn missing_pod_is_reported_with_its_reason() {
         let seen = |keeper: Value| {
             let keeper: Keeper = serde_json::from_value(keeper).expect("a keeper");
             SeenKeeper::from(keeper).why_no_pod

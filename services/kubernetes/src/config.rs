@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn empty_settings_mean_the_usual() {
+    fn empty_settings_use_the_defaults() {
         let config = parse(&[
             "--kubernetes-namespace=",
             "--kubernetes-storage-class= ",
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_kubeconfig_that_cannot_be_used_is_named_and_not_repeated() {
+    async fn invalid_kubeconfig_is_named_without_being_echoed() {
         let path = std::env::temp_dir().join(format!("devart-{}", uuid::Uuid::new_v4()));
         let path = path.to_str().expect("text");
         let missing = parse(&["--kubernetes-config", path]).login().await;

@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_service_is_its_pods_and_its_address() {
+    fn service_egress_covers_its_pods_and_address() {
         let service = service(json!({
             "clusterIP": "10.96.0.7",
             "selector": {"app": "api"},
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_service_that_chooses_no_pods_opens_none() {
+    fn service_without_a_selector_allows_no_pods() {
         let of = |address: &str| service(json!({"clusterIP": address, "ports": [{"port": 80}]}));
         let mut reach = Reach::default();
         let added = reach.add_service("a.b.svc", "b", &of("10.96.0.7"), 80);
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn the_internet_is_opened_only_where_it_is_known_what_the_cluster_is() {
+    fn internet_egress_requires_known_cluster_addresses() {
         let network = |cidr| Network::read(cidr).expect("a network");
         let own = [network("203.0.113.50/32")];
         assert!(open(network("0.0.0.0/0"), Some(&own)).is_ok());
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn services_are_told_from_other_hosts() {
+    fn services_are_distinguished_from_other_hosts() {
         assert_eq!(service_name("api.devart.svc"), Some(("api", "devart")));
         let whole = service_name("api.devart.svc.cluster.local");
         assert_eq!(whole, Some(("api", "devart")));

@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn exit_codes_are_among_the_causes_of_a_failure() {
+    fn exit_code_is_read_from_the_failure_causes() {
         assert_eq!(ended(json!({"status": "Success"})), Ok(0));
         let causes = json!([{"reason": "ExitCode", "message": "137"}]);
         let failure = json!({"status": "Failure", "details": {"causes": causes}});
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_was_written_is_read_to_its_end_though_the_way_broke() {
+    async fn output_is_drained_after_the_connection_breaks() {
         let (written, mut writer) = tokio::io::simplex(BUFFER);
         let over = CancellationToken::new();
         let mut written = Ended::new(written, &over);
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_command_reads_its_end_once_nobody_writes() {
+    async fn command_gets_eof_when_stdin_closes() {
         let (mut read, writer) = tokio::io::simplex(BUFFER);
         drop(Ending::new(writer));
         let mut all = Vec::new();

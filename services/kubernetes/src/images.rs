@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_name_is_looked_at_once_by_a_pod_that_kubernetes_knows() {
+    fn each_image_name_has_one_valid_probe_pod() {
         let id = look_id(IMAGE, None);
         assert_eq!(id, look_id(IMAGE, None));
         assert_ne!(id, look_id("python:3.13", None));
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn an_image_is_looked_at_between_the_walls_of_who_wants_it() {
+    fn probe_pod_has_the_isolation_of_its_sandbox() {
         let isolated = look(IMAGE, Some("gvisor"), true);
         assert_eq!(isolated["spec"]["runtimeClassName"], "gvisor");
         assert_ne!(isolated["metadata"]["name"], json!(look_id(IMAGE, None)));
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_the_digest_that_its_node_says() {
+    fn image_resolves_to_the_digest_that_its_node_reports() {
         let digest = format!("sha256:{}", "0a".repeat(32));
         let ended = json!({"terminated": {"exitCode": 0}});
         let known_as = format!("docker.io/library/python@{digest}");
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_look_that_ended_without_the_image_told_nothing_and_is_made_again() {
+    fn probe_that_ends_without_the_image_is_retried() {
         let (looks, now) = (Looks::default(), Instant::now());
         let gone = json!({"terminated": {"exitCode": 137, "reason": "ContainerStatusUnknown"}});
         let look = seen("Failed", "", gone);
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_look_goes_when_nobody_waits_for_it() {
+    fn probe_without_waiters_is_deleted() {
         let (looks, began_at) = (Looks::default(), Instant::now());
         let after = |seconds| began_at + Duration::from_secs(seconds);
         let (id, one, other) = (look_id(IMAGE, None), Uuid::nil(), Uuid::max());
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_look_that_has_told_goes_after_a_while_though_somebody_still_asks() {
+    fn finished_probe_expires_despite_waiters() {
         let (looks, began_at) = (Looks::default(), Instant::now());
         let after = |seconds| began_at + Duration::from_secs(seconds);
         let id = look_id(IMAGE, None);

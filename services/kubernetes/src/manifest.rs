@@ -246,7 +246,7 @@ mod tests {
 
     /// What Kubernetes does not know it leaves out without a word.
     #[test]
-    fn nothing_is_asked_for_that_kubernetes_does_not_know() {
+    fn manifests_have_only_fields_that_kubernetes_knows() {
         let (desired, reach) = (desired(Some("gvisor")), Reach::default());
         let manifest = manifest(&desired, &reach);
         let pod: Pod = serde_json::from_value(manifest.pod()).expect("a pod");
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_and_its_template_say_whom_the_sandbox_may_reach() {
+    fn pod_and_template_record_the_allowed_egress() {
         let reach = Reach::default();
         let mut row = desired(None);
         for (egress, told) in [(vec![], "nobody"), (vec!["a:1", "b:2"], "a:1 b:2")] {
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_has_users_of_its_own_unless_a_runtime_class_isolates_it() {
+    fn pod_has_a_user_namespace_unless_a_runtime_class_isolates_it() {
         let reach = Reach::default();
         let plain = desired(None);
         let pod = manifest(&plain, &reach).pod();

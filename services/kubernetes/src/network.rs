@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn the_internet_is_neither_the_cluster_nor_what_clouds_tell_machines() {
+    fn internet_egress_excludes_the_cluster_and_cloud_metadata() {
         let internet = [
             "0.0.0.0/8",
             "127.0.0.0/8",
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_the_clusters_own_is_not_the_internet_whatever_its_address() {
+    fn internet_egress_excludes_cluster_addresses_in_any_range() {
         let nodes = [network("203.0.113.50/32"), network("10.0.0.4/32")];
         let excepted = exceptions(network("0.0.0.0/0"), &nodes);
         assert!(excepted.contains(&"203.0.113.50/32".to_owned()));
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn a_narrower_network_is_meant_but_for_what_is_a_machines_own() {
+    fn narrower_network_excludes_only_machine_local_addresses() {
         assert_eq!(of("168.0.0.0/7"), ["169.254.0.0/16", "168.63.129.16/32"]);
         assert_eq!(of("100.64.0.0/10"), ["100.100.100.200/32"]);
         assert_eq!(of("fd00::/8"), ["fd00:ec2::254/128", "fd20:ce::254/128"]);
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_of_what_is_a_machines_own_is_known_behind_a_gateway_too() {
+    fn machine_local_subnets_are_recognized_behind_nat64_too() {
         let is_own = |cidr| is_of_machine(Network::read(cidr).expect("a network"));
         for own in ["169.254.0.0/16", "127.1.0.0/16", "64:ff9b::a9fe:a9fe/128"] {
             assert!(is_own(own), "{own}");

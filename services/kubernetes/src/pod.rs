@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn a_running_pod_says_since_when_and_where() {
+    fn running_pod_reports_its_start_time_and_node() {
         let state = json!({"running": {"startedAt": START}});
         let observed = observed(container("Running", state), time::Duration::HOUR);
         assert_eq!(observed.phase, Phase::Running);
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_says_of_which_image_it_is() {
+    fn pod_reports_its_image() {
         let digest = format!("sha256:{}", "0a".repeat(32));
         for (image_id, expected) in [
             (format!("docker.io/library/python@{digest}"), Some(&digest)),
@@ -377,7 +377,7 @@ mod tests {
     }
 
     #[test]
-    fn an_image_is_known_by_each_way_to_write_its_name() {
+    fn image_matches_every_spelling_of_its_name() {
         let told = |image: &str, known_as: &str| digest(image, &format!("{known_as}@it"));
         for (image, known_as) in [
             ("docker.io/python:3.12", "docker.io/library/python"),
@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_at_its_gate_is_there_and_runs_nothing() {
+    fn gated_pod_exists_but_is_not_running() {
         let spec = crate::agent_sandbox::manifest(&json!({}), &json!({"spec": {"containers": []}}));
         let pod = json!({"metadata": {}, "spec": spec["spec"]["podTemplate"]["spec"]});
         let pod: Pod = serde_json::from_value(pod).expect("a pod");
@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn what_keeps_a_pod_from_starting_is_told() {
+    fn pod_that_cannot_start_reports_why() {
         let unschedulable = json!({"phase": "Pending", "conditions": [{
             "type": "PodScheduled", "status": "False", "reason": "Unschedulable",
             "message": "0/3 nodes are available: 3 Insufficient cpu.",
@@ -437,7 +437,7 @@ mod tests {
     }
 
     #[test]
-    fn an_image_that_there_is_not_is_given_up_after_a_while() {
+    fn missing_image_fails_after_a_timeout() {
         let state = json!({"waiting": {"reason": "ImagePullBackOff", "message": "not found"}});
         let status = container("Pending", state);
         let early = observed(status.clone(), time::Duration::MINUTE);
@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_comes_back_waits_for_its_image_as_its_files_would_be_lost() {
+    fn resumed_sandbox_keeps_waiting_for_its_image() {
         let state = json!({"waiting": {"reason": "ErrImagePull", "message": "not found"}});
         let pod = json!({
             "metadata": {"labels": {RESUMED: "true"}},
@@ -465,7 +465,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_node_has_forgotten_belongs_to_no_wish() {
+    fn pod_stuck_terminating_has_no_generation() {
         let metadata = json!({
             "annotations": {GENERATION: "3"},
             "deletionTimestamp": START,
@@ -483,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn why_a_pod_failed_is_told() {
+    fn failed_pod_reports_why() {
         let ended = |reason: &str, message: &str| {
             let terminated = json!({"exitCode": 137, "reason": reason, "message": message});
             told(container("Failed", json!({"terminated": terminated}))).1

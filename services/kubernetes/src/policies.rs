@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn what_opens_more_to_sandboxes_is_named() {
+    fn policies_that_widen_sandbox_access_are_named() {
         let of = |spec: Value| openings(&[policy(spec)]);
         let way = json!([{}]);
         assert_eq!(of(json!({"podSelector": {}, "egress": way})), ["it"]);

@@ -371,7 +371,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_disk_limit_is_claimed_only_where_it_holds() {
+    fn disk_limit_is_reported_only_where_enforced() {
         let enforced = |volumes, provisioner: Option<&str>| {
             let found = Found {
                 volumes,
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_tried_is_not_claimed() {
+    fn untested_network_policies_are_not_reported_as_enforced() {
         let found = |policies| Found {
             policies,
             ..Found::default()

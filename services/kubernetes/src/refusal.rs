@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_asked_wrongly_is_refused_for_good_and_all_else_is_tried_again() {
+    fn invalid_request_fails_permanently_and_other_errors_are_retried() {
         for (code, message) in [
             (
                 422,

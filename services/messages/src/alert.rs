@@ -354,13 +354,13 @@ mod tests {
     }
 
     #[test]
-    fn a_window_without_an_end_has_none() {
+    fn alert_window_may_have_no_end() {
         assert_eq!(examples::agent(50).window_end, None);
         assert!(examples::service(json!({})).window_end.is_some());
     }
 
     #[test]
-    fn something_else_is_no_alert() {
+    fn other_payloads_are_not_alerts() {
         for text in [
             "{}",
             "[]",

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn an_excerpt_keeps_its_lines_and_nothing_that_turns_words_around() {
+    fn excerpt_keeps_lines_and_drops_bidi_controls() {
         let text = Text::default().excerpt("a.\n\tb\u{202E}c", 100);
         assert_eq!(text.to_string(), "a.\n b c");
         assert_eq!(text.markdown(), "a\\.\n b c");
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_has_no_marks() {
+    fn empty_text_gets_no_markup() {
         assert_eq!(Text::default().bold("").code("").markdown(), "");
     }
 }

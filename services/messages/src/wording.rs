@@ -327,7 +327,7 @@ mod tests {
     const LONGEST_MESSAGE: usize = 4096;
 
     #[test]
-    fn a_threshold_says_who_how_much_of_what_and_when() {
+    fn threshold_alert_names_the_budget_amounts_and_time() {
         assert_eq!(
             of_budget(&service(json!({}))).to_string(),
             "⚠️ gpt-4.1 has spent 80 % of its budget\nspent 0.85 of 1.00 USD\nfrom 2026-01-01 00:00 to 2026-01-02 00:00 UTC"
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn in_markdown_all_but_the_marks_is_escaped() {
+    fn markdown_escapes_everything_except_markup() {
         assert_eq!(
             of_budget(&service(json!({}))).markdown(),
             "⚠️ *gpt\\-4\\.1* has spent 80 % of its budget\nspent `0.85` of `1.00` USD\n\
@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn a_suspension_names_the_substitute() {
+    fn suspension_names_the_fallback() {
         let alone = json!({"kind": "service_suspended", "threshold_percent": null});
         let text = of_budget(&service(alone)).to_string();
         assert!(text.starts_with("⛔ gpt-4.1 is suspended"), "{text}");
@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn a_suspension_names_the_agent_whose_cost_did_it() {
+    fn suspension_names_the_agent_that_caused_it() {
         let told = json!({"kind": "service_suspended", "agent": "reviewer"});
         let text = of_budget(&service(told)).to_string();
         assert!(text.contains("\nlast charge by reviewer\n"), "{text}");
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn tasks_that_starve_say_which_agent_is_missed() {
+    fn starvation_alert_describes_the_missing_agent() {
         let text = |capabilities| {
             let alert = json!({
                 "kind": "tasks_starve", "capabilities": capabilities,
@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn workflows_that_fail_are_told_of_by_name() {
+    fn failure_alert_names_the_workflows() {
         let text = |alert| of(&serde_json::from_value(alert).expect("an alert")).to_string();
         let run = json!({
             "kind": "run_failed", "run_id": "01890000-0000-7000-8000-000000000001",
@@ -421,7 +421,7 @@ mod tests {
     }
 
     #[test]
-    fn a_task_that_stands_out_is_named_with_what_is_usual() {
+    fn outlier_alert_names_the_task_and_the_usual_cost() {
         let text = |tasks: u32, title: Option<&str>| {
             let alert = json!({
                 "kind": "costly_tasks", "task_kind": "code-review", "tasks": tasks, "title": title,
@@ -447,7 +447,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stop_says_what_by_whom_and_why() {
+    fn stop_alert_names_the_scope_user_and_reason() {
         assert_eq!(
             stop("stopped", "all", None, Some("spends\u{202E}too much")).to_string(),
             "⛔ Everything is stopped\nby database user postgres\nspends too much\n\
@@ -502,7 +502,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sandbox_that_does_not_run_is_told_of_with_its_reason() {
+    fn sandbox_alert_gives_the_reason_it_is_not_running() {
         let told = |payload: serde_json::Value| {
             of(&serde_json::from_value(payload).expect("an alert")).to_string()
         };

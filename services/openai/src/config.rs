@@ -182,13 +182,13 @@ mod tests {
     }
 
     #[test]
-    fn without_key_and_address_nobody_outside_embeds() {
+    fn no_external_provider_is_used_without_a_key_or_url() {
         let config = parse(&["--openai-api-key", " "]);
         assert!(config.outside().expect("usable").is_none());
     }
 
     #[test]
-    fn a_key_that_nobody_gives_out_does_for_a_server_of_this_machine() {
+    fn placeholder_key_is_accepted_only_for_a_local_server() {
         let refusal = parse(&["--openai-api-key", "any"]).outside();
         let refusal = refusal.err().expect("refused").to_string();
         assert!(refusal.contains("OPENAI_API_KEY"), "{refusal}");

@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn vectors_are_padded_and_paid_by_what_was_counted() {
+    fn vectors_are_padded_and_billed_by_reported_usage() {
         let body =
             r#"{"data": [{"index": 0, "embedding": [0.5, 1]}], "usage": {"total_tokens": 9}}"#;
         let Answer::Vectors(vectors, tokens) = answer(200, None, body) else {
@@ -421,7 +421,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vector_that_is_none_is_the_matter_of_its_text_alone() {
+    fn invalid_vector_fails_only_its_own_text() {
         let inputs = ["0", "1"].map(|digest| Input {
             digest: digest.to_owned(),
             text: "text".to_owned(),
@@ -443,7 +443,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_vector_is_not_taken_for_one() {
+    fn oversized_or_missing_vector_is_refused() {
         let long = format!(
             r#"{{"data": [{{"index": 0, "embedding": [{}]}}]}}"#,
             vec!["1"; DIMENSIONS + 1].join(",")
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_provider_is_left_alone_for_as_long_as_it_says() {
+    fn busy_provider_is_deferred_for_the_requested_time() {
         assert_eq!(pause(429, Some("7"), ""), Some((7, true)));
         assert_eq!(pause(429, Some("1e9"), ""), Some((10, true)));
         assert_eq!(pause(429, Some("99999999"), ""), Some((86_400, true)));
@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_is_repeated_only_while_nobody_knows_what_became_of_it() {
+    fn call_is_retried_only_while_its_outcome_is_unknown() {
         let is_open = |answer| matches!(answer, Answer::Failed { is_open: true, .. });
         for (error, expected) in [
             (HttpError::Unreachable(String::new()), false),
@@ -500,7 +500,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_gateway_did_not_wait_for_may_have_cost_something() {
+    fn gateway_timeout_may_have_a_cost() {
         for (status, expected) in [(504, true), (524, true), (502, false), (429, false)] {
             let Answer::Failed { tokens, .. } = answer(status, None, "<html>") else {
                 panic!("{status} is no failure");
@@ -510,7 +510,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_repeats_what_was_said() {
+    fn refusal_quotes_the_providers_message() {
         let body = r#"{"error": {"message": "too long"}}"#;
         let Answer::Refused(reason) = answer(400, None, body) else {
             panic!("not refused");
@@ -519,7 +519,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_told_the_key() {
+    fn api_key_is_never_revealed() {
         let body = r#"{"error": {"message": "no such key: key-of-the-tests"}}"#;
         let Answer::Failed { reason, .. } = answer(401, None, body) else {
             panic!("not put off");

@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn larger_steps_than_those_of_other_bridges() {
+    fn batch_size_and_concurrency_default_to_500() {
         let options = parse("amqp://h/").sidecar.outbox;
         assert_eq!((options.batch_size, options.concurrency), (500, 500));
     }
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_url_that_is_none_is_refused_without_being_repeated() {
+    fn invalid_url_is_refused_without_being_echoed() {
         let error = parse("http://u:hunter2@h/")
             .broker_address()
             .expect_err("refused");
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn the_brokers_default_login_is_refused_unless_the_broker_is_here() {
+    fn default_login_is_refused_unless_the_broker_is_local() {
         let address = |url: &str| parse(url).broker_address();
         for login in ["guest:guest@", "me@", ""] {
             let error = address(&format!("amqp://{login}mq.example.org/")).expect_err(login);
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn the_client_library_is_heard_only_when_asked_for() {
+    fn client_library_logs_only_on_request() {
         let filter = |asked_for: &str| {
             let mut config = parse("amqp://h/");
             config.sidecar.telemetry.log_filter = asked_for.to_owned();

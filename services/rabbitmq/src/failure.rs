@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn what_ends_a_channel_harms_one_message_and_what_ends_a_connection_all() {
+    fn channel_error_fails_one_message_and_connection_error_fails_all() {
         for soft in [
             AMQPSoftError::PRECONDITIONFAILED,
             AMQPSoftError::CONTENTTOOLARGE,
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_operator_can_mend_meanwhile_costs_an_attempt() {
+    fn error_that_an_operator_can_fix_costs_an_attempt() {
         for soft in [
             AMQPSoftError::NOTFOUND,
             AMQPSoftError::ACCESSREFUSED,

@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lane_that_is_no_more_is_forgotten_and_one_that_was_just_made_is_not() {
+    fn deleted_lane_is_forgotten_and_a_new_lane_is_kept() {
         let reports = LostLanes::default();
         reports.report("todo.gone".to_owned());
         reports.report("todo.there".to_owned());
@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn when_a_queue_of_many_lanes_is_lost_all_are_invited_to_once() {
+    fn loss_of_a_shared_queue_reports_every_lane_lost_once() {
         let reports = LostLanes::default();
         reports.report_all();
         let there = lanes(&["todo", "todo.a"]);

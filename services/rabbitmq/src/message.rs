@@ -168,14 +168,14 @@ mod tests {
     }
 
     #[test]
-    fn a_delay_that_has_passed_while_the_broker_was_away_is_an_invitation() {
+    fn delay_that_elapsed_during_an_outage_becomes_a_notification() {
         let delayed = message(json!({"kind": "delay", "run_at": "2026-01-01T00:00:10+00:00"}));
         let run_at = delayed.run_at.expect("a time");
         assert_eq!(delayed.route(run_at), Route::Lane("todo.a".into()));
     }
 
     #[test]
-    fn the_body_has_what_agents_need_and_the_reason_only_of_the_dead() {
+    fn body_has_the_agents_fields_and_a_reason_only_for_dead_letters() {
         let body =
             |message: TaskMessage| serde_json::from_slice::<Value>(&message.body()).expect("JSON");
         assert_eq!(
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn what_fits_into_no_frame_is_named_before_it_is_sent() {
+    fn message_too_large_for_a_frame_is_refused_before_sending() {
         let obstacle = |changes: Value| {
             let message = message(changes);
             message.obstacle(&message.route(OffsetDateTime::UNIX_EPOCH))

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn lanes_have_priorities_in_the_way_of_the_brokers_version() {
+    fn lane_priorities_depend_on_the_broker_version() {
         let lane = Route::Lane("todo".into());
         for (version, name, has_limit) in [
             ((3, 13), "classic", true),

@@ -81,13 +81,13 @@ mod tests {
     }
 
     #[test]
-    fn of_the_version_the_first_two_numbers_count() {
+    fn version_is_read_as_major_and_minor() {
         assert_eq!(parse_version(&greeting(b"3.10.8")).ok(), Some((3, 10)));
         assert_eq!(parse_version(&greeting(b"4.1.0-rc.1")).ok(), Some((4, 1)));
     }
 
     #[test]
-    fn what_is_no_greeting_is_an_error() {
+    fn invalid_greeting_is_an_error() {
         assert!(parse_version(b"HTTP/1.1 400").is_err());
         assert!(parse_version(&greeting(b"latest")).is_err());
         assert!(parse_version(&greeting(b"3")[..20]).is_err());

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_character_of_others_becomes_sql() {
+    fn caller_input_cannot_inject_sql() {
         assert_eq!(literal("a'"), "convert_from(decode('6127', 'hex'), 'UTF8')");
         assert_eq!(quoted("a\"b"), "\"a\"\"b\"");
     }

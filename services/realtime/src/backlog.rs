@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_does_not_fit_interrupts_once_and_then_it_goes_on() {
+    async fn overflow_interrupts_once_and_then_recovers() {
         let (backlog, mut waiting) = backlog();
         backlog.push(Vec::new(), MOST_BYTES);
         for _ in 0..3 {

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_connect_to_their_own_origin_and_from_those_on_the_list() {
+    fn same_origin_and_listed_origins_may_connect() {
         assert!(may(None, &[]));
         assert!(may(Some("https://devart.example.org"), &[]));
         let other = Some("https://console.example.org");

@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_value_that_was_left_alone_is_taken_from_the_old_row() {
+    fn unchanged_large_value_comes_from_the_old_row() {
         let whole = b"O\0\x03t\0\0\0\x01bt\0\0\0\x01cn";
         let Change::Update { old, new } = change(b'U', &[whole, b"N", ROW]) else {
             panic!("no update");
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_key_nothing_else_is_known() {
+    fn key_only_row_has_unknown_other_columns() {
         let Change::Delete(old) = change(b'D', &[b"K", ROW]) else {
             panic!("no deletion");
         };
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_off_is_an_error() {
+    fn truncated_message_is_an_error() {
         let relation = b"R\0\0\0\x07devart\0tasks\0d\0\x01\x01id\0\0\0\x0b\x86\xff\xff\xff\xff";
         let insert = [b"I\0\0\0\x07N", ROW].concat();
         for whole in [&relation[..], &insert] {

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn many_small_changes_are_no_reason() {
+    fn queue_overruns_by_bytes_not_by_change_count() {
         let queue = queue(100_000, Duration::from_secs(60));
         for _ in 0..10_000 {
             assert_eq!(queue.push_change(frame(10)), Ok(()));
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_too_far_behind_still_gets_the_answers() {
+    fn lagging_client_still_gets_replies() {
         let queue = queue(10, Duration::ZERO);
         queue.push("ok".to_owned());
         std::thread::sleep(Duration::from_millis(2));
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_waits_is_woken() {
+    async fn waiting_reader_is_woken() {
         let queue = Arc::new(queue(10, Duration::from_secs(60)));
         let waiter = Arc::clone(&queue);
         let waiter = tokio::spawn(async move { waiter.next().await.len() });

@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_renewed_token_is_of_the_same_person() {
+    fn renewed_token_must_be_for_the_same_user() {
         let first = viewer(&json!({"sub": "a", "exp": 1, "session_id": "s"}), "admin");
         let renewed = viewer(
             &json!({"sub": "a", "exp": 2, "session_id": "s", "amr": []}),
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_far_future_is_no_end() {
+    fn overflowing_expiry_means_no_expiry() {
         let expires_at = |exp: Value| viewer(&json!({"exp": exp}), "").expires_at;
         let moment = UNIX_EPOCH.checked_add(Duration::from_secs(7));
         assert_eq!(expires_at(json!(7)), moment);

@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_that_is_about_to_start_is_not_taken_for_one_that_has_ended() {
+    fn cleanup_keeps_the_cgroup_of_a_starting_sandbox() {
         // A folder does for a control group: what is written there is kept.
         let path = std::env::temp_dir().join(format!("devart-groups-{}", Uuid::new_v4()));
         let groups = Groups {

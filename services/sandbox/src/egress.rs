@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_what_is_listed_is_reached() {
+    async fn only_listed_destinations_are_reachable() {
         let listed = ["192.0.2.7:443", "198.51.100.0/24", "[2001:DB8:0:0::1]:80"];
         assert!(is_reached(&listed, "192.0.2.7", 443).await);
         assert!(!is_reached(&listed, "192.0.2.7", 80).await);
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_that_is_listed_leads_back_to_this_machine() {
+    async fn listed_destinations_cannot_lead_back_to_the_host() {
         for host in [
             "localhost",
             "127.0.0.1",
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn this_machine_is_in_no_network_that_is_listed_and_can_be_listed_itself() {
+    async fn host_is_excluded_from_listed_networks_unless_listed_itself() {
         let Some(own) = own_address() else {
             return;
         };

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_leads_to_no_other_folder() {
+    fn image_name_cannot_escape_its_folder() {
         let images = std::env::temp_dir();
         assert_eq!(Image::find("host", None), Ok(Image::Host));
         for name in ["..", ".", "a/../..", "/etc", "there-is-none"] {

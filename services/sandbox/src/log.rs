@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_last_lines_are_read_whether_the_last_has_ended_or_not() {
+    async fn tail_works_with_or_without_a_final_newline() {
         let log = Arc::new(Log::new());
         assert_eq!(text(log.read(wanted(Some(3), false))).await, "");
         log.write(b"one\ntwo\nthree\n");
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_follows_reads_all_until_the_sandbox_is_gone() {
+    async fn follower_reads_everything_until_the_sandbox_is_gone() {
         let log = Arc::new(Log::new());
         log.write(b"before, ");
         let following = tokio::spawn(text(log.read(wanted(None, true))));
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_old_is_forgotten() {
+    fn full_log_drops_its_oldest_bytes() {
         let log = Log::new();
         log.write(&vec![b'a'; LARGEST]);
         log.write(b"bc");

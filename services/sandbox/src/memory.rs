@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_machine_has_is_read() {
+    fn machine_memory_is_parsed() {
         assert_eq!(
             total("MemTotal:       16 kB\nMemFree: 1 kB\n"),
             Some(16 * 1024)
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn the_biggest_end_until_the_others_fit() {
+    fn largest_consumers_are_killed_until_the_rest_fit() {
         assert!(excess(&[3, 4], 7).is_empty());
         assert_eq!(excess(&[3, 9, 4, 1], 8), [1]);
         assert_eq!(excess(&[3, 9, 4, 1], 7), [1, 2]);

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn libraries_are_those_that_are_in_memory() {
+    fn libraries_are_read_from_the_memory_map() {
         let maps = "\
 55d0-55d1 r-xp 00000000 fe:00 1 /srv/devart-sandbox
 7f10-7f11 r--p 00000000 fe:00 2 /usr/lib/x86_64-linux-gnu/libc.so.6

@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn all_below_a_process_are_found_at_any_depth() {
+    fn descendants_are_found_at_any_depth() {
         let mut processes = Processes::default();
         for (id, parent) in [(2, 1), (3, 2), (4, 3), (9, 1), (5, 3)] {
             processes.add(process(id, parent));
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shared_is_counted_once() {
+    fn shared_memory_is_counted_once() {
         assert_eq!(
             share("Rss: 9 kB\nPss:       2 kB\nPss_Dirty: 1 kB\n"),
             Some(2048)

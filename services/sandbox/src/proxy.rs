@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wanted_is_read_and_the_server_is_told_what_is_for_it() {
+    fn request_target_is_parsed_and_proxy_headers_are_removed() {
         let head = "GET http://a.example/b?c HTTP/1.1\r\nHost: a.example\r\n\
                     Proxy-Connection: keep-alive\r\n\r\n";
         let told = "GET /b?c HTTP/1.1\r\nHost: a.example\r\nconnection: close\r\n\r\n";
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn what_names_no_host_is_no_wish() {
+    fn request_without_a_host_is_refused() {
         for first in [
             "GET / HTTP/1.1",
             "CONNECT a.example HTTP/1.1",

@@ -44,7 +44,7 @@ mod tests {
     }
 
     #[test]
-    fn only_who_goes_on_for_long_has_to_end() {
+    fn only_a_process_that_keeps_running_is_killed() {
         assert!(!ends(9, "R", |look| look));
         assert!(ends(30, "S", |_| 1));
         assert!(ends(30, "Z", |look| look + 1));

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn descriptors_arrive_beside_their_word_and_the_end_is_heard() {
+    fn descriptors_arrive_with_their_message_and_eof_is_detected() {
         let (here, there) = UnixStream::pair().expect("sockets");
         let (mut ours, theirs) = UnixStream::pair().expect("sockets");
         say(&here, RUN, &[theirs.as_fd()]).expect("said");

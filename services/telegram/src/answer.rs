@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_stopped_offers_to_stop_everything_and_a_stop_does_not() {
+    fn stop_all_is_offered_only_when_nothing_is_stopped() {
         let standing = json!({"stops": [], "services": [], "approvals": 2});
         let calm = answer("status", standing);
         assert_eq!(
@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn what_goes_on_is_named_and_what_does_not() {
+    fn resume_reply_lists_resumed_and_remaining_stops() {
         let agent = json!({"scope": "agent", "scope_id": ID, "name": "coder", "reason": null});
         let all = json!({"scope": "all", "scope_id": null, "name": null, "reason": "why"});
         let resumed = |resumed: bool, ended: Value, stops: Value| {
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn each_command_has_its_words() {
+    fn each_command_has_a_reply_text() {
         let vote = json!({"status": "PENDING", "quorum": 2, "votes": 1});
         for (command, did, expected) in [
             ("decide", vote, "your vote counts: 1 of 2"),

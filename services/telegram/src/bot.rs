@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_that_the_other_side_repeats_is_not_told() {
+    fn token_echoed_by_the_server_is_redacted() {
         for form in ["12345:SECRET", "12345%3ASECRET", "12345%3aSECRET"] {
             let body = json!({"ok": false, "description": format!("no /bot{form}/sendMessage")});
             let Answer::Refused { reason, .. } = answer(404, &body.to_string()) else {
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn no_silence_is_longer_than_an_hour() {
+    fn rate_limit_pause_is_capped_at_an_hour() {
         for seconds in [3601, 9_223_372_036_854, u64::MAX] {
             let body = json!({"ok": false, "parameters": {"retry_after": seconds}});
             let Answer::Limited { after, .. } = answer(429, &body.to_string()) else {
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_good_answer_in_telegrams_words_is_acceptance() {
+    fn only_a_valid_telegram_response_counts_as_success() {
         assert_eq!(
             answer(200, r#"{"ok": true, "result": {"message_id": 1}}"#),
             Answer::Accepted(json!({"message_id": 1}))
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn too_many_messages_say_how_long_to_wait() {
+    fn rate_limit_error_has_the_retry_delay() {
         let body = r#"{"ok": false, "error_code": 429, "description": "Too Many Requests: retry after 7", "parameters": {"retry_after": 7}}"#;
         let Answer::Limited { error, after } = answer(429, body) else {
             panic!("not limited");
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn what_telegram_refuses_for_good_is_told_apart_from_trouble() {
+    fn permanent_refusals_are_distinguished_from_transient_errors() {
         for (status, about_message) in [(400, true), (401, false), (403, false), (404, false)] {
             let refused = Answer::Refused {
                 reason: "Telegram: no".to_owned(),
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bot_has_the_number_that_its_token_begins_with() {
+    fn bot_id_is_the_token_prefix() {
         for (token, id) in [("12345:SECRET", 12345), ("0:stand-in", 0), ("secret", 0)] {
             let bot = Bot::new("http://h", token, HttpOptions::default()).expect("a bot");
             assert_eq!(bot.id(), id);
@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_blocks_the_bot_does_not_silence_it() {
+    async fn block_in_a_private_chat_is_not_a_bot_failure() {
         let bot = Bot::new("http://h", "1:a", HttpOptions::default()).expect("a bot");
         let blocked = || {
             answer(
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn https_is_spoken_and_an_error_does_not_name_the_url() {
+    async fn https_is_supported_and_errors_omit_the_url() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0")
             .await
             .expect("a port");

@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_becomes_one_message_in_order() {
+    fn queued_texts_are_merged_in_order() {
         let queue = queue(&[("a", false), ("b", false), ("c", false)]);
         assert_eq!(messages(queue), ["a\n\nb\n\nc"]);
     }
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_refused_together_is_tried_alone() {
+    fn refused_batch_is_retried_one_by_one() {
         let mut queue = queue(&[("later", false)]);
         let (one, mut told) = waiting("one", false);
         let (two, _told) = waiting("two", false);

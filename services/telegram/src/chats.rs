@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn chats_that_nobody_uses_make_room_for_others() {
+    async fn idle_chats_are_evicted() {
         let bot = Bot::new("http://h", "1:a", HttpOptions::default()).expect("a bot");
         let chats = Chats::new(Arc::new(bot));
         let kept = chats.get("kept");

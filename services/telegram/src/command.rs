@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_command_is_answered_with_help() {
+    fn unknown_command_gets_help() {
         let about = |about: Option<&str>| ("help", json!({"about": about}));
         for text in ["", "hello", "/", "/dance", "/start", "/help", "stop", "/@"] {
             assert_eq!(read(text), about(None), "{text}");
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_to_a_question_decides_it() {
+    fn reply_to_an_approval_request_decides_it() {
         let decided = |text| decided(text, -1, 5);
         let of = |decision: &str, name: &str, words: &str| {
             Some((
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_button_that_is_not_ours_asks_for_nothing() {
+    fn unknown_button_is_ignored() {
         let decide = json!({"question": ID, "decision": "reject"});
         assert_eq!(pressed(&format!("reject:{ID}")), Some(("decide", decide)));
         let risky = json!({"question": ID, "decision": "reject", "comment": "too risky"});

@@ -183,13 +183,13 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_token_is_none() {
+    fn empty_token_counts_as_unset() {
         let config = parse(" ", "1", OFFICIAL);
         assert!(config.telegram().expect("usable").is_none());
     }
 
     #[test]
-    fn several_chats_are_told() {
+    fn several_chats_can_be_configured() {
         let config = parse("1:a", "-100, @ops,", "http://127.0.0.1:1/");
         let telegram = config.telegram().expect("usable").expect("a token");
         assert_eq!(telegram.chats, ["-100", "@ops"]);
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_work_is_named_and_the_token_is_not_repeated() {
+    fn invalid_settings_are_named_without_leaking_the_token() {
         for (config, name) in [
             (parse("hunter2:a/b", "1", OFFICIAL), "TELEGRAM_BOT_TOKEN"),
             (parse("hunter2:a", "1", OFFICIAL), "TELEGRAM_BOT_TOKEN"),

@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_silence_that_was_asked_for_counts() {
+    fn longest_requested_retry_delay_wins() {
         let outcomes = vec![Err(retry(Some(3))), Err(retry(Some(7))), Err(retry(None))];
         assert_eq!(together(outcomes), Err(retry(Some(7))));
     }

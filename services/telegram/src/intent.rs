@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_to_a_question_counts_in_every_chat() {
+    fn reply_to_an_approval_request_works_in_every_chat() {
         let mut update = message(json!({"id": -42, "type": "supergroup"}), "/reject why");
         assert_eq!(Intent::of(&update), None, "it answers nothing");
         update["message"]["reply_to_message"] = json!({"message_id": 5});
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn what_telegram_may_tell_beside_that_asks_for_nothing() {
+    fn other_updates_are_ignored() {
         let private = json!({"id": 42, "type": "private"});
         for update in [
             json!(null),

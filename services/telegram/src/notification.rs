@@ -91,7 +91,7 @@ mod tests {
     const ID: &str = "01890000-0000-7000-8000-000000000001";
 
     #[test]
-    fn a_question_is_for_every_chat_or_for_one() {
+    fn approval_request_goes_to_every_chat_or_one() {
         for (payload, expected) in [
             (
                 json!({"kind": "approval_requested", "approval_id": ID, "subject": "task"}),
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_off_is_no_news() {
+    fn incomplete_or_unknown_payload_is_refused() {
         for payload in [
             json!({"kind": "question"}),
             json!({"kind": "answer", "chat": "42"}),

@@ -103,7 +103,7 @@ mod tests {
     use crate::chat::LONGEST_MESSAGE;
 
     #[test]
-    fn a_question_says_what_exactly_is_asked_and_how_it_stands() {
+    fn approval_request_shows_its_task_cost_and_votes() {
         let question = question(json!({}));
         assert_eq!(
             question.text().to_string(),
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn work_from_outside_is_called_so_before_what_it_says() {
+    fn untrusted_input_warning_precedes_the_content() {
         let text = question(json!({"is_from_outside": true}))
             .text()
             .to_string();
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_decided_has_no_buttons_and_says_by_whom() {
+    fn decided_request_has_no_buttons_and_names_the_approver() {
         let voters = json!([
             "00000000-0000-0000-0000-000000000000",
             "01890000-0000-7000-8000-000000000002"
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_sent_back_says_why_and_an_own_request_that_it_was_one() {
+    fn message_shows_the_revision_reason_and_marks_self_approval() {
         let back = question(json!({
             "status": "REJECTED", "is_open": false, "decision": "revise", "note": "to staging",
             "voters": ["00000000-0000-0000-0000-000000000000"],
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_of_replay_has_its_evidence_first_and_a_button_for_each_answer() {
+    fn replay_approval_has_its_evidence_first_and_a_button_for_each_answer() {
         let mut asked = question(json!({
             "action": "pay {}", "summary": "Approve or reject", "usd": null,
             "replay_question": replay_question("repeats", "INV-1"),
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_fits_into_a_message_whatever_people_wrote() {
+    fn approval_request_always_fits_into_a_message() {
         for letter in ["🙂", ".", "\\"] {
             let long = letter.repeat(20_000);
             let voters = vec!["01890000-0000-7000-8000-000000000002"; 20];

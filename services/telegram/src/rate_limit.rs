@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn silence_lasts_at_least_a_second() {
+    fn rate_limit_pause_lasts_at_least_a_second() {
         let limited = |after| Answer::Limited {
             error: String::new(),
             after,

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_torn_pair_does_not_decide() {
+    fn one_outlier_pair_does_not_decide_the_result() {
         let compared = Compared::of(&[100.0, 100.0, 20.0], &[50.0, 60.0, 60.0]);
         assert_eq!(compared.ratio(), 0.6);
         assert_eq!(compared.text(), "0.60 of bare (0.50 to 3.00)");

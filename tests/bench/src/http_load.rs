@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_ends_where_its_head_says() {
+    fn response_length_comes_from_its_headers() {
         let whole = b"HTTP/1.1 201 Created\r\nContent-Length: 5\r\n\r\nhello";
         assert_eq!(length_of(whole), Some(whole.len()));
         assert_eq!(length_of(&whole[..30]), None);

@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_torn_turn_counts_as_any_other() {
+    fn outlier_round_counts_in_the_percentiles() {
         let mut latencies = Latencies::default();
         for milliseconds in [2, 90, 4] {
             latencies.add(&[milliseconds * 1000; 10]);
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn their_order_does_not_matter() {
+    fn sample_order_does_not_matter() {
         assert_eq!(
             Latencies::of(vec![3000, 1000]).text(),
             "p50 1.0 ms, p99 3.0 ms"

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_known_is_in_its_place_and_the_rest_as_github_has_it() {
+    fn response_merges_known_fields_into_githubs_example() {
         let known = json!({"id": 5, "user": {"login": "somebody"}});
         let comment = answer("comment", "octo/hello#7", known);
         assert_eq!(comment["user"]["login"], "somebody");

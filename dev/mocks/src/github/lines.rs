@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn deleted_lines_are_left_and_all_others_right() {
+    fn left_side_has_deleted_lines_and_right_side_the_others() {
         let patch = "@@ -4,3 +4,3 @@ def f():\n a\n-b\n+c\n d";
         let lines = |side| {
             (0..9)

@@ -198,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_hidden_is_not_seen() {
+    fn html_comments_are_not_visible() {
         assert_eq!(visible("<!-- a -->\nseen <!-- b\n -->too"), "seen too");
         assert_eq!(visible("seen <!-- for ever"), "seen");
     }

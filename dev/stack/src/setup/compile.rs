@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cargos_bar_tells_how_many_crates_are_done() {
+    fn crate_count_is_parsed_from_cargos_progress_bar() {
         assert_eq!(
             progress("    Building [=====>          ] 143/412: syn, serde(build.rs)"),
             Some((143, 412))

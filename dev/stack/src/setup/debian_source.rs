@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn other_peoples_archives_are_passed_over() {
+    fn third_party_archives_are_skipped() {
         assert_eq!(
             Mirror::parse("deb https://packages.example/cloud-sdk stable main\n"),
             None

@@ -107,7 +107,7 @@ mod tests {
     use devart_common::random;
 
     #[test]
-    fn without_its_makers_the_set_up_goes_on_and_says_so() {
+    fn failed_model_download_is_reported_and_setup_continues() {
         let folder = std::env::temp_dir().join(format!("devart-model-{}", random::word(8)));
         let nobody = format!("http://127.0.0.1:{}", ports::any_free().expect("a port"));
         let (cache, place) = (folder.join("cache"), folder.join("place"));

@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn what_go_builds_comes_into_its_place() {
+    fn built_go_program_is_installed() {
         let (folder, outcome) = build_by(
             r#"echo "$@" > arguments
             while [ "$1" != -o ]; do shift; done
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn what_go_cannot_build_leaves_nothing() {
+    fn failed_go_build_leaves_no_files() {
         let (folder, outcome) = build_by("echo no such module; exit 1");
         let error = format!("{:#}", outcome.expect_err("not built"));
         assert!(error.contains("no such module"), "{error}");

@@ -181,7 +181,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_old_node_does_not_do() {
+    fn old_node_version_is_refused() {
         for version in ["v20.19.0\n", "v20.20.2", "v22.12.0", "v24.0.0"] {
             assert!(is_new_enough(version), "{version}");
         }

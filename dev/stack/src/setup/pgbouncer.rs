@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn set_up_says_what_it_built_and_what_was_not_to_be_had() {
+    fn setup_reports_built_and_unavailable_versions() {
         assert_eq!(outcome(&[], &[]), "current");
         assert_eq!(outcome(&["1.18", "1.24"], &[]), "built 1.18, 1.24");
         assert_eq!(

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_speaks_to_a_cluster_is_compiled_for_who_has_one() {
+    fn kubernetes_bridge_is_compiled_only_with_a_cluster_configured() {
         let has = |programs: Vec<String>| programs.contains(&"devart-kubernetes".to_owned());
         assert!(!has(needed(|_| false)));
         assert!(has(needed(|setting| setting == "KUBERNETES_CONFIG")));

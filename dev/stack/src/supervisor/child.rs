@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn a_child_is_stopped_with_its_signal_and_its_last_words_are_kept() {
+    fn child_is_stopped_with_its_signal_and_its_last_output_is_kept() {
         let script =
             "trap 'echo bye; exit 0' TERM; echo up; while :; do sleep 0.05; done".to_owned();
         let (_, state) = supervise(script, |log| log.contains("up"));
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn a_child_that_does_not_answer_is_ended_and_named() {
+    fn unresponsive_child_is_stopped_and_named() {
         let (_, state) = supervise("trap '' TERM; echo up; sleep 600".to_owned(), |log| {
             log.contains("up")
         });
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_child_that_waits_for_something_is_started_when_it_is_there() {
+    fn child_starts_when_its_prerequisite_is_ready() {
         let dir = temporary();
         let awaited = dir.join("awaited");
         let part = Part {

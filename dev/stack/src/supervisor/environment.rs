@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bridge_knows_its_own_settings_and_nobody_elses() {
+    fn bridge_gets_only_its_own_settings() {
         let of = |name: &str| {
             let bridge = BRIDGES.iter().find(|it| it.name == name);
             of_bridge(bridge.expect("its line"), settings())
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn each_service_has_a_way_past_the_pooler_of_its_own() {
+    fn each_service_has_its_own_pooler_bypass() {
         let mut all = settings();
         for name in [
             "DATABASE_DIRECT_URL",

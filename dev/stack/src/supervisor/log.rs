@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_log_is_moved_aside_once() {
+    fn full_log_is_rotated_once() {
         let path = temporary();
         let mut log = Log::with_limit(path.clone(), 10);
         for line in ["first line", "second line", "third line"] {

@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_earlier_release_left_behind_is_ended_if_it_is_of_this_installation() {
+    fn orphans_of_an_earlier_release_are_stopped_only_for_this_installation() {
         let repo = std::env::temp_dir().join(format!("devart-orphans-{}", random::word(8)));
         let layout = Layout { repo };
         for dir in [layout.state_dir(), layout.run_dir()] {

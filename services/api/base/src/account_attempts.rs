@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn strangers_are_slowed_and_the_owner_is_not() {
+    fn account_throttle_spares_known_addresses() {
         let attempts = two_an_hour();
         let fail = |email, address, is_known| attempts.begin(email, address, is_known).map(drop);
         let tried = (0..20).map(|last| fail("ada@example.org", from(last), false));
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn one_address_has_few_attempts_also_where_it_is_known() {
+    fn address_throttle_applies_to_known_addresses_too() {
         let attempts = two_an_hour();
         let fail = || attempts.begin("ada@example.org", from(1), true).map(drop);
         assert!(fail().is_ok() && fail().is_ok());

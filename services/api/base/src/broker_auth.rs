@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_was_let_in_before_does_not_wait_behind_those_who_never_were() {
+    fn known_clients_do_not_queue_behind_unknown_ones() {
         let door = BrokerAuth::new(&"s3cret".into(), "/");
         let login = |key: &str| PresentedLogin::of(Uuid::from_u128(1), &key.into());
         door.remember(login("right"));
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_secret_opens_and_none_does_when_there_is_none() {
+    fn access_requires_the_configured_secret() {
         let door = BrokerAuth::new(&"s3cret".into(), "/");
         assert!(door.opens_with("s3cret"));
         assert!(!door.opens_with("s3cre") && !door.opens_with(""));

@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_webhook_secret_is_none() {
+    fn empty_webhook_secret_counts_as_unset() {
         assert!(
             parse(&["--github-webhook-secret", ""])
                 .github_secrets()
@@ -458,14 +458,14 @@ mod tests {
     }
 
     #[test]
-    fn behind_a_proxy_only_the_sum_of_connections_counts() {
+    fn only_the_total_connection_limit_applies_behind_a_proxy() {
         let connections = parse(&["--max-client-connections", "9"]).connections;
         assert_eq!(connections.most_per_address(true), 9);
         assert_eq!(connections.most_per_address(false), 1024);
     }
 
     #[test]
-    fn half_of_tls_is_refused() {
+    fn incomplete_tls_settings_are_refused() {
         let files = |extra: &[&str]| parse(extra).tls.files();
         assert!(files(&[]).expect("valid").is_none());
         assert!(files(&["--tls-cert", "c"]).is_err());

@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn without_supabase_the_console_asks_where_it_came_from() {
+    fn console_uses_its_own_origin_without_supabase() {
         let console = console(&[]).expect("valid");
         let settings = serde_json::to_value(&console.settings).expect("JSON");
         assert_eq!(settings["supabase_url"], serde_json::Value::Null);
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn it_may_speak_to_supabase_and_frame_grafana_where_they_are() {
+    fn content_policy_allows_the_configured_supabase_and_grafana() {
         let arguments = [
             "--supabase-url=https://p.example.org/",
             "--supabase-anon-key=k",
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn what_everybody_is_told_has_no_secret() {
+    fn public_settings_contain_no_secret() {
         let token = |claims: &str| format!("e30.{}.", BASE64_URL_SAFE_NO_PAD.encode(claims));
         let (anon, service) = (r#"{"role":"anon"}"#, r#"{"role":"service_role"}"#);
         assert!(console(&["--supabase-anon-key", &token(anon)]).is_ok());
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_that_is_none_is_refused_by_name() {
+    fn invalid_url_is_refused_by_name() {
         let error = console(&["--grafana-url", "grafana:3000"]).err();
         let error = error.expect("refused").to_string();
         assert!(error.contains("API_GRAFANA_URL"), "{error}");

@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn who_has_no_turn_left_waits_and_others_do_not() {
+    async fn exhausted_key_times_out_without_blocking_other_keys() {
         let turns = KeyedSemaphore::new(1, Duration::from_millis(1));
         let (busy, quiet) = (Uuid::from_u128(1), Uuid::from_u128(2));
         let turn = turns.take(busy).await.expect("the first");
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn quiet_keys_are_forgotten() {
+    async fn idle_keys_are_evicted() {
         let turns = KeyedSemaphore::new(1, Duration::from_millis(1));
         let turn = turns.take(Uuid::from_u128(1)).await.expect("a turn");
         turns.forget_quiet_keys();

@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn one_agent_that_connects_again_and_again_keeps_no_other_from_the_broker() {
+    fn reconnecting_agent_does_not_lock_others_out_of_the_broker() {
         let limits = limits(1);
         let (busy, quiet) = (Uuid::from_u128(1), Uuid::from_u128(2));
         let login = |agent| PresentedLogin::of(agent, &"its key".into());

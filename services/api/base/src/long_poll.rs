@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lane_calls_the_first_claim_of_its_project_that_serves_it() {
+    fn lane_wakes_the_first_matching_claim_of_its_project() {
         let poll = LongPoll::default();
         let _seats = ["a", "b", "b", "c"].map(|it| seat(&poll, it));
         let mut foreign = lane(1, None);
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_find_calls_two_more_and_a_miss_calls_none() {
+    async fn hit_wakes_two_more_claims_and_a_miss_wakes_none() {
         let poll = LongPoll::default();
         let [mut first, mut second, _third, _fourth] = ["a"; 4].map(|it| seat(&poll, it));
         poll.room().update(vec![lane(1, None)], false);
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_unused_call_is_passed_on_even_to_a_later_claim() {
+    async fn unused_wakeup_passes_to_another_claim_even_a_later_one() {
         let poll = LongPoll::default();
         let [gone, mut full] = ["a"; 2].map(|it| seat(&poll, it));
         poll.room().update(vec![lane(1, Some("a"))], false);

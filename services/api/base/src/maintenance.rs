@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn work_that_nobody_has_done_for_long_stands_still() {
+    fn overdue_maintenance_is_reported_as_stalled() {
         let maintenance = Maintenance::new(Duration::from_secs(1));
         assert!(maintenance.stands_still().is_none(), "a new process waits");
         maintenance.was_done(61.0);
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_that_leaves_it_to_others_does_not_judge() {
+    fn process_with_maintenance_off_reports_no_stall() {
         let maintenance = Maintenance::new(Duration::ZERO);
         maintenance.was_done(3600.0);
         assert!(maintenance.stands_still().is_none());

@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn strangers_who_guess_keep_no_owner_waiting() {
+    async fn password_guessing_does_not_delay_the_account_owner() {
         let flood = u32::try_from(cores_for_passwords().div_ceil(2)).expect("few");
         let flood = TURNS_OF_STRANGERS.acquire_many(flood).await.expect("turns");
         let stranger = matches("guess".into(), None, Applicant::Stranger);
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn all_together_take_no_more_cores_than_there_are_for_them() {
+    async fn password_hashing_stays_within_its_core_limit() {
         let all = u32::try_from(cores_for_passwords()).expect("few");
         let all = TURNS.acquire_many(all).await.expect("turns");
         for applicant in [Applicant::Stranger, Applicant::Owner(Uuid::from_u128(3))] {
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_logs_in_without_end_keeps_no_other_account_waiting() {
+    async fn login_flood_does_not_delay_other_accounts() {
         let (busy, quiet) = (Uuid::from_u128(1), Uuid::from_u128(2));
         let turn = TURNS_OF_ACCOUNTS.take(busy).await.expect("a turn");
         let again = matches("guess".into(), None, Applicant::Owner(busy));

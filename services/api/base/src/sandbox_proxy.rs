@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn the_runner_is_quoted_and_what_it_may_not_say_is_not() {
+    fn runner_errors_keep_their_detail_and_unauthenticated_becomes_503() {
         let refused = |code: &str| {
             ApiError::from(Refusal {
                 code: code.to_owned(),

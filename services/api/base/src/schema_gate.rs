@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn it_is_open_while_the_schema_is_ours_and_an_outage_changes_nothing() {
+    async fn gate_is_open_for_a_matching_schema_and_ignores_outages() {
         let gate = SchemaGate::default();
         let read_only = DatabaseProblem::ReadOnly("it is a standby".to_owned());
         let newer = DatabaseProblem::NewerSchema("9999_x.sql".to_owned());

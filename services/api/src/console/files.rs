@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn an_encoding_is_used_only_where_it_is_taken() {
+    fn encoding_is_used_only_if_accepted() {
         let takes = |list| takes(&asked(header::ACCEPT_ENCODING, list), "br");
         assert!(takes("gzip, deflate, br, zstd"));
         assert!(takes("gzip;q=0.5, br;q=1.0"));
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tag_is_known_also_when_a_proxy_made_it_weak() {
+    fn weak_etag_matches() {
         let tag = HeaderValue::from_static("\"a\"");
         let knows = |list| knows(&asked(header::IF_NONE_MATCH, list), &tag);
         assert!(knows("\"b\", W/\"a\""));

@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_off_unless_configured() {
+    fn cors_is_off_unless_configured() {
         assert!(list(&[]).expect("valid").is_none());
         for origins in [
             &["*"][..],
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn what_browsers_never_send_is_refused_by_name() {
+    fn invalid_origin_is_refused_by_name() {
         for origin in [
             "https://console.example.org/",
             "https://console.example.org/app",

@@ -80,7 +80,7 @@ fn an_empty_body_is_an_empty_object() {
 }
 
 #[test]
-fn an_array_is_no_object_even_if_it_has_the_members_in_their_order() {
+fn array_is_refused_in_place_of_an_object() {
     assert_eq!(refusal::<NoBody>(" []")["status"], 422);
     assert_eq!(refusal::<SettingValue>("[5]")["status"], 422);
     assert_eq!(refusal::<SettingValue>("[5")["status"], 400);

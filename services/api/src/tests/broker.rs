@@ -3,7 +3,7 @@
 use devart_api_integrations::broker::model::{Login, ResourceAccess, agent_named};
 
 #[test]
-fn an_agent_has_one_name() {
+fn agent_username_must_be_a_canonical_uuid() {
     let id = "0198c3f0-0000-7000-8000-00000000000a";
     assert!(agent_named(id).is_some());
     for other in [
@@ -18,7 +18,7 @@ fn an_agent_has_one_name() {
 }
 
 #[test]
-fn what_the_plugin_sends_beyond_this_is_no_obstacle_and_no_password_is_shown() {
+fn extra_plugin_fields_are_ignored_and_the_password_is_hidden() {
     let form = "username=a&password=hunter2&vhost=%2f&client_id=&rabbit_auth_backend_http=x";
     let login: Login = serde_urlencoded::from_str(form).expect("a login");
     assert_eq!(login.username, "a");
@@ -26,7 +26,7 @@ fn what_the_plugin_sends_beyond_this_is_no_obstacle_and_no_password_is_shown() {
 }
 
 #[test]
-fn agents_take_from_queues_and_do_nothing_else() {
+fn agents_may_only_consume_from_queues() {
     let access = |resource: &str, permission: &str| ResourceAccess {
         username: String::new(),
         vhost: "/".to_owned(),

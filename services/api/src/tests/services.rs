@@ -4,7 +4,7 @@ use devart_api_money::services::model::ChargeOutcome;
 use devart_api_money::services::routes::refusal;
 
 #[test]
-fn a_refusal_says_what_is_left_exactly() {
+fn refusal_has_the_exact_remaining_amount() {
     let outcome: ChargeOutcome = serde_json::from_str(
         r#"{
             "success": false, "remaining_usd": 0.000001, "reason": "service is suspended",

@@ -13,7 +13,7 @@ fn wait(mut body: Value) -> Result<(), String> {
 }
 
 #[test]
-fn a_wait_is_for_one_thing() {
+fn wait_has_exactly_one_target() {
     let at = "2026-01-31T12:00:00Z";
     for body in [
         json!({"event": "paid", "key": "7", "otherwise": {}, "expires_at": at}),

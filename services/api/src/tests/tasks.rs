@@ -50,7 +50,7 @@ fn a_malformed_traceparent_is_named() {
 }
 
 #[test]
-fn changes_tell_null_from_absent() {
+fn changes_distinguish_null_from_absent() {
     let changes: TaskChanges =
         serde_json::from_value(json!({"run_at": null, "title": "t"})).expect("valid");
     let sent = serde_json::to_value(&changes).expect("serializable");

@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_without_showing_the_password() {
+    fn invalid_url_is_refused_without_showing_the_password() {
         for url in [
             "postgres://u:secret@host:x/db",
             "user=u password=secret",

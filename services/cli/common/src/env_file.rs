@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_back() {
+    fn values_round_trip() {
         let entries = vec![
             ("A".to_owned(), "it's $HOME \"x\"".to_owned()),
             ("B".to_owned(), "a=b".to_owned()),

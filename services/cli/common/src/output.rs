@@ -137,7 +137,7 @@ mod tests {
     const HOSTILE: &str = "a\u{1b}[2Kb\u{202E}c\u{200B}\td\ne";
 
     #[test]
-    fn a_terminal_obeys_nothing_that_is_shown() {
+    fn terminal_control_characters_are_escaped() {
         let expected = "a\\u{1b}[2Kb\\u{202e}c\\u{200b}\\u{9}d";
         assert_eq!(shown(HOSTILE), format!("{expected}\ne"));
         assert_eq!(one_line(HOSTILE), format!("{expected} e"));
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn json_stays_what_it_was() {
+    fn escaped_json_keeps_its_value() {
         let value = serde_json::json!({HOSTILE: [HOSTILE, "\u{E0041}\u{9b}"]});
         let text = json(&value);
         assert_eq!(shown(&text), text);

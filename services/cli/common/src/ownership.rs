@@ -32,7 +32,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_is_not_the_original_and_a_moved_clone_is() {
+    fn moved_clone_keeps_its_identity_and_a_copy_does_not() {
         let (original, copy) = (clone(), clone());
         assert!(is_ours(&original, &original));
         assert!(!is_ours(&original, &copy));
@@ -42,7 +42,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clone_is_itself_by_whatever_path() {
+    fn clone_is_recognized_by_any_path() {
         let (original, link) = (clone(), clone());
         std::fs::remove_dir_all(&link).expect("removed");
         std::os::unix::fs::symlink(&original, &link).expect("linked");

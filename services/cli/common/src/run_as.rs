@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_and_nobody_elses() {
+    fn written_file_round_trips_and_is_private() {
         let dir = temporary();
         ServerUser::Current.make_dir(&dir, 0o755).expect("made");
         let file = dir.join("it's a file");
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_no_directory_to_give_away() {
+    fn make_dir_refuses_a_symlink() {
         let (dir, link) = (temporary(), temporary());
         std::fs::create_dir(&dir).expect("made");
         std::os::unix::fs::symlink(&dir, &link).expect("linked");
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_waits_for_a_pipe() {
+    fn reading_a_fifo_fails_without_blocking() {
         let pipe = temporary();
         run(Command::new("mkfifo").arg(&pipe)).expect("made");
         ServerUser::Current.read(&pipe).expect_err("refused");

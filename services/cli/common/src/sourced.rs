@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn another_installation_lends_no_secrets() {
+    fn secrets_of_another_installation_are_ignored() {
         let theirs = installation();
         let left = without_others(sourced(&theirs), Path::new("/here"), is_recorded);
         assert!(!left.values().any(|value| value == "theirs"), "{left:?}");
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_sourced_is_nobodys_choice_however_old_it_is() {
+    fn sourced_values_are_not_treated_as_overrides() {
         let lines = [("ADMIN_PASSWORD".to_owned(), "of before".to_owned())];
         let mut environment = Settings::from(lines.clone());
         environment.insert(SOURCED.to_owned(), mark(&lines));
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_given_by_hand_counts_and_so_does_ones_own_record() {
+    fn manual_overrides_and_own_recorded_values_are_kept() {
         let theirs = installation();
         let mut environment = sourced(&theirs);
         assert_eq!(

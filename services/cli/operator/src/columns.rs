@@ -28,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_stand_below_each_other() {
+    fn numbers_are_aligned() {
         let row = |cells: [&str; 2]| cells.map(str::to_owned).to_vec();
         let rows = [row(["kind", "tasks"]), row(["é", "7"])];
         assert_eq!(aligned(&rows), ["kind  tasks", "é         7"]);

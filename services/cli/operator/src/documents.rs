@@ -226,7 +226,7 @@ mod tests {
     use devart_common::random;
 
     #[test]
-    fn documents_are_found_by_their_endings_and_named_by_their_titles() {
+    fn documents_are_found_by_extension_and_named_by_title() {
         let folder = std::env::temp_dir().join(format!("devart-docs-{}", random::word(8)));
         std::fs::create_dir_all(folder.join("b/.hidden")).expect("made");
         for (name, text) in [
@@ -324,7 +324,7 @@ trailer <</Root 1 0 R>>
     }
 
     #[test]
-    fn a_link_brings_nothing_from_elsewhere() {
+    fn symlink_imports_nothing_from_outside_the_folder() {
         let folder = std::env::temp_dir().join(format!("devart-docs-{}", random::word(8)));
         let docs = folder.join("docs");
         std::fs::create_dir_all(&docs).expect("made");

@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_has_two_ends_and_no_blanks() {
+    fn email_address_needs_two_parts_and_no_spaces() {
         for text in ["a", "@b", "a@", "a b@c", "a@b\n"] {
             assert!(email(text).is_err(), "{text:?}");
         }

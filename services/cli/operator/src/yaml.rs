@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_that_needs_quotes_is_told_so() {
+    fn error_suggests_quotes_for_a_value_that_needs_them() {
         for line in [
             "title: {{ run.id }}",
             "title: {{ run.id }} is done",
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn aliases_repeat_but_not_without_end() {
+    fn alias_expansion_is_bounded() {
         let document = read("a: &x [1]\nb: *x").expect("YAML");
         assert_eq!(document.value, json!({"a": [1], "b": [1]}));
         let mut laughs = "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n".to_owned();

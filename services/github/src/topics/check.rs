@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_ended_has_a_conclusion() {
+    fn finished_check_has_a_conclusion() {
         assert!(check(json!({})).check_run().get("conclusion").is_none());
         let ended = check(json!({"status": "completed", "conclusion": null}));
         assert_eq!(ended.check_run()["conclusion"], "neutral");
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn github_is_believed_only_if_it_shows_what_it_was_told() {
+    fn check_run_matches_only_the_sent_status_and_conclusion() {
         let known = |status: &str, conclusion: Value| -> CheckRun {
             let known = json!({"id": 1, "status": status, "conclusion": conclusion});
             serde_json::from_value(known).expect("a check run")
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn only_addresses_of_pages_are_links() {
+    fn only_web_urls_become_links() {
         for (url, is_link) in [
             ("https://a/b", true),
             ("javascript:a", false),
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_parts_of_addresses() {
+    fn names_are_percent_encoded() {
         assert_eq!(encoded("devart/a b&c=ü"), "devart%2Fa%20b%26c%3D%C3%BC");
     }
 }

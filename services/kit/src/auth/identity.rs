@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everybody_has_a_principal_of_their_own() {
+    fn each_identity_has_a_distinct_principal() {
         let (id, task_id) = (Uuid::nil(), Uuid::nil());
         let principals = [
             Identity::Person { id, email: None },

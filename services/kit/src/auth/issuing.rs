@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn our_own_tokens_verify_whatever_signs_them() {
+    async fn issued_tokens_verify_with_any_signing_method() {
         let key = generate_signing_key();
         for tokens in [
             tokens(SECRET, SigningAlgorithm::Hs256, ""),
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_change_of_what_signs_ends_no_session() {
+    async fn changing_the_signing_key_ends_no_session() {
         let (old, new) = (generate_signing_key(), generate_signing_key());
         let by_secret = tokens(SECRET, SigningAlgorithm::Hs256, &old).expect("valid");
         let by_old = tokens(SECRET, SigningAlgorithm::Es256, &old).expect("valid");
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_sign_is_refused_by_name() {
+    fn unusable_signing_key_is_refused_by_name() {
         let key = generate_signing_key();
         for (secret, algorithm, keys, name) in [
             ("", SigningAlgorithm::Hs256, &*key, "SUPABASE_JWT_SECRET"),

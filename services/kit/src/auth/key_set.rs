@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_set_is_refused() {
+    fn invalid_key_set_is_refused() {
         for document in ["", "<html>", "[]", "{}", r#"{"keys": {}}"#, r#"{"keys": ["#] {
             assert!(KeySet::parse(document.as_bytes()).is_err(), "{document}");
         }

@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn a_service_accounts_key_is_no_agents() {
+    fn service_account_key_is_not_an_agent_key() {
         let key = api_key::generate_for(Holder::ServiceAccount);
         assert!(PresentedKey::parse(&key).is_err());
         assert!(PresentedKey::parse_for(Holder::ServiceAccount, &key).is_ok());

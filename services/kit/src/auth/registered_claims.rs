@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_rfc_allows_is_accepted() {
+    fn claims_allowed_by_the_rfc_are_accepted() {
         for (name, value) in [
             ("exp", Some(number("1000000.5"))),
             ("exp", Some(json!(u64::MAX))),

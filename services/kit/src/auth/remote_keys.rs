@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_ids_make_us_look_now_and_then() {
+    fn refetch_for_unknown_key_ids_is_rate_limited() {
         let (mut known, then) = (Known::default(), Instant::now());
         known.learn(set("a"), then, then);
         assert!(known.may_look(then), "the first one");
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_hangs_up_does_not_take_the_answer_from_others() {
+    async fn cancelled_caller_does_not_abort_a_shared_fetch() {
         let (keys, asked) = server(ok(&document("a"))).await;
         let mut hasty = Box::pin(keys.find("a", Algorithm::ES256));
         assert!(futures::poll!(&mut hasty).is_pending());
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_no_set_of_keys_says_nothing_about_a_token() {
+    async fn invalid_key_set_gives_no_verdict_on_a_token() {
         let large = format!("{}{}", document("a"), " ".repeat(10 * 1024 * 1024));
         for answer in [
             ok("<html>We are being deployed</html>"),

@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn the_address_of_supabase_says_whose_tokens_count_and_where_the_keys_are() {
+    fn supabase_url_sets_the_issuer_and_key_set_url() {
         let beside = settings("").beside_supabase("https://p.example.org/");
         assert_eq!(beside.jwt_issuers, "devart,https://p.example.org/auth/v1");
         assert_eq!(

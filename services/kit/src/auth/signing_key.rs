@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_key_is_refused_without_being_repeated() {
+    fn invalid_key_is_refused_without_being_echoed() {
         let mut cut = generate_signing_key();
         cut.truncate(100);
         let mut of_another_kind = BASE64_STANDARD

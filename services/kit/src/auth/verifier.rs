@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_good_token_names_its_person() {
+    async fn valid_token_identifies_its_user() {
         let mut header = Header::new(Algorithm::HS256);
         for id in [None, Some("of Supabase's own".to_owned())] {
             header.kid = id;
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_token_of_nobody_who_could_ask_is_refused() {
+    async fn token_with_a_bad_expiry_subject_or_role_is_refused() {
         for (name, value) in [
             ("exp", json!(1)),
             ("sub", json!("not a uuid")),
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_public_key_is_no_secret_and_a_secret_no_key() {
+    async fn algorithm_confusion_and_wrong_key_ids_are_refused() {
         let key = SigningKey::parse(&generate_signing_key()).expect("a key");
         let own = std::slice::from_ref(&key);
         let verifier = Verifier::trusting(&settings(SECRET, ""), own).expect("valid");
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn without_a_secret_none_counts() {
+    async fn secret_signed_tokens_are_refused_without_a_configured_secret() {
         let verifier = Verifier::new(&settings("", "http://127.0.0.1:9/keys")).expect("valid");
         for secret in ["", SECRET] {
             let token = sign(&Header::default(), &claims(), secret);
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_let_in_nobody_or_anybody_is_refused_at_start() {
+    fn settings_that_accept_no_token_or_any_token_are_refused_at_startup() {
         let no_issuer = CheckingArgs {
             jwt_issuers: " , ".to_owned(),
             ..settings(SECRET, "")

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_bare_refusal_gets_words() {
+    async fn bare_431_response_gets_a_body() {
         let answer = sent(BARE).await;
         assert!(answer.starts_with("HTTP/1.1 431 "), "{answer}");
         assert!(answer.contains("content-length: 14\r\n"), "{answer}");
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn all_else_is_sent_as_it_is() {
+    async fn other_responses_are_unchanged() {
         for text in [
             BARE.replace("431", "204").as_str(),
             BARE.replace("length: 0", "length: 3").as_str(),

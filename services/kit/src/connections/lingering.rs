@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn who_is_still_sending_gets_the_answer() {
+    async fn client_that_is_still_sending_gets_the_response() {
         let (ours, theirs) = duplex(64);
         let mut ours = Lingering::new(ours);
         let client = tokio::spawn(async move {
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_stays_silent_is_left() {
+    async fn shutdown_completes_with_a_silent_client() {
         let (ours, _theirs) = duplex(64);
         let mut ours = Lingering::new(ours);
         ours.shutdown().await.expect("closed");

@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_closes_after_what_was_not_read() {
+    async fn unread_body_closes_the_connection() {
         let (body, end) = TrackedBody::new(Body::from("something"));
         assert!(says_close(&end));
         let body = Body::new(body);
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_read_as_soon_as_it_comes() {
+    fn empty_body_keeps_the_connection_open() {
         let (_body, end) = TrackedBody::new(Body::empty());
         assert!(!says_close(&end));
     }

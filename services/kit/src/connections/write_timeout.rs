@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn who_takes_nothing_is_given_up_on() {
+    async fn client_that_never_reads_times_out() {
         let (ours, _theirs) = duplex(4);
         let mut ours = WriteTimeout::new(ours, Duration::from_millis(50));
         let error = ours.write_all(b"more than four").await.expect_err("cut");
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_byte_now_and_then_does_not_help() {
+    async fn slow_reads_do_not_extend_the_timeout() {
         let (ours, mut theirs) = duplex(4);
         let mut ours = WriteTimeout::new(ours, Duration::from_millis(50));
         let reader = tokio::spawn(async move {
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_was_taken_late_leaves_all_the_time_to_the_next() {
+    async fn completed_write_resets_the_deadline() {
         let (ours, mut theirs) = duplex(4);
         let mut ours = WriteTimeout::new(ours, Duration::from_secs(60));
         let reader = tokio::spawn(async move {

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_password_is_found_whatever_is_in_it_and_beside_it() {
+    fn password_is_extracted_despite_special_characters() {
         for (url, expected) in [
             (
                 "postgres:///?host=10.0.0.1&password=p%40%2F%25+s%3F",

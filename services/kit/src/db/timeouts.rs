@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn silence_is_told_from_what_the_operating_system_says() {
+    fn timeout_is_distinguished_from_operating_system_errors() {
         const ETIMEDOUT: i32 = 110;
         let said = std::io::Error::from_raw_os_error(ETIMEDOUT);
         assert!(is_silence(&silence()));

@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn claims_bring_no_character_of_their_own_into_the_statement() {
+    fn claims_cannot_inject_sql() {
         let claims = json!({"email": "'; drop table devart.tasks; --\\\u{1F600}\u{0}"});
         let opening = |claims: &serde_json::Value| {
             let caller = Caller::new(Role::Authenticated, claims);

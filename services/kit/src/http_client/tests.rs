@@ -88,7 +88,7 @@ async fn json_goes_to_the_path_below_the_base_and_the_answer_comes_back() {
 }
 
 #[tokio::test]
-async fn what_a_library_has_put_together_goes_below_the_base_as_it_is() {
+async fn prebuilt_request_is_sent_unchanged_under_the_base_url() {
     let (address, sent) = server(FOUR_BYTES).await;
     let request = Request::patch("/a%2Fb/c?d=e%20f")
         .header("x-theirs", "kept")
@@ -111,7 +111,7 @@ async fn an_answer_larger_than_the_limit_is_refused() {
 }
 
 #[tokio::test]
-async fn a_redirect_is_an_answer_and_is_not_followed() {
+async fn redirect_is_returned_and_not_followed() {
     let (elsewhere, _server) = server(FOUR_BYTES).await;
     let redirect = format!(
         "HTTP/1.1 307 Elsewhere\r\nLocation: http://{elsewhere}/\r\nContent-Length: 0\r\n\r\n"
@@ -125,7 +125,7 @@ async fn a_redirect_is_an_answer_and_is_not_followed() {
 }
 
 #[tokio::test]
-async fn an_answer_that_breaks_off_or_does_not_come_is_told_apart_from_nobody() {
+async fn broken_or_missing_response_is_distinguished_from_a_failed_connection() {
     let (address, _server) = server(CUT).await;
     let cut = refusal(&client("http", &address, HttpOptions::default())).await;
     assert!(matches!(cut, HttpError::BrokenOff(_)), "{cut:?}");
@@ -155,7 +155,7 @@ async fn a_proxy_is_used_when_one_is_given() {
 }
 
 #[tokio::test]
-async fn an_address_that_cannot_be_used_is_refused_without_being_repeated() {
+async fn invalid_url_is_refused_without_being_echoed() {
     for base in [
         "hunter2",
         "http://hunter2 x",

@@ -18,7 +18,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_taken_in_lowercase() {
+    fn address_is_lowercased() {
         assert_eq!(
             address(" Ada@Example.org").as_deref(),
             Some("ada@example.org")
@@ -27,7 +27,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_be_more_than_an_address_is_none() {
+    fn address_with_extra_syntax_is_refused() {
         for text in [
             "",
             "ada",

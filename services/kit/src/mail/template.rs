@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_that_is_put_in_becomes_markup() {
+    fn inserted_values_are_escaped() {
         let mail = Template::Recovery.write("<b>@example.org", "\"><script>");
         assert!(!mail.html.contains("<b>") && !mail.html.contains("<script>"));
     }

@@ -136,13 +136,13 @@ mod tests {
     }
 
     #[test]
-    fn the_first_retry_comes_after_the_base_and_later_ones_after_more() {
+    fn retry_delay_starts_at_the_base_and_grows() {
         assert!((1.0..=1.2).contains(&delay_of(None, 1)));
         assert!((8.0..=9.6).contains(&delay_of(None, 4)));
     }
 
     #[test]
-    fn what_the_outside_asks_for_is_honoured_at_each_attempt() {
+    fn retry_after_is_honored_on_every_attempt() {
         let after = Some(Duration::from_secs(30));
         for attempt in [1, 5] {
             assert!((30.0..=36.0).contains(&delay_of(after, attempt)));
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn what_never_works_is_not_tried_again() {
+    fn permanent_failure_is_not_retried() {
         let outcome = failed(HandlerError::Permanent("gone".to_owned()), 1, BACKOFF);
         assert!(matches!(outcome, Outcome::Failed { delay: None, .. }));
     }

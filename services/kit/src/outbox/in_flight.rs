@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_lost_a_row_does_not_drop_it_for_who_took_it_again() {
+    async fn stale_lease_holder_does_not_drop_a_reclaimed_row() {
         let hands = InFlight::default();
         let (old, new) = (lease(1), lease(1));
         let mut of_old = hands.take(old, Instant::now() + SECOND);

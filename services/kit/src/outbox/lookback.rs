@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_slow_look_at_all_the_next_one_begins_before_what_was_found() {
+    fn scan_after_a_slow_full_scan_starts_just_before_the_found_rows() {
         let mut sight = Lookback::new(POLL);
         assert_eq!(sight.since(), None);
         let due_at = OffsetDateTime::now_utc();
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn as_long_as_looks_are_quick_all_is_looked_at() {
+    fn scans_stay_full_while_they_are_fast() {
         let mut sight = Lookback::new(POLL);
         let row = row(OffsetDateTime::now_utc());
         sight.looked(None, Instant::now() - POLL, &[row]);
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn all_is_looked_at_once_per_poll_interval_however_slow_that_is() {
+    fn full_scan_runs_once_per_poll_interval_even_if_slow() {
         let mut sight = Lookback::new(POLL);
         sight.looked(None, Instant::now() - 60 * POLL, &[]);
         assert!(sight.look_at_all_from <= Instant::now() + POLL);

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_listed_is_read_and_what_is_nothing_is_refused() {
+    fn egress_list_is_parsed_and_invalid_entries_are_refused() {
         let listed = egress(&["PyPI.org:443", "[2001:DB8:0::1]:80", "10.0.0.0/8"]);
         assert!(listed.has_name("pypi.org", 443) && !listed.has_name("pypi.org", 80));
         let reaches = |text, port| listed.has_address(address(text), port, |_| false);
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_opens_nothing_but_the_internet() {
+    fn listed_hostname_allows_only_public_addresses() {
         let listed = ["partner.example:443"];
         let public = [address("140.82.121.4")];
         for found in ["140.82.121.4", "::ffff:140.82.121.4"] {
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_leads_to_a_private_address_that_is_listed_itself() {
+    fn hostname_may_resolve_to_a_listed_private_address() {
         let found = ["10.1.2.3"];
         let private = Ok(vec![address("10.1.2.3")]);
         for other in ["10.1.2.3:443", "10.1.0.0/16"] {
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_name_for_the_machine_itself_leads_nowhere() {
+    async fn hostname_of_the_local_machine_is_blocked() {
         let listed = egress(&["localhost:80"]);
         let refused = listed.look_up("localhost", 80, |_| false).await;
         assert!(

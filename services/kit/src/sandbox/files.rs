@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_are_absolute_and_go_down_only() {
+    fn paths_must_be_absolute_without_parent_components() {
         assert_eq!(segments("/work//./a b/"), Ok(vec!["work", "a b"]));
         assert_eq!(segments("/"), Ok(Vec::new()));
         for path in ["", "work", "../etc", "/work/../etc", "/a\0b"] {

@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_that_was_away_asks_before_it_begins_anything() {
+    fn stale_leadership_must_be_confirmed_before_acting() {
         let lead = Leadership::default();
         assert!(lead.is_due() && !lead.holds(), "nobody has said anything");
         let token = Uuid::from_u128(3);

@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_network_contains_nobody() {
+    fn invalid_network_contains_no_address() {
         for text in ["10.0.0.0/33", "10.0.0.0", "a/8", "10.0.0.0/-1"] {
             assert_eq!(Network::read(text), None, "{text}");
         }
@@ -158,14 +158,14 @@ mod tests {
     }
 
     #[test]
-    fn a_network_is_around_its_parts_and_not_around_itself() {
+    fn network_strictly_contains_its_subnets_but_not_itself() {
         let (whole, part) = (network("10.0.0.0/8"), network("10.1.0.0/16"));
         assert!(whole.is_around(part));
         assert!(!part.is_around(whole) && !whole.is_around(whole));
     }
 
     #[test]
-    fn what_is_a_machines_own_is_known_in_all_its_forms() {
+    fn machine_local_addresses_are_recognized_in_all_forms() {
         for address in [
             "127.0.0.1",
             "0.0.0.0",
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_private_is_known_in_all_its_forms() {
+    fn private_addresses_are_recognized_in_all_forms() {
         for address in [
             "10.0.0.1",
             "100.64.0.1",
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn who_lists_the_internet_means_nothing_private_and_who_lists_a_private_network_does() {
+    fn private_networks_are_allowed_only_if_listed_explicitly() {
         let private = Ipv4Addr::new(10, 1, 2, 3).into();
         assert!(network("10.0.0.0/8").means(private));
         assert!(!network("0.0.0.0/0").means(private));

@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_from_outside_are_kept_as_the_database_can_keep_them() {
+    fn reason_is_stripped_of_nul_and_truncated() {
         let words = Words::from(&*format!("no\u{0} such\nimage{}", "!".repeat(9999)));
         let kept = words.as_str();
         assert!(kept.starts_with("no such\nimage!"), "{kept}");

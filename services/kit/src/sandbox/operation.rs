@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_process_that_does_not_know_that_it_acts_begins_nothing() {
+    async fn no_operation_starts_while_leadership_is_in_doubt() {
         let mut errands = errands();
         errands.lead.doubt();
         let id = Uuid::from_u128(1);
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_thing_at_a_time_is_done_about_a_sandbox_and_a_panic_harms_only_itself() {
+    async fn operations_are_serial_per_sandbox_and_panics_are_isolated() {
         let mut errands = errands();
         let (one, two) = (Uuid::from_u128(1), Uuid::from_u128(2));
         errands.begin(one, async { panic!("on purpose") });

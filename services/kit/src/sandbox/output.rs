@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_written_beyond_the_limit_is_dropped_and_said() {
+    async fn output_over_the_limit_is_dropped_and_reported() {
         let endless = Box::new(Cursor::new(vec![b'x'; LARGEST + 1]));
         let running = Running {
             stdin: Box::new(sink()),
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_command_whose_time_is_up_has_no_exit_code_and_keeps_what_it_wrote() {
+    async fn timed_out_command_keeps_its_output_and_has_no_exit_code() {
         let running = Running {
             stdin: Box::new(sink()),
             stdout: Box::new(Cursor::new(b"so far".to_vec())),

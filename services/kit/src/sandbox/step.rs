@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_is_made_unless_it_ran() {
+    fn missing_sandbox_is_created_unless_it_already_ran() {
         assert_eq!(step(&desired("REQUESTED"), None), Step::Apply);
         assert_eq!(step(&desired("PROVISIONING"), None), Step::Apply);
         let lost = Step::Miss(Phase::Missing);
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_made_of_an_older_wish_is_changed_unless_it_has_ended() {
+    fn outdated_sandbox_is_updated_unless_it_has_ended() {
         let running = desired("RUNNING");
         assert_eq!(
             step(&running, Some(&observed(Phase::Running, 2))),
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_the_row_does_not_say_is_news() {
+    fn only_state_that_differs_from_the_row_is_reported() {
         let running = desired("RUNNING");
         let as_told = observed(Phase::Running, 2);
         assert!(!is_news(&running, &as_told));
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn that_one_is_there_which_was_missed_is_news() {
+    fn missing_sandbox_that_reappears_is_reported() {
         let mut running = desired("RUNNING");
         running.is_missed = true;
         assert!(is_news(&running, &observed(Phase::Running, 2)));

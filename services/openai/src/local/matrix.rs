@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn shares_add_up_and_the_error_function_is_known() {
+    fn softmax_and_erf_match_known_values() {
         let mut row = [0.0, 0.0, 100.0, 100.0];
         softmax(&mut row, 2);
         assert_eq!(row, [0.5; 4]);

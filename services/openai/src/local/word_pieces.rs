@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_that_cannot_be_made_is_unknown_as_a_whole() {
+    fn unsplittable_word_is_one_unknown_token() {
         assert_eq!(vocabulary().split("unaffected un"), [0, 3]);
         assert_eq!(vocabulary().split(&"un".repeat(60)), [0]);
         assert_eq!(vocabulary().split(" \n\u{0}"), [0; 0]);

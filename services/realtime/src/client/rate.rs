@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_flood_is_noticed_and_forgotten() {
+    fn rate_limit_detects_a_flood_and_resets() {
         let mut rate = Rate::default();
         assert!((0..MOST).all(|_| rate.allows_one_more()));
         assert!(!rate.allows_one_more());

@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_those_of_javascript() {
+    fn timestamps_use_the_javascript_format() {
         let at = OffsetDateTime::UNIX_EPOCH + time::Duration::milliseconds(3_723_004);
         assert_eq!(timestamp(at), "1970-01-01T01:02:03.004Z");
     }

@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_filter_is_refused() {
+    fn invalid_filter_is_refused() {
         let long = format!("a=eq.{}", "x".repeat(MOST_BYTES));
         let many = "a=eq.1,".repeat(MOST_CONDITIONS + 1);
         for filter in [

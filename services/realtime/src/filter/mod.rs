@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn null_is_neither_among_values_nor_not() {
+    fn null_matches_neither_in_nor_not_in() {
         let among = |wanted| Test::Among(vec!["TODO".to_owned()], wanted);
         let text = |text: &str| Value::Text(text.into());
         for (test, value, holds) in [

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_come_back_as_they_were_and_with_an_id() {
+    fn bindings_are_echoed_with_an_id() {
         let entries = json!([
             {"event": "*", "schema": "devart", "table": "tasks", "filter": "status=eq.TODO"},
             {"event": "INSERT", "schema": "devart"},
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn what_there_is_not_is_refused() {
+    fn invalid_bindings_are_refused() {
         for entries in [
             json!([{"event": "TRUNCATE", "schema": "devart"}]),
             json!([{"schema": "devart"}]),

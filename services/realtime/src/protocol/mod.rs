@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_message_is_an_error() {
+    fn invalid_message_is_an_error() {
         for text in ["", "{}", "[]", "[1,2,3,4,5]", r#"["1","2","t","e"]"#] {
             assert!(Serializer::Arrays.read(text).is_err(), "{text}");
             assert!(Serializer::Objects.read(text).is_err(), "{text}");

@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn values_look_as_to_jsonb_makes_them() {
+    fn values_match_to_jsonb() {
         for (kind, text, json) in [
             (Kind::Boolean, "t", "true"),
             (Kind::Number, "-12.50", "-12.50"),

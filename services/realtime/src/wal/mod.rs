@@ -278,7 +278,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_those_of_postgres() {
+    fn timestamps_use_the_postgres_epoch() {
         assert_eq!(moment(0).date().to_string(), "2000-01-01");
         let now = moment(now_in_microseconds());
         assert!((time::OffsetDateTime::now_utc() - now).abs() < time::Duration::minutes(1));

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_shell_sources_what_is_printed_whatever_the_path() {
+    fn printed_command_can_be_sourced_with_any_path() {
         let dir =
             std::env::temp_dir().join(format!("it's a $HOME {}", devart_common::random::word(8)));
         std::fs::create_dir(&dir).expect("made");

@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn the_field_is_what_detail_says_and_not_what_the_message_begins_with() {
+    fn error_field_comes_from_the_detail_not_the_message() {
         let detail = r#"{"field": "payload"}"#;
         let (_, document) = answer("22023", "title must not be that", Some(detail));
         assert_eq!(document["field"], "payload");
@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn whose_money_is_missing_is_told_as_the_gate_says_it() {
+    fn over_budget_error_keeps_its_scope() {
         let detail = r#"{"refusal": {"admitted": false, "hold_id": null, "service_id": null,
             "delegated_from": null, "reason": "budget exceeded: agent", "code": "budget_exceeded",
             "remaining_usd": 0.1, "max_affordable_units": null, "expires_at": null,
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn what_people_must_approve_is_told_word_by_word() {
+    fn approval_required_error_has_the_exact_action() {
         let detail = r#"{"field": "egress", "action": "sandbox host reaches a:443"}"#;
         let (_, document) = answer("55000", "people must approve this", Some(detail));
         assert_eq!(document["action"], "sandbox host reaches a:443");
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn other_database_text_never_reaches_the_answer() {
+    fn other_database_text_never_reaches_the_response() {
         for code in [
             "42501", "23505", "23514", "22P02", "XX000", "42P01", "57P01", "22023", "55000",
             "55P03", "P0002", "54000", "22021",

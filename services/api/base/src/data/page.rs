@@ -338,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_comes_from_few_pages() {
+    fn export_page_holds_a_thousand_rows() {
         let rows: Vec<_> = (0..1_000).map(Row).collect();
         assert_eq!(page_of(&rows, Limit::OF_FILE).next_cursor, None);
     }
@@ -351,7 +351,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_goes_on_behind_its_cursor_in_the_lists_own_order() {
+    fn page_continues_after_its_cursor_in_list_order() {
         let query = || QueryBuilder::new("select from t where true");
         assert_eq!(
             after::<Row>(query(), Some(8), limit(None)).into_string(),

@@ -31,7 +31,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_can_check_is_no_401() {
+    fn unavailable_signing_keys_give_503() {
         assert_eq!(ApiError::from(AuthError::KeysUnavailable).status(), 503);
     }
 }

@@ -202,7 +202,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_refusal_has_its_status_and_an_unknown_one_is_our_fault() {
+    fn every_refusal_has_a_status_and_an_unknown_one_is_a_server_error() {
         for (code, status, _) in REFUSALS {
             let refusal = ApiError::sign_in(code);
             assert_eq!(refusal.status().as_u16(), *status, "{code}");

@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn no_text_is_a_formula_or_another_cell() {
+    fn text_cannot_inject_a_formula_or_cell() {
         let rows = [row(r#"{"a": "=1+1", "b": "x\"y", "c": -5}"#)];
         let written = lines(&rows, &[]);
         assert_eq!(written, Ok("'=1+1,\"x\"\"y\",-5\r\n".to_owned()));

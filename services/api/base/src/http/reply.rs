@@ -137,7 +137,7 @@ mod tests {
     use crate::error::PROBLEM_JSON;
 
     #[test]
-    fn a_secret_is_answered_but_not_stored() {
+    fn secret_is_returned_but_not_stored() {
         let reply = Reply::created(&json!({"id": 1, "api_key": "dva_x"})).expect("serializable");
         let reply = reply.showing_once("api_key");
         assert_eq!(reply.storable_body(), Ok(json!({"id": 1, "api_key": null})));
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replayed_refusal_is_still_a_problem() {
+    fn replayed_refusal_is_still_a_problem_document() {
         let response = Reply::replayed(
             StatusCode::PAYMENT_REQUIRED,
             &json!({"code": "budget_exceeded"}),

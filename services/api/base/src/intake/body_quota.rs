@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_address_has_an_eighth_of_the_room() {
+    async fn one_address_gets_an_eighth_of_the_quota() {
         let room = impatient();
         let mut held = Vec::new();
         for _ in 0..8 {
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_finds_no_room_is_told_to_come_again_and_what_is_dropped_makes_room() {
+    async fn full_quota_asks_for_a_retry_and_dropped_bodies_free_it() {
         let room = impatient();
         let mut large = room.place(address(1)).await.expect("a turn");
         let mut small = room.place(address(2)).await.expect("a turn");
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_body_that_does_not_come_in_time_gives_its_room_back() {
+    async fn timed_out_body_releases_its_quota() {
         let room = impatient();
         let nothing = futures::stream::pending::<io::Result<Vec<u8>>>();
         let stalls = Body::from_stream(nothing);

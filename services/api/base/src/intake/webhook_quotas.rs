@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn strangers_with_large_bodies_share_no_room_with_others() {
+    fn large_bodies_from_unknown_senders_have_a_separate_quota() {
         let rooms = WebhookQuotas::default();
         let (known, stranger) = (address(1), address(2));
         rooms.remember(known);

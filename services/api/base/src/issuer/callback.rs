@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_challenge_that_no_client_makes_is_refused() {
+    fn malformed_challenge_is_refused() {
         let refused = |text: String| checked_challenge(Some(text)).is_err();
         assert!(!refused("a".repeat(43)));
         for text in [
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_comes_to_the_page_with_its_own_query() {
+    fn error_redirect_keeps_the_pages_query() {
         let place = Url::parse("https://example.org/login?next=%2Fa%20b").expect("an address");
         let place = refused(place, &ApiError::sign_in("otp_expired")).to_string();
         assert!(place.starts_with("https://example.org/login?next=%2Fa%20b&error=access_denied"));

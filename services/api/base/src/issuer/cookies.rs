@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_browser_is_known_by_the_cookie_of_its_trip() {
+    fn browser_cookie_is_bound_to_its_provider_and_state() {
         let (state, browser) = (Secret::random(), Secret::random());
         let set = cookie(GITHUB, &state, &browser.text(), true);
         assert!(

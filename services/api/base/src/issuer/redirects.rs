@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_on_the_list_keeps_its_query() {
+    fn allowed_redirect_keeps_its_query() {
         for wish in [
             "https://console.example.org/login?next=%2Ftasks",
             "http://localhost:3000/app",
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_wishes_for_another_place_goes_to_the_site() {
+    fn unlisted_redirect_falls_back_to_the_site_url() {
         for wish in [
             "https://evil.example.org/",
             "https://console.example.org.evil.org/",

@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_byte_comes_back_as_it_was() {
+    fn action_bytes_round_trip() {
         for (bytes, written) in [
             (&b"rm -rf \"x\"\n\0"[..], r#""rm -rf \"x\"\n\u0000""#),
             ("ü🙂".as_bytes(), "\"ü🙂\""),
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_neither_is_refused() {
+    fn action_that_is_neither_text_nor_base64_is_refused() {
         for written in ["7", "null", "{}", r#"{"base64": "?"}"#, r#"["a"]"#] {
             assert!(
                 serde_json::from_str::<Action>(written).is_err(),

@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_could_read_is_refused_by_the_reason() {
+    fn unportable_json_is_refused_with_the_reason() {
         for (text, reason) in [
             ("[".repeat(200) + &"]".repeat(200), "nested deeper"),
             ("1e131071".to_owned(), "400 characters"),

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_is_a_program_and_ends_in_time() {
+    fn command_needs_a_program_and_a_bounded_timeout() {
         assert_eq!(refused_field(json!({"command": ["ls", ""]})), None);
         for command in [json!([]), json!([""]), json!(["ls", "a\0b"])] {
             let field = refused_field(json!({"command": command}));
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_command_reads_is_not_noted() {
+    fn command_stdin_is_not_recorded() {
         let command = json!({"command": ["psql"], "stdin": "a password"});
         let command: SandboxCommand = serde_json::from_value(command).expect("a command");
         assert_eq!(command.noted(), json!({"command": ["psql"]}));

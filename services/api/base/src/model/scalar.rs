@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn money_is_not_a_word() {
+    fn non_numeric_money_is_refused() {
         assert!(serde_json::from_str::<Usd>("\"much\"").is_err());
     }
 
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_timestamp_that_not_everybody_can_reckon_with_is_refused() {
+    fn timestamp_outside_1970_to_2999_is_refused() {
         for text in [
             "0000-01-01T00:00:00Z",
             "1969-12-31T23:59:59Z",
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_text_can_say_is_shown_as_the_nearest_that_can() {
+    fn unrepresentable_timestamp_is_clamped() {
         let shown = |microseconds| {
             serde_json::to_string(&Timestamp(nearest(microseconds))).expect("a timestamp")
         };

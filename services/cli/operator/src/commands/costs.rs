@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn an_attempt_says_what_it_cost_and_what_of_that_was_for_nothing() {
+    fn attempt_shows_its_cost_and_waste() {
         let line = |attempt| {
             let attempt: Attempt = serde_json::from_value(attempt).expect("an attempt");
             attempt.line()

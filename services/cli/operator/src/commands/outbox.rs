@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_replayed_or_purged_without_saying_what() {
+    fn replay_and_purge_require_a_selection() {
         assert!(!is_accepted("outbox replay"));
         assert!(!is_accepted("outbox purge"));
         assert!(!is_accepted("outbox purge --topic t"));
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_named_is_accepted() {
+    fn explicit_selection_is_accepted() {
         assert!(is_accepted("outbox replay 1 2"));
         assert!(is_accepted("outbox replay --topic t"));
         assert!(is_accepted("outbox replay --all"));
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_from_outside_stay_on_one_line() {
+    fn external_errors_stay_on_one_line() {
         assert_eq!(one_line("a\nb\u{1b}[31m"), "a b [31m");
         assert_eq!(one_line(&"ü".repeat(300)).chars().count(), LONGEST_LINE + 3);
     }

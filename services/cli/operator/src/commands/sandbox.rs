@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn all_behind_the_id_is_the_command() {
+    fn arguments_after_the_id_form_the_command() {
         let id = Uuid::nil().to_string();
         for line in [
             vec!["sandbox", "run", &id, "ls", "-l", "--all"],
@@ -414,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_obeys_no_program_in_a_sandbox() {
+    fn control_characters_in_sandbox_output_are_escaped() {
         let written = |is_terminal| {
             let mut written = Vec::new();
             write(&mut written, "a\tb\u{1b}[2K\n", is_terminal);
@@ -425,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn a_character_is_shown_when_all_of_it_has_come() {
+    fn split_character_is_shown_once_complete() {
         assert_eq!(whole_characters("aü".as_bytes()), 3);
         assert_eq!(whole_characters(&"aü".as_bytes()[..2]), 1);
         assert_eq!(whole_characters(&[b'a', 0xff]), 2);

@@ -150,7 +150,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_line_tells_the_default_where_it_is_not_that() {
+    fn changed_setting_shows_its_default() {
         let setting = |value: i32| Setting {
             key: "lease_seconds".to_owned(),
             value: Json(json!(value)),

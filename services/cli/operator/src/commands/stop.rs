@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pause_says_of_what() {
+    fn pause_requires_a_target() {
         for kind in ["agent", "service", "run", "task"] {
             assert!(is_accepted(&["pause", kind, ID]));
             assert!(is_accepted(&["pause", kind, ID, "--reason", "why"]));

@@ -259,7 +259,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_is_a_sentence_and_what_belongs_to_it() {
+    fn output_has_an_escaped_reason_and_detail_lines() {
         let id = Uuid::nil();
         let answer: Answer = serde_json::from_value(json!({
             "task_id": id, "status": "BLOCKED", "stops": [], "trust": "external",

@@ -483,7 +483,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_difference_is_told_by_its_place() {
+    fn difference_is_reported_with_its_path() {
         let before = json!({"name": "w", "templates": [{"key": "a", "x": 1}, {"key": "b"}]});
         let after = json!({"name": "w", "templates": [{"key": "b"}, {"key": "a", "x": 2}]});
         assert_eq!(

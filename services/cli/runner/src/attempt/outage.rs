@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_turn_waits_and_only_for_an_error_that_passes() {
+    fn only_a_turn_waits_and_only_for_a_transient_error() {
         let turn = json!({"payload": {"source": "github", "event": "work"}});
         for (outcome, status, error, waits) in [
             ("provider_error", Some(529), "", true),

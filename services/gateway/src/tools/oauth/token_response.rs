@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_liberties_of_real_servers_are_accepted() -> anyhow::Result<()> {
+    fn nonstandard_responses_of_real_servers_are_accepted() -> anyhow::Result<()> {
         let lasting = json!({"access_token": "a", "token_type": "bearer"});
         let full = json!({
             "access_token": "a", "token_type": "bearer", "expires_in": 3599, "scope": "b c",

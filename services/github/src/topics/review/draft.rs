@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn remarks_are_on_the_lines_that_are_shown_and_the_others_in_the_body() {
+    fn comments_outside_the_diff_move_to_the_body() {
         let mut elsewhere = remark(2, None);
         elsewhere.path = "b.rs".to_owned();
         let remarks = vec![
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn no_remark_hides_those_behind_it() {
+    fn comment_cannot_hide_later_comments() {
         let mut quote = remark(8, None);
         quote.body = "What is this?\n<!-- ".to_owned();
         let text = draft(vec![quote, remark(9, None)]).text();
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_verdict_on_an_older_commit_is_none_on_the_newest() {
+    fn verdict_on_an_older_commit_does_not_apply_to_the_newest() {
         let mut draft = draft(Vec::new());
         draft.is_late();
         let review = draft.json();
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn what_github_does_not_take_becomes_simpler_until_it_is_only_text() {
+    fn refused_review_is_simplified_down_to_plain_text() {
         let mut draft = draft(vec![remark(2, None)]);
         assert!(draft.simplify());
         assert_eq!(draft.json()["comments"], json!([]));

@@ -173,7 +173,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn github_has_the_app_filled_in() {
+    fn app_creation_form_is_prefilled() {
         let manifest = manifest("https://devart.example.org", None).expect("a manifest");
         let form = form(&manifest, "https://github.com", Some("acme")).expect("an address");
         assert!(
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_of_this_machine_is_no_address_for_github() {
+    fn local_address_is_not_given_to_github() {
         let address = |url: &str| public_address(Some(&Url::parse(url).expect("an address")));
         for url in [
             "http://127.0.0.1:8080",

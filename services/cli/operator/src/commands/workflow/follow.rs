@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_wraps_nothing_and_has_room_for_all() {
+    fn output_fits_the_terminal_without_wrapping() {
         for (columns, rows) in [(80, 24), (20, 5), (1, 1)] {
             let drawn = frame(&long_lines(100), columns, rows);
             assert!(drawn.lines().all(|line| line.width() < columns));
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_narrower_terminal_has_wrapped_is_cleared_as_well() {
+    fn lines_wrapped_by_a_narrower_terminal_are_cleared() {
         assert_eq!(back_over("", 80), "");
         assert_eq!(back_over("a\nb\n", 80), "\u{1b}[2A\u{1b}[J");
         let before = format!("{}\n\n", "x".repeat(79));
