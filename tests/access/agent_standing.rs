@@ -223,7 +223,7 @@ impl Work {
 }
 
 #[tokio::test]
-async fn a_transaction_that_began_before_an_agent_was_shut_out_does_nothing_after() -> Result<()> {
+async fn open_transaction_cannot_act_after_its_agent_loses_access() -> Result<()> {
     for level in LEVELS {
         for end in [
             "update devart_private.agent_api_keys set revoked_at = now()",
@@ -248,7 +248,7 @@ async fn a_transaction_that_began_before_an_agent_was_shut_out_does_nothing_afte
 
 /// So a new function that agents may call is tried, too.
 #[tokio::test]
-async fn whatever_an_agent_can_call_to_act_is_tried() -> Result<()> {
+async fn every_volatile_agent_function_is_covered() -> Result<()> {
     let db = Database::create().await?;
     let functions: BTreeSet<String> = sqlx::query_scalar(
         "select distinct p.proname::text from pg_proc p
@@ -272,7 +272,7 @@ async fn whatever_an_agent_can_call_to_act_is_tried() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_deactivated_agent_may_do_nothing_and_hears_of_it() -> Result<()> {
+async fn deactivated_agent_is_refused_and_notified() -> Result<()> {
     let work = Work::create().await?;
     let mut session = work.db.session_as(work.agent.caller()).await?;
     work.assert_all(&mut session, "ok").await?;
@@ -304,7 +304,7 @@ async fn a_deactivated_agent_may_do_nothing_and_hears_of_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_token_counts_no_longer_than_the_key_that_it_was_made_from() -> Result<()> {
+async fn token_is_valid_no_longer_than_its_key() -> Result<()> {
     for end in [
         "update devart_private.agent_api_keys set revoked_at = now()",
         "update devart_private.agent_api_keys set expires_at = now() - interval '1 second'",
@@ -364,7 +364,7 @@ async fn an_exchanged_token_ends_with_its_key_at_every_endpoint() -> Result<()> 
 }
 
 #[tokio::test]
-async fn what_a_deactivated_agent_holds_comes_back_but_not_what_people_granted() -> Result<()> {
+async fn deactivation_releases_holds_except_approved_ones() -> Result<()> {
     let work = Work::create().await?;
     let granted: Value = sqlx::query_scalar(
         "select devart_private.hold_for_task($1, 3, $2, devart.uuid_v7(), '1 day')",
@@ -389,7 +389,7 @@ async fn what_a_deactivated_agent_holds_comes_back_but_not_what_people_granted()
 }
 
 #[tokio::test]
-async fn supervisors_give_any_hold_back_and_viewers_none() -> Result<()> {
+async fn supervisors_can_release_any_hold_and_viewers_none() -> Result<()> {
     let work = Work::create().await?;
     let release = async |caller: Caller| -> Result<String> {
         let mut session = work.db.session_as(caller).await?;
@@ -411,7 +411,7 @@ async fn supervisors_give_any_hold_back_and_viewers_none() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_that_registers_later_is_known_to_a_session_that_did_not_find_it() -> Result<()> {
+async fn session_finds_an_agent_registered_after_a_failed_lookup() -> Result<()> {
     let work = Work::create().await?;
     let id = Uuid::now_v7();
     let mut session = work.db.session_as(Caller::Agent(id)).await?;
@@ -427,7 +427,7 @@ async fn an_agent_that_registers_later_is_known_to_a_session_that_did_not_find_i
 }
 
 #[tokio::test]
-async fn a_deactivation_locks_the_agents_tasks_in_the_order_of_all() -> Result<()> {
+async fn deactivation_locks_tasks_in_the_global_order() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let first = create(&db.owner, json!({"title": "first"})).await?;

@@ -153,7 +153,7 @@ impl World {
 }
 
 #[tokio::test]
-async fn nothing_is_done_that_was_forbidden_after_the_transaction_began() -> Result<()> {
+async fn revocation_applies_to_open_transactions() -> Result<()> {
     let mut wrong = Vec::new();
     for (who, act, change) in CASES {
         let world = World::create().await?;
@@ -182,7 +182,7 @@ async fn nothing_is_done_that_was_forbidden_after_the_transaction_began() -> Res
 
 /// Postgres takes no new snapshot while a parallel plan runs.
 #[tokio::test]
-async fn who_calls_is_known_in_a_parallel_plan_too() -> Result<()> {
+async fn caller_is_identified_in_a_parallel_plan() -> Result<()> {
     // PostgreSQL 16 has given it another name.
     const IN_PARALLEL: &str = "
         set max_parallel_workers_per_gather = 1;

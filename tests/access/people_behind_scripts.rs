@@ -39,7 +39,7 @@ async fn rotated(db: &Database, person: Caller, account: &Account) -> Result<Acc
 }
 
 #[tokio::test]
-async fn nobody_approves_what_a_script_of_theirs_asked_for_or_wrote() -> Result<()> {
+async fn user_cannot_approve_their_service_accounts_requests_or_edits() -> Result<()> {
     let db = Database::create().await?;
     let (maker, holder) = (
         db.person("supervisor").await?,
@@ -89,7 +89,7 @@ async fn nobody_approves_what_a_script_of_theirs_asked_for_or_wrote() -> Result<
 }
 
 #[tokio::test]
-async fn whoever_takes_a_script_over_approves_what_it_asked_for_before() -> Result<()> {
+async fn new_owner_of_a_service_account_may_approve_only_earlier_requests() -> Result<()> {
     let db = Database::create().await?;
     let (maker, successor) = (
         db.person("supervisor").await?,
@@ -160,7 +160,7 @@ async fn set_role(db: &Database, person: Caller, role: Option<&str>) -> Result<(
 }
 
 #[tokio::test]
-async fn a_key_opens_no_more_than_who_gave_it_out_may_do_now() -> Result<()> {
+async fn key_is_limited_to_its_issuers_current_rights() -> Result<()> {
     let db = Database::create().await?;
     create(&db.owner, json!({"title": "t"})).await?;
     let (leaver, successor) = (db.person("admin").await?, db.person("admin").await?);
@@ -192,7 +192,7 @@ async fn a_key_opens_no_more_than_who_gave_it_out_may_do_now() -> Result<()> {
 }
 
 #[tokio::test]
-async fn votes_of_people_who_may_vote_no_more_count_no_more() -> Result<()> {
+async fn vote_is_void_after_its_voter_loses_the_right_to_vote() -> Result<()> {
     let db = Database::create().await?;
     db.set("approval_quorum", json!(2)).await?;
     let agent = db.agent(&[]).await?;
@@ -238,7 +238,7 @@ fn user(db: &Database, arguments: &[&str]) -> Result<Child> {
 }
 
 #[tokio::test]
-async fn a_task_whose_voter_left_while_it_waited_for_money_asks_others() -> Result<()> {
+async fn task_needs_new_approval_if_its_voter_left_during_a_budget_wait() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let model = service(&db.owner, "model", "1").await?;
@@ -262,7 +262,7 @@ async fn a_task_whose_voter_left_while_it_waited_for_money_asks_others() -> Resu
 }
 
 #[tokio::test]
-async fn what_waits_for_people_by_now_keeps_no_money_from_others() -> Result<()> {
+async fn tasks_that_need_approval_again_do_not_block_budget_waiters() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let model = service(&db.owner, "model", "1").await?;
@@ -290,7 +290,7 @@ async fn what_waits_for_people_by_now_keeps_no_money_from_others() -> Result<()>
 }
 
 #[tokio::test]
-async fn whoever_removes_somebody_is_told_which_keys_they_may_know() -> Result<()> {
+async fn removing_a_user_lists_the_keys_they_may_know() -> Result<()> {
     let db = Database::create().await?;
     let leaver = db.person("supervisor").await?;
     let account = db.account_of(leaver, "supervisor", &["tasks"]).await?;
@@ -317,7 +317,7 @@ async fn whoever_removes_somebody_is_told_which_keys_they_may_know() -> Result<(
 }
 
 #[tokio::test]
-async fn keys_that_are_given_out_meanwhile_are_told_of_too() -> Result<()> {
+async fn keys_issued_during_a_removal_or_reset_are_listed() -> Result<()> {
     let db = Database::create().await?;
     let leaver = db.person("supervisor").await?;
     let email = email_of(&db, leaver).await?;

@@ -19,7 +19,7 @@ async fn outcome(db: &Database, caller: Caller, sql: &str) -> Result<String> {
 }
 
 #[tokio::test]
-async fn whoever_gives_out_an_agents_key_may_do_what_it_opens() -> Result<()> {
+async fn issuing_an_agent_key_requires_all_its_scopes() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;
@@ -58,7 +58,7 @@ async fn whoever_gives_out_an_agents_key_may_do_what_it_opens() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_scripts_key_is_no_agents_and_makes_no_token() -> Result<()> {
+async fn service_account_key_is_not_an_agent_key_and_gets_no_token() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let (account, agent) = (db.account("admin", &["tasks"]).await?, db.agent(&[]).await?);
@@ -91,7 +91,7 @@ async fn a_scripts_key_is_no_agents_and_makes_no_token() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_key_ends_at_once_by_every_door() -> Result<()> {
+async fn key_revocation_is_immediate_on_every_interface() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let create_task = "select devart.create_task('t')";
@@ -160,7 +160,7 @@ async fn a_key_is_rotated_while_the_other_still_works() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nonsense_makes_no_account_and_is_named() -> Result<()> {
+async fn invalid_account_input_is_refused_by_name() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let person = api.client(db.person("admin").await?);
@@ -207,7 +207,7 @@ async fn nonsense_makes_no_account_and_is_named() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_script_does_is_written_down_under_its_name() -> Result<()> {
+async fn actions_are_attributed_to_the_service_account() -> Result<()> {
     let db = Database::create().await?;
     let account = db.account("admin", &["tasks", "money", "settings"]).await?;
     let name = format!("service:{}", account.id);
@@ -235,7 +235,7 @@ async fn what_a_script_does_is_written_down_under_its_name() -> Result<()> {
 }
 
 #[tokio::test]
-async fn keys_that_are_given_out_and_ended_are_audited_without_their_hashes() -> Result<()> {
+async fn key_issue_and_revocation_are_audited_without_hashes() -> Result<()> {
     let db = Database::create().await?;
     let admin = db.person("admin").await?;
     let mut session = db.session_as(admin).await?;
@@ -257,7 +257,7 @@ async fn keys_that_are_given_out_and_ended_are_audited_without_their_hashes() ->
 }
 
 #[tokio::test]
-async fn no_script_votes_or_makes_accounts() -> Result<()> {
+async fn service_account_cannot_vote_or_create_accounts() -> Result<()> {
     let db = Database::create().await?;
     let task = create(&db.owner, json!({"title": "risky", "needs_approval": true})).await?;
     let scopes = ["tasks", "agents", "money", "settings", "stops"];
@@ -328,7 +328,7 @@ const SETTINGS: &[(&str, bool)] = &[
 ];
 
 #[tokio::test]
-async fn scripts_change_the_settings_that_give_nobody_rights() -> Result<()> {
+async fn service_accounts_change_only_settings_that_grant_no_rights() -> Result<()> {
     let db = Database::create().await?;
     let keys = "select key from devart_private.setting_defaults order by key collate \"C\"";
     let keys: Vec<String> = sqlx::query_scalar(keys).fetch_all(&db.owner).await?;
@@ -410,7 +410,7 @@ async fn the_command_manages_accounts_from_the_server() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_answer_kept_for_a_script_is_for_nobody_else() -> Result<()> {
+async fn stored_response_is_private_to_its_service_account() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let accounts: [Account; 2] = [

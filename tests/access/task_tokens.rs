@@ -232,7 +232,7 @@ async fn seen(session: &mut PgConnection) -> Result<[i64; 7]> {
 }
 
 #[tokio::test]
-async fn the_token_is_for_its_task_and_for_nothing_else_of_the_agents() -> Result<()> {
+async fn token_is_limited_to_its_task() -> Result<()> {
     let work = Work::create().await?;
     let mut session = work.session().await?;
     work.assert_all(&mut session, OWN, "ok").await?;
@@ -244,7 +244,7 @@ async fn the_token_is_for_its_task_and_for_nothing_else_of_the_agents() -> Resul
 }
 
 #[tokio::test]
-async fn it_sees_its_task_and_the_children_of_it() -> Result<()> {
+async fn token_sees_its_task_and_children() -> Result<()> {
     let work = Work::create().await?;
     let mut session = work.session().await?;
     let titles: Vec<String> =
@@ -266,7 +266,7 @@ async fn it_sees_its_task_and_the_children_of_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn once_the_lease_is_gone_it_opens_nothing_by_any_door() -> Result<()> {
+async fn token_is_refused_on_every_interface_after_its_lease_ends() -> Result<()> {
     for end in [
         "select devart.complete_task('{own}', '{token}')",
         "select devart.report_task_failure('{own}', '{token}', 'e')",
@@ -316,7 +316,7 @@ async fn once_the_lease_is_gone_it_opens_nothing_by_any_door() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_lost_the_answer_to_a_completion_hears_it_again_and_nothing_else() -> Result<()> {
+async fn token_of_a_completed_task_can_only_repeat_the_completion() -> Result<()> {
     let work = Work::create().await?;
     let api = Api::start(&work.db).await?;
     let client = work.client(&api).await?;
@@ -339,7 +339,7 @@ async fn who_lost_the_answer_to_a_completion_hears_it_again_and_nothing_else() -
 }
 
 #[tokio::test]
-async fn a_completion_that_was_none_is_not_repeated() -> Result<()> {
+async fn token_of_a_failed_attempt_cannot_report_again() -> Result<()> {
     let work = Work::create().await?;
     let api = Api::start(&work.db).await?;
     let client = work.client(&api).await?;
@@ -353,7 +353,7 @@ async fn a_completion_that_was_none_is_not_repeated() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_next_attempt_has_nothing_to_do_with_the_token_of_the_one_before() -> Result<()> {
+async fn token_of_an_earlier_attempt_does_not_work_in_the_next() -> Result<()> {
     let work = Work::create().await?;
     let mut session = work.session().await?;
     expire_lease(&work.db.owner, work.own).await?;
@@ -510,7 +510,7 @@ async fn a_token_is_only_made_for_a_lease_that_the_agent_has() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whatever_takes_a_lease_token_is_tried_with_that_of_others() -> Result<()> {
+async fn every_lease_function_is_tested_with_a_foreign_token() -> Result<()> {
     const TAKING_ONE: &str = "
         select distinct p.proname::text from pg_proc p
         where p.pronamespace = 'devart'::regnamespace
@@ -530,7 +530,7 @@ async fn whatever_takes_a_lease_token_is_tried_with_that_of_others() -> Result<(
 
 /// Whoever may read tasks sees it through PostgREST (docs/design/claiming.md).
 #[tokio::test]
-async fn what_a_row_shows_of_a_lease_token_is_none_even_for_the_agent() -> Result<()> {
+async fn lease_token_shown_in_a_row_is_unusable() -> Result<()> {
     let mut work = Work::create().await?;
     let viewer = work.db.person("viewer").await?;
     let read: Uuid = sqlx::query_scalar("select lease_token from devart.tasks where id = $1")
@@ -565,7 +565,7 @@ async fn a_transaction_that_began_under_a_lease_is_refused_once_that_is_gone() -
 }
 
 #[tokio::test]
-async fn a_lease_token_is_worth_nothing_to_anybody_else_who_learns_it() -> Result<()> {
+async fn leaked_lease_token_is_useless_to_other_callers() -> Result<()> {
     let work = Work::create().await?;
     let other = work.db.agent(&[]).await?.caller();
     let scopes = ["tasks", "agents", "money", "settings", "stops"];
@@ -608,7 +608,7 @@ async fn a_lease_token_is_worth_nothing_to_anybody_else_who_learns_it() -> Resul
 }
 
 #[tokio::test]
-async fn its_flood_keeps_nobody_from_the_api_but_itself() -> Result<()> {
+async fn request_flood_throttles_only_its_own_token() -> Result<()> {
     let work = Work::create().await?;
     let settings = [("API_RATE_LIMIT_PER_PRINCIPAL", "10")];
     let api = Api::start_with(&work.db.authenticator_url(), &settings).await?;
@@ -626,7 +626,7 @@ async fn its_flood_keeps_nobody_from_the_api_but_itself() -> Result<()> {
 }
 
 #[tokio::test]
-async fn claims_that_name_a_task_and_no_lease_are_nobodys() -> Result<()> {
+async fn incomplete_task_claims_grant_no_access() -> Result<()> {
     let work = Work::create().await?;
     let mut session = work.session().await?;
     for odd in [
@@ -650,7 +650,7 @@ async fn claims_that_name_a_task_and_no_lease_are_nobodys() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_was_answered_to_the_agent_is_not_told_to_its_token() -> Result<()> {
+async fn token_does_not_get_its_agents_stored_responses() -> Result<()> {
     let work = Work::create().await?;
     let api = Api::start(&work.db).await?;
     let beat_once = async |client: &Http| {
@@ -666,7 +666,7 @@ async fn what_was_answered_to_the_agent_is_not_told_to_its_token() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_child_of_the_tokens_is_the_agents_and_found_again_by_its_key() -> Result<()> {
+async fn child_created_by_a_token_belongs_to_the_agent_and_is_idempotent() -> Result<()> {
     let work = Work::create().await?;
     let mut session = work.session().await?;
     let child = json!({"title": "c", "parent_task_id": work.own, "idempotency_key": "k"});

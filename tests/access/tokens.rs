@@ -40,7 +40,7 @@ async fn status(api: &Api, token: &str) -> Result<u16> {
 }
 
 #[tokio::test]
-async fn only_a_token_that_a_published_key_has_signed_lets_anybody_in() -> Result<()> {
+async fn only_tokens_signed_by_a_published_key_are_accepted() -> Result<()> {
     let db = Database::create().await?;
     let (elliptic, rsa) = (Key::es256("a")?, Key::rs256("b")?);
     let issuer = Issuer::start(&[&elliptic, &rsa]).await?;
@@ -128,7 +128,7 @@ async fn a_new_key_counts_at_once_and_the_old_one_while_it_is_published() -> Res
 }
 
 #[tokio::test]
-async fn while_keys_cannot_be_had_nobody_is_let_in_or_told_that_a_token_is_bad() -> Result<()> {
+async fn key_set_outage_neither_accepts_tokens_nor_calls_them_invalid() -> Result<()> {
     let db = Database::create().await?;
     let key = Key::es256("a")?;
     let claims = claims(db.person("viewer").await?)?;
@@ -154,7 +154,7 @@ async fn while_keys_cannot_be_had_nobody_is_let_in_or_told_that_a_token_is_bad()
 }
 
 #[tokio::test]
-async fn a_token_that_is_still_good_gives_no_role_that_was_taken_away() -> Result<()> {
+async fn valid_token_does_not_keep_a_revoked_role() -> Result<()> {
     let db = Database::create().await?;
     let key = Key::rs256("a")?;
     let issuer = Issuer::start(&[&key]).await?;
@@ -174,7 +174,7 @@ async fn a_token_that_is_still_good_gives_no_role_that_was_taken_away() -> Resul
 }
 
 #[tokio::test]
-async fn who_signs_with_a_key_publishes_it_and_others_can_check_its_tokens() -> Result<()> {
+async fn signing_key_is_published_and_verifies_issued_tokens() -> Result<()> {
     const KEYS: &str = "/auth/v1/.well-known/jwks.json";
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;

@@ -51,7 +51,7 @@ async fn request_task(db: &Database) -> Result<(Uuid, Uuid)> {
 }
 
 #[tokio::test]
-async fn a_new_subject_is_four_functions_and_nothing_else() -> Result<()> {
+async fn new_subject_needs_only_four_functions() -> Result<()> {
     let db = Database::create().await?;
     sqlx::raw_sql(PUBLISH).execute(&db.owner).await?;
     let mut people = db.session_as(db.person("supervisor").await?).await?;
@@ -93,7 +93,7 @@ async fn a_subject_that_nothing_handles_is_refused_and_harms_nobody() -> Result<
 }
 
 #[tokio::test]
-async fn a_decision_that_the_subject_does_not_know_is_no_vote() -> Result<()> {
+async fn decision_unknown_to_the_subject_records_no_vote() -> Result<()> {
     let db = Database::create().await?;
     let (_, approval_id) = request_task(&db).await?;
     let mut people = db.session_as(db.person("supervisor").await?).await?;
@@ -112,7 +112,7 @@ async fn a_decision_that_the_subject_does_not_know_is_no_vote() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_function_of_the_callers_own_is_never_the_handler() -> Result<()> {
+async fn caller_defined_function_is_never_the_handler() -> Result<()> {
     let db = Database::create().await?;
     let (task_id, approval_id) = request_task(&db).await?;
     let mut people = db.session_as(db.person("supervisor").await?).await?;

@@ -129,7 +129,7 @@ fn every_refusal_of_an_argument_in_sql_names_it_in_detail() -> Result<()> {
 }
 
 #[test]
-fn a_refusal_without_its_field_is_found() {
+fn check_detects_a_refusal_without_a_field() {
     for (statement, forgets) in [
         (
             "raise exception 'title must be short' using errcode = '22023'",

@@ -18,7 +18,7 @@ const LOG_PLANS: &str = "
 const COMPILED: &str = "JIT:";
 
 #[tokio::test]
-async fn no_statement_of_ours_is_compiled() -> Result<()> {
+async fn no_devart_statement_is_jit_compiled() -> Result<()> {
     let world = World::create().await?;
     let log = world.db.cluster().log_file();
     let before = fs::read(&log)?.len();

@@ -28,7 +28,7 @@ async fn queue() -> Result<(Database, Agent, PgConnection)> {
 }
 
 #[tokio::test]
-async fn a_session_that_has_claimed_before_claims_by_a_setting_as_it_is_now() -> Result<()> {
+async fn claim_sees_a_setting_changed_after_it_was_cached() -> Result<()> {
     let (db, agent, mut session) = queue().await?;
     db.set("lease_seconds", json!(120)).await?;
     assert_eq!(lease_seconds(&mut session, &agent).await?, 120.0);
@@ -44,7 +44,7 @@ async fn a_session_that_has_claimed_before_claims_by_a_setting_as_it_is_now() ->
 }
 
 #[tokio::test]
-async fn a_session_that_has_claimed_before_notices_another_default() -> Result<()> {
+async fn claim_sees_a_default_changed_after_it_was_cached() -> Result<()> {
     let (db, agent, mut session) = queue().await?;
     sqlx::query("delete from devart.system_settings where key = 'lease_seconds'")
         .execute(&db.owner)
@@ -60,7 +60,7 @@ async fn a_session_that_has_claimed_before_notices_another_default() -> Result<(
 }
 
 #[tokio::test]
-async fn what_replication_brings_is_noticed_too() -> Result<()> {
+async fn replicated_change_invalidates_the_cache() -> Result<()> {
     let (db, agent, mut session) = queue().await?;
     let mut replication = db.session().await?;
     sqlx::raw_sql(
@@ -74,7 +74,7 @@ async fn what_replication_brings_is_noticed_too() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_setting_that_is_rolled_back_is_not_kept() -> Result<()> {
+async fn rolled_back_setting_is_not_cached() -> Result<()> {
     let (_db, agent, mut session) = queue().await?;
     let mut transaction = session.begin().await?;
     sqlx::query("select devart.set_setting('lease_seconds', '300')")
@@ -87,7 +87,7 @@ async fn a_setting_that_is_rolled_back_is_not_kept() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_transaction_sees_of_the_past_ends_with_it() -> Result<()> {
+async fn setting_from_an_old_snapshot_is_not_cached_past_its_transaction() -> Result<()> {
     let (db, agent, mut session) = queue().await?;
     let mut transaction = session.begin().await?;
     sqlx::raw_sql("set transaction isolation level repeatable read; select now()")
@@ -114,7 +114,7 @@ async fn a_session_that_has_claimed_before_finds_work_in_a_new_lane() -> Result<
 }
 
 #[tokio::test]
-async fn messages_about_tasks_begin_as_soon_as_somebody_delivers_them() -> Result<()> {
+async fn task_messages_start_once_their_topic_is_enabled() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session().await?;
     create(&mut session, json!({"title": "nobody delivers"})).await?;

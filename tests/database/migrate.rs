@@ -37,7 +37,7 @@ async fn migrating_twice_changes_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn two_migrates_at_once_are_as_good_as_one() -> Result<()> {
+async fn concurrent_migrations_equal_a_single_one() -> Result<()> {
     let db = Database::empty().await?;
     let url = db.url();
     let (one, two) = tokio::join!(migrate(&url), migrate(&url));
@@ -50,7 +50,7 @@ async fn two_migrates_at_once_are_as_good_as_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn only_what_changed_is_run_again_and_what_treats_all() -> Result<()> {
+async fn only_changed_and_always_run_files_are_reapplied() -> Result<()> {
     let db = Database::create().await?;
     let change = "update devart_private.idempotent_files set sha256 = ''
         where name = 'outbox/outbox_operators.sql'";
@@ -130,7 +130,7 @@ async fn requests_go_on_while_migrate_waits_behind_a_reader() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_loses_a_deadlock_with_migrate() -> Result<()> {
+async fn migrate_makes_no_other_session_a_deadlock_victim() -> Result<()> {
     let db = Database::create().await?;
     change_by_hand(&db).await?;
     let mut reader = db.session().await?;
@@ -153,7 +153,7 @@ async fn nobody_loses_a_deadlock_with_migrate() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_role_of_less_trust_can_hold_up_migrate() -> Result<()> {
+async fn unprivileged_roles_cannot_block_migrate() -> Result<()> {
     let db = Database::create().await?;
     db.open_advisory_locks().await?;
     let mut grafana = PgConnection::connect(&db.grafana_url()).await?;
@@ -296,7 +296,7 @@ async fn populate(db: &Database) -> Result<()> {
 }
 
 #[test]
-fn the_schema_for_supabase_is_that_of_sql() -> Result<()> {
+fn supabase_schema_matches_the_sql_sources() -> Result<()> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../supabase/schema.sql");
     let is_current = std::fs::read_to_string(file)? == devart_migrate::script()?;
     assert!(is_current, "run: devart schema > supabase/schema.sql");
@@ -346,7 +346,7 @@ async fn values_out_of_bounds_are_refused_by_name() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_sessions_of_grafana_begin_with_comes_back_and_other_values_stay() -> Result<()> {
+async fn migrate_restores_grafanas_role_defaults_and_keeps_overrides() -> Result<()> {
     // Roles belong to the whole cluster, and other tests log in as this one.
     let cluster = Cluster::temporary(ClusterOptions::for_tests())?;
     let url = cluster.url("devart");
@@ -380,7 +380,7 @@ async fn what_sessions_of_grafana_begin_with_comes_back_and_other_values_stay() 
 }
 
 #[tokio::test]
-async fn what_was_changed_by_hand_is_mended_by_the_next_migrate() -> Result<()> {
+async fn migrate_repairs_manual_changes() -> Result<()> {
     let db = Database::create().await?;
     let right = snapshot::catalog(&db.owner).await?;
     sqlx::raw_sql(
@@ -404,7 +404,7 @@ async fn what_was_changed_by_hand_is_mended_by_the_next_migrate() -> Result<()> 
 }
 
 #[tokio::test]
-async fn nobody_is_told_to_end_a_session_of_a_copy_of_the_database() -> Result<()> {
+async fn blocking_session_report_ignores_database_copies() -> Result<()> {
     const HOLDER: &str = include_str!("../../services/cli/migrate/src/oldest_holder.sql");
     let (db, copy) = (Database::create().await?, Database::create().await?);
     let mut sessions = Vec::new();

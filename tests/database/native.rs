@@ -108,7 +108,7 @@ async fn a_key_has_its_documented_form_and_no_two_are_the_same() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_template_inserts_is_not_rendered_again() -> Result<()> {
+async fn template_does_not_render_inserted_values_again() -> Result<()> {
     let db = Database::create().await?;
     let rendered: String =
         sqlx::query_scalar(r#"select devart.render_template('{{ a }} {{ o }}', '{"a": "{{ b }}", "b": "x", "o": {"n": 1.50}}')"#)

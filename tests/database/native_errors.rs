@@ -26,7 +26,7 @@ async fn refusal(pool: &PgPool, statement: &str) -> Result<(String, String, Opti
 }
 
 #[tokio::test]
-async fn an_argument_that_makes_no_sense_is_named_apart_from_the_message() -> Result<()> {
+async fn invalid_argument_is_named_in_the_error_detail() -> Result<()> {
     let db = Database::create().await?;
     let id = Uuid::nil();
     for (statement, message, field) in [
@@ -109,7 +109,7 @@ async fn an_argument_that_makes_no_sense_is_named_apart_from_the_message() -> Re
 }
 
 #[tokio::test]
-async fn what_an_argument_does_not_name_or_not_any_more_is_told_by_its_name() -> Result<()> {
+async fn unknown_or_stale_reference_error_names_its_argument() -> Result<()> {
     let db = Database::create().await?;
     let task = create(&db.owner, json!({"title": "waits"})).await?;
     let id = Uuid::nil();

@@ -33,7 +33,7 @@ async fn a_claim_refuses_an_index_that_is_not_valid_and_names_it() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_claim_refuses_an_index_that_is_not_as_it_was_made() -> Result<()> {
+async fn claim_refuses_an_altered_index() -> Result<()> {
     let db = Database::create().await?;
     db.breaks_schema();
     let agent = db.agent(&[]).await?;
@@ -160,7 +160,7 @@ async fn a_session_that_knows_a_column_notices_that_its_type_was_changed() -> Re
 }
 
 #[tokio::test]
-async fn a_column_of_a_type_that_looks_the_same_is_taken() -> Result<()> {
+async fn column_of_a_compatible_type_is_accepted() -> Result<()> {
     let db = Database::create().await?;
     sqlx::raw_sql(
         "create domain public.counted as int;
@@ -203,7 +203,7 @@ async fn columns_that_others_add_to_the_history_get_their_defaults() -> Result<(
 }
 
 #[tokio::test]
-async fn a_transaction_that_sees_the_past_is_told_that_a_task_was_taken_since() -> Result<()> {
+async fn claim_with_an_old_snapshot_fails_if_the_task_changed_since() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (mut old, mut young) = (db.session().await?, db.session().await?);
@@ -225,8 +225,7 @@ async fn a_transaction_that_sees_the_past_is_told_that_a_task_was_taken_since() 
 }
 
 #[tokio::test]
-async fn a_transaction_that_sees_the_past_passes_over_what_others_hold_at_the_moment() -> Result<()>
-{
+async fn claim_with_an_old_snapshot_skips_locked_tasks() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (mut old, mut young) = (db.session().await?, db.session().await?);
@@ -247,7 +246,7 @@ async fn a_transaction_that_sees_the_past_passes_over_what_others_hold_at_the_mo
 }
 
 #[tokio::test]
-async fn a_trigger_of_others_may_claim_within_a_claim() -> Result<()> {
+async fn user_trigger_may_claim_within_a_claim() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create_many(&db.owner, 3).await?;
@@ -274,7 +273,7 @@ async fn a_trigger_of_others_may_claim_within_a_claim() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_library_before_its_schema_says_that_migrate_is_missing() -> Result<()> {
+async fn missing_column_is_refused_by_name() -> Result<()> {
     let db = Database::create().await?;
     db.breaks_schema();
     sqlx::raw_sql("alter table devart.tasks drop column needs_approval cascade")

@@ -34,7 +34,7 @@ const MADE_BY_DEVART: [&str; 9] = [
 ];
 
 #[tokio::test]
-async fn each_column_of_arrays_that_callers_give_takes_plain_ones_only() -> Result<()> {
+async fn array_columns_accept_only_plain_arrays() -> Result<()> {
     let db = Database::create().await?;
     let unguarded: Vec<String> = sqlx::query_scalar(UNGUARDED).fetch_all(&db.owner).await?;
     assert_eq!(unguarded, MADE_BY_DEVART);
@@ -42,7 +42,7 @@ async fn each_column_of_arrays_that_callers_give_takes_plain_ones_only() -> Resu
 }
 
 #[tokio::test]
-async fn a_question_with_an_array_of_another_shape_is_refused_by_its_name() -> Result<()> {
+async fn approval_request_with_a_malformed_array_is_refused_by_name() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let person = db.person("supervisor").await?.id().context("an id")?;

@@ -9,7 +9,7 @@ use crate::support::Database;
 use crate::support::queue::{claim, complete, create, create_many};
 
 #[tokio::test]
-async fn what_a_claim_sets_off_sees_the_sessions_own_settings() -> Result<()> {
+async fn triggers_of_a_claim_see_the_sessions_planner_settings() -> Result<()> {
     let db = Database::create().await?;
     sqlx::raw_sql(
         "create table public.seen (setting text);
@@ -49,7 +49,7 @@ async fn scans(session: &mut PgConnection) -> Result<i64> {
 }
 
 #[tokio::test]
-async fn a_plan_that_is_made_again_goes_through_indexes_as_the_first_one_did() -> Result<()> {
+async fn replanned_statement_still_uses_indexes() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create_many(&db.owner, 5).await?;

@@ -30,14 +30,14 @@ macro_rules! before {
 
             #[tokio::test(flavor = "multi_thread")]
             #[cfg_attr(no_pgbouncer, ignore = "needs PgBouncer")]
-            async fn agents_and_people_work_each_as_who_they_are() -> Result<()> {
-                super::agents_and_people_work_each_as_who_they_are($kind).await
+            async fn agents_and_users_keep_their_own_identity() -> Result<()> {
+                super::agents_and_users_keep_their_own_identity($kind).await
             }
 
             #[tokio::test(flavor = "multi_thread")]
             #[cfg_attr(no_pgbouncer, ignore = "needs PgBouncer")]
-            async fn a_waiting_claim_is_woken_past_it() -> Result<()> {
-                super::a_waiting_claim_is_woken_past_it($kind).await
+            async fn waiting_claim_is_woken_despite_the_pooler() -> Result<()> {
+                super::waiting_claim_is_woken_despite_the_pooler($kind).await
             }
 
             #[tokio::test(flavor = "multi_thread")]
@@ -64,7 +64,7 @@ const fn kind(version: Version, max_prepared_statements: Option<u32>) -> Kind {
 
 #[test]
 #[cfg_attr(no_pgbouncer, ignore = "needs PgBouncer")]
-fn every_version_that_set_up_builds_is_tried_and_is_that_version() -> Result<()> {
+fn every_built_pgbouncer_version_is_tested_and_verified() -> Result<()> {
     for version in VERSIONS {
         let number = version.number;
         assert!(KINDS.iter().any(|kind| kind.version == version), "{number}");
@@ -115,7 +115,7 @@ async fn work(agent: Http) -> Result<Vec<String>> {
     }
 }
 
-async fn agents_and_people_work_each_as_who_they_are(kind: Kind) -> Result<()> {
+async fn agents_and_users_keep_their_own_identity(kind: Kind) -> Result<()> {
     let (db, pooler) = pooled(kind).await?;
     let api = api_through(&db, &pooler).await?;
     let supervisor = api.client(db.person("supervisor").await?);
@@ -153,7 +153,7 @@ async fn agents_and_people_work_each_as_who_they_are(kind: Kind) -> Result<()> {
     Ok(())
 }
 
-async fn a_waiting_claim_is_woken_past_it(kind: Kind) -> Result<()> {
+async fn waiting_claim_is_woken_despite_the_pooler(kind: Kind) -> Result<()> {
     let (db, pooler) = pooled(kind).await?;
     let api = api_through(&db, &pooler).await?;
     let agent = api.agent(&db.agent(&[]).await?);

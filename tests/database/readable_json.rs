@@ -130,8 +130,7 @@ async fn refusal(
 }
 
 #[tokio::test]
-async fn what_nobody_could_read_is_refused_at_every_door_by_its_name_and_the_reason() -> Result<()>
-{
+async fn unportable_json_is_refused_on_every_interface_with_field_and_reason() -> Result<()> {
     let db = Database::create().await?;
     db.agent(&[]).await?;
     create(&db.owner, json!({"title": "waits"})).await?;
@@ -150,7 +149,7 @@ async fn what_nobody_could_read_is_refused_at_every_door_by_its_name_and_the_rea
 }
 
 #[tokio::test]
-async fn people_and_agents_meet_the_same_rule_and_may_write_what_is_readable() -> Result<()> {
+async fn users_and_agents_have_the_same_json_limits() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create(&db.owner, json!({"title": "parent"})).await?;
@@ -179,7 +178,7 @@ async fn people_and_agents_meet_the_same_rule_and_may_write_what_is_readable() -
 }
 
 #[tokio::test]
-async fn a_value_is_as_long_as_it_will_be_read_and_not_a_byte_longer() -> Result<()> {
+async fn size_limit_applies_to_the_exact_output_length() -> Result<()> {
     let db = Database::create().await?;
     for value in [
         "null",
@@ -228,7 +227,7 @@ async fn a_value_is_as_long_as_it_will_be_read_and_not_a_byte_longer() -> Result
 }
 
 #[tokio::test]
-async fn what_is_just_readable_goes_all_the_way_through() -> Result<()> {
+async fn json_at_the_limits_works_end_to_end() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for payload in [
@@ -253,7 +252,7 @@ async fn what_is_just_readable_goes_all_the_way_through() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_would_become_gigabytes_takes_no_memory_before_it_is_refused() -> Result<()> {
+async fn json_that_expands_to_gigabytes_uses_bounded_memory() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session().await?;
     let process: i32 = sqlx::query_scalar("select pg_backend_pid()")
@@ -323,7 +322,7 @@ async fn one_result_that_cannot_be_kept_does_not_hold_up_a_batch() -> Result<()>
 }
 
 #[tokio::test]
-async fn what_an_agent_says_of_itself_is_an_object_of_some_kibibytes() -> Result<()> {
+async fn agent_metadata_must_be_a_small_object() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let beat = |detail: String| {
@@ -369,7 +368,7 @@ async fn a_template_gives_no_more_than_a_payload_can_hold() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_message_that_nobody_could_read_says_so_and_holds_up_no_other() -> Result<()> {
+async fn unreadable_message_is_reported_and_blocks_no_other() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session().await?;
     // As it was before there was a rule.

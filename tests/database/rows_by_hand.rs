@@ -41,7 +41,7 @@ fn is_refused<T>(outcome: &sqlx::Result<T>, column: &str) -> bool {
 }
 
 #[tokio::test]
-async fn no_column_takes_a_time_or_json_without_sense() -> Result<()> {
+async fn no_column_accepts_an_invalid_time_or_json() -> Result<()> {
     let db = Database::create().await?;
     Things::create(&db, &db.agent(&[]).await?, 2).await?;
     let columns: Vec<(String, String, String)> =
@@ -70,7 +70,7 @@ async fn no_column_takes_a_time_or_json_without_sense() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_inside_already_keeps_no_row_from_being_changed() -> Result<()> {
+async fn existing_invalid_value_does_not_block_updates() -> Result<()> {
     let db = Database::create().await?;
     let id = create(&db.owner, json!({"title": "t"})).await?;
     let script = "

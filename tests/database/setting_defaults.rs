@@ -115,7 +115,7 @@ async fn a_topic_is_enabled_although_the_row_of_topics_was_deleted() -> Result<(
 }
 
 #[tokio::test]
-async fn a_setting_that_makes_no_sense_counts_as_its_default() -> Result<()> {
+async fn invalid_setting_falls_back_to_its_default() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for odd in [

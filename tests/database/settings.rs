@@ -9,7 +9,7 @@ use crate::support::api::Api;
 use crate::support::{Database, program, refusal};
 
 #[tokio::test]
-async fn each_setting_says_what_it_may_be_and_counts_and_its_default_is_that() -> Result<()> {
+async fn each_setting_has_a_unit_range_description_and_valid_default() -> Result<()> {
     let db = Database::create().await?;
     let wrong: Vec<String> = sqlx::query_scalar(
         "select key || ': ' || problem from devart.settings() s cross join lateral (values
@@ -30,7 +30,7 @@ async fn each_setting_says_what_it_may_be_and_counts_and_its_default_is_that() -
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_a_value_is_named_by_its_place() -> Result<()> {
+async fn invalid_value_is_reported_with_its_path() -> Result<()> {
     let db = Database::create().await?;
     for (key, value, told) in [
         (
@@ -124,7 +124,7 @@ async fn a_setting_whose_row_was_deleted_is_still_shown() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_new_versions_default_reaches_who_has_set_nothing() -> Result<()> {
+async fn new_default_applies_unless_overridden() -> Result<()> {
     let db = Database::create().await?;
     let mut admin = db.session_as(db.person("admin").await?).await?;
     sqlx::query("select devart.set_setting('max_rescues', '10')")

@@ -75,8 +75,7 @@ async fn a_chain_of_tasks_is_cancelled_by_looking_each_of_them_up() -> Result<()
 
 /// A session keeps the plans that it made for an empty table, until the next vacuum.
 #[tokio::test]
-async fn tasks_are_made_and_deleted_one_by_one_also_by_who_did_so_while_there_were_none()
--> Result<()> {
+async fn plans_made_on_empty_tables_create_and_delete_tasks_without_full_scans() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session().await?;
     let make = |count| {
@@ -157,7 +156,7 @@ async fn a_task_that_depends_on_another_is_made_without_reading_all() -> Result<
 }
 
 #[tokio::test]
-async fn the_next_task_of_a_list_has_its_turn_without_a_look_at_all_others() -> Result<()> {
+async fn next_fan_out_task_starts_without_scanning_the_others() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut session = db.session().await?;

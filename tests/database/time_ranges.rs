@@ -39,7 +39,7 @@ async fn refused(db: &Database, statement: &str) -> Result<Value> {
 }
 
 #[tokio::test]
-async fn a_time_without_sense_is_refused_at_every_door_by_its_name() -> Result<()> {
+async fn invalid_time_is_refused_by_name_on_every_interface() -> Result<()> {
     let db = Database::create().await?;
     db.agent(&[]).await?;
     create(&db.owner, json!({"title": "t"})).await?;
@@ -151,7 +151,7 @@ async fn private_columns_of_times_have_their_range_too() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_delay_without_sense_is_refused_and_the_task_stays_with_its_agent() -> Result<()> {
+async fn invalid_delay_is_refused_and_the_task_stays_claimed() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = create(&db.owner, json!({"title": "t"})).await?;
@@ -182,8 +182,7 @@ async fn a_delay_without_sense_is_refused_and_the_task_stays_with_its_agent() ->
 }
 
 #[tokio::test]
-async fn a_setting_that_no_time_can_hold_is_refused_and_by_hand_counts_as_its_default() -> Result<()>
-{
+async fn overflowing_duration_setting_is_refused_or_falls_back_to_its_default() -> Result<()> {
     let db = Database::create().await?;
     for key in ["approval_expiry_seconds", "priority_aging_seconds"] {
         let statement = format!("select devart.set_setting('{key}', '1e15')");
@@ -212,7 +211,7 @@ async fn a_setting_that_no_time_can_hold_is_refused_and_by_hand_counts_as_its_de
 }
 
 #[tokio::test]
-async fn over_http_a_time_without_sense_is_a_422_that_names_it() -> Result<()> {
+async fn invalid_time_over_http_is_a_422_naming_the_field() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.client(db.person("supervisor").await?);
@@ -254,7 +253,7 @@ async fn over_http_a_time_without_sense_is_a_422_that_names_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_time_that_no_text_can_say_hides_nothing_in_a_list() -> Result<()> {
+async fn unrepresentable_time_does_not_break_a_list() -> Result<()> {
     let db = Database::create().await?;
     for title in ["infinity", "-infinity", "20000-01-01", "4714-11-24 BC"] {
         create(&db.owner, json!({"title": title})).await?;

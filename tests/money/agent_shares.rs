@@ -39,7 +39,7 @@ async fn approve(db: &Database, task_id: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_alone_takes_all_and_beside_others_half() -> Result<()> {
+async fn agent_may_hold_all_alone_and_half_beside_others() -> Result<()> {
     let db = halves().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -73,7 +73,7 @@ async fn an_agent_alone_takes_all_and_beside_others_half() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn requests_at_the_same_moment_take_no_more() -> Result<()> {
+async fn concurrent_requests_stay_within_the_share() -> Result<()> {
     let db = halves().await?;
     let (agent, _) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = service(&db.owner, "model", "100").await?;
@@ -141,7 +141,7 @@ async fn requests_at_two_services_at_the_same_moment_stay_within_the_total() -> 
 }
 
 #[tokio::test]
-async fn a_substitute_serves_whom_the_share_refuses() -> Result<()> {
+async fn fallback_serves_a_request_above_the_share() -> Result<()> {
     let db = halves().await?;
     let (agent, _) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let substitute = service(&db.owner, "substitute", "100").await?;
@@ -157,7 +157,7 @@ async fn a_substitute_serves_whom_the_share_refuses() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_that_needs_more_asks_people_once_and_gets_what_they_grant() -> Result<()> {
+async fn task_above_the_share_asks_once_and_gets_the_approved_amount() -> Result<()> {
     let db = halves().await?;
     let (agent, _) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = service(&db.owner, "model", "100").await?;
@@ -179,7 +179,7 @@ async fn a_task_that_needs_more_asks_people_once_and_gets_what_they_grant() -> R
 }
 
 #[tokio::test]
-async fn a_task_under_way_gets_what_people_grant_it() -> Result<()> {
+async fn running_task_gets_the_approved_amount() -> Result<()> {
     let db = halves().await?;
     let (agent, _) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = service(&db.owner, "model", "100").await?;

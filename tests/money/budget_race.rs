@@ -97,17 +97,17 @@ async fn race(clients: usize) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn sixteen_clients_never_overspend_and_use_what_there_is() -> Result<()> {
+async fn sixteen_clients_use_the_budget_without_overspending() -> Result<()> {
     race(16).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn sixty_four_clients_never_overspend_and_use_what_there_is() -> Result<()> {
+async fn sixty_four_clients_use_the_budget_without_overspending() -> Result<()> {
     race(64).await
 }
 
 #[tokio::test]
-async fn many_at_once_take_exactly_what_fits() -> Result<()> {
+async fn concurrent_requests_take_exactly_what_fits() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "1").await?;
     let answers = try_join_all((0..200).map(|_| charge(&db.owner, id, "0.013", None))).await?;
@@ -158,7 +158,7 @@ async fn the_same_key_eight_hundred_times_at_once_charges_and_holds_once() -> Re
 /// Services that stand in for each other in opposite orders of their ids, under the limits of agents, with windows that end, holds that
 /// expire, budgets that are raised, claims in batches and maintenance: any deadlock would be an error.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn everything_at_once_never_deadlocks_and_adds_up() -> Result<()> {
+async fn mixed_concurrent_operations_balance_without_deadlock() -> Result<()> {
     let db = Database::create().await?;
     let mut services = Vec::new();
     for n in 0..6 {

@@ -207,7 +207,7 @@ async fn each_threshold_alerts_once_per_window_in_the_charge_that_crosses_it() -
 }
 
 #[tokio::test]
-async fn what_costs_nothing_crosses_no_limit_even_of_nothing() -> Result<()> {
+async fn zero_cost_does_not_cross_a_zero_limit() -> Result<()> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;
     let id = service(&db.owner, "model", "0").await?;

@@ -67,7 +67,7 @@ impl Chain {
 }
 
 #[tokio::test]
-async fn a_reservation_of_granted_money_and_another_do_not_wait_for_each_other() -> Result<()> {
+async fn granted_and_ordinary_reservations_do_not_deadlock() -> Result<()> {
     let chain = Chain::create().await?;
     let db = &chain.db;
     let agent = db.agent(&[]).await?;
@@ -94,7 +94,7 @@ async fn a_reservation_of_granted_money_and_another_do_not_wait_for_each_other()
 }
 
 #[tokio::test]
-async fn whoever_names_a_substitute_and_who_reserves_do_not_wait_for_each_other() -> Result<()> {
+async fn setting_a_fallback_and_reserving_do_not_deadlock() -> Result<()> {
     let chain = Chain::create().await?;
     let edit = format!(
         "select devart.update_service('{}', '{{\"substitute_service_id\": \"{}\"}}')",
@@ -104,8 +104,7 @@ async fn whoever_names_a_substitute_and_who_reserves_do_not_wait_for_each_other(
 }
 
 #[tokio::test]
-async fn an_edit_waits_neither_for_the_substitute_nor_for_who_refers_to_the_service() -> Result<()>
-{
+async fn service_edit_is_not_blocked_by_its_fallback_or_references() -> Result<()> {
     let chain = Chain::create().await?;
     let mut others = chain.db.session().await?;
     let mut held = others.begin().await?;

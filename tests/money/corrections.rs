@@ -36,7 +36,7 @@ async fn only_charge(db: &Database) -> sqlx::Result<Uuid> {
 }
 
 #[tokio::test]
-async fn a_correction_says_what_a_charge_came_to_however_often_it_is_said() -> Result<()> {
+async fn correction_sets_the_final_cost_idempotently() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     charge(&db.owner, id, "4", None).await?;
@@ -81,7 +81,7 @@ async fn a_correction_says_what_a_charge_came_to_however_often_it_is_said() -> R
 }
 
 #[tokio::test]
-async fn a_wrongly_suspended_service_comes_back_and_who_waits_goes_on() -> Result<()> {
+async fn correction_lifts_a_suspension_and_resumes_waiting_tasks() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -136,7 +136,7 @@ async fn a_correction_goes_into_every_window_of_the_charge_open_or_closed() -> R
 }
 
 #[tokio::test]
-async fn what_people_say_of_a_presumed_amount_stays_when_the_agent_comes_back() -> Result<()> {
+async fn corrected_presumed_amount_survives_a_late_settlement() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve(&db.owner, id, "4").await?);
@@ -165,7 +165,7 @@ async fn what_people_say_of_a_presumed_amount_stays_when_the_agent_comes_back() 
 }
 
 #[tokio::test]
-async fn what_makes_no_sense_is_refused_and_named() -> Result<()> {
+async fn invalid_correction_is_refused_by_name() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let held = hold_of(&reserve(&db.owner, id, "1").await?);
@@ -229,7 +229,7 @@ async fn over_http_admins_correct_a_charge() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_price_with_a_wrong_start_is_corrected_and_one_that_is_wrong_taken_back() -> Result<()> {
+async fn price_start_can_be_corrected_and_a_wrong_price_withdrawn() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let set = async |price: &str, from: &str| -> sqlx::Result<Uuid> {
@@ -291,7 +291,7 @@ async fn a_price_with_a_wrong_start_is_corrected_and_one_that_is_wrong_taken_bac
 }
 
 #[tokio::test]
-async fn what_came_with_a_task_keeps_the_price_that_it_was_made_with() -> Result<()> {
+async fn claims_hold_keeps_its_original_price() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for (name, from, change, cost) in [
@@ -378,7 +378,7 @@ async fn cost_of_request(db: &Database, hold_id: Uuid) -> sqlx::Result<rust_deci
 }
 
 #[tokio::test]
-async fn what_was_set_aside_before_keeps_its_price_whatever_became_of_it() -> Result<()> {
+async fn existing_hold_keeps_its_price_after_price_changes() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for fate in ["presumed", "given back", "granted"] {
@@ -418,7 +418,7 @@ async fn what_was_set_aside_before_keeps_its_price_whatever_became_of_it() -> Re
 }
 
 #[tokio::test]
-async fn what_a_claim_sets_aside_while_a_correction_waits_for_it_keeps_its_price() -> Result<()> {
+async fn hold_racing_with_a_correction_keeps_its_price() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = priced(&db, "model").await?;
@@ -441,7 +441,7 @@ async fn what_a_claim_sets_aside_while_a_correction_waits_for_it_keeps_its_price
 }
 
 #[tokio::test]
-async fn a_price_is_never_rounded_to_nothing() -> Result<()> {
+async fn price_is_never_rounded_to_zero() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let set = async |price: &str| {
@@ -457,7 +457,7 @@ async fn a_price_is_never_rounded_to_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn over_http_admins_mend_prices() -> Result<()> {
+async fn admins_correct_prices_over_http() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let other = service(&db.owner, "other", "10").await?;

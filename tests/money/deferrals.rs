@@ -50,7 +50,7 @@ async fn end(db: &Database, service_id: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
-async fn until_then_nothing_is_handed_out_or_set_aside_and_then_everything_goes_on() -> Result<()> {
+async fn deferral_blocks_claims_and_reservations_until_it_ends() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -90,7 +90,7 @@ async fn until_then_nothing_is_handed_out_or_set_aside_and_then_everything_goes_
 }
 
 #[tokio::test]
-async fn what_is_under_way_settles_and_what_was_spent_is_charged() -> Result<()> {
+async fn deferral_allows_settlements_and_incurred_charges() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve(&db.owner, id, "1").await?);
@@ -103,7 +103,7 @@ async fn what_is_under_way_settles_and_what_was_spent_is_charged() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_claim_takes_out_of_its_queue_what_came_in_meanwhile() -> Result<()> {
+async fn claim_dequeues_tasks_created_during_a_deferral() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -142,7 +142,7 @@ async fn a_claim_takes_out_of_its_queue_what_came_in_meanwhile() -> Result<()> {
 }
 
 #[tokio::test]
-async fn maintenance_takes_out_of_their_queues_what_no_claim_looks_at() -> Result<()> {
+async fn maintenance_dequeues_deferred_tasks_that_no_claim_scans() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     sqlx::query(
@@ -167,8 +167,7 @@ async fn maintenance_takes_out_of_their_queues_what_no_claim_looks_at() -> Resul
 }
 
 #[tokio::test]
-async fn a_claim_does_not_walk_over_what_waits_for_a_deferred_service_again_and_again() -> Result<()>
-{
+async fn claims_do_not_rescan_deferred_tasks() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "10").await?;
@@ -205,8 +204,7 @@ async fn a_claim_does_not_walk_over_what_waits_for_a_deferred_service_again_and_
 }
 
 #[tokio::test]
-async fn a_substitute_that_serves_stands_in_and_otherwise_the_first_to_serve_again_counts()
--> Result<()> {
+async fn available_fallback_is_used_or_else_the_earliest_deferral_end() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let second = service(&db.owner, "second", "10").await?;
@@ -243,7 +241,7 @@ async fn a_substitute_that_serves_stands_in_and_otherwise_the_first_to_serve_aga
 }
 
 #[tokio::test]
-async fn services_that_stand_in_for_the_same_one_are_put_off_one_after_the_other() -> Result<()> {
+async fn deferrals_in_one_fallback_chain_are_serialized() -> Result<()> {
     let db = Database::create().await?;
     let last = service(&db.owner, "last", "10").await?;
     let before = async |name: &str, substitute: Uuid| {
@@ -313,7 +311,7 @@ async fn a_deferral_does_not_wait_for_maintenance_that_waits_for_money() -> Resu
 }
 
 #[tokio::test]
-async fn an_agent_puts_off_only_what_it_works_with_and_only_for_longer() -> Result<()> {
+async fn agent_defers_only_services_it_uses_and_never_shortens_a_deferral() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -344,7 +342,7 @@ async fn an_agent_puts_off_only_what_it_works_with_and_only_for_longer() -> Resu
 }
 
 #[tokio::test]
-async fn an_agent_puts_off_for_minutes_and_people_learn_when_it_goes_on() -> Result<()> {
+async fn agent_deferral_is_capped_and_a_prolonged_one_alerts() -> Result<()> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;
     let (agent, id) = (
@@ -395,8 +393,7 @@ async fn an_agent_puts_off_for_minutes_and_people_learn_when_it_goes_on() -> Res
 }
 
 #[tokio::test]
-async fn an_agent_whose_hold_is_given_back_still_works_with_the_service_until_its_task_ends()
--> Result<()> {
+async fn agent_may_defer_after_releasing_its_hold_until_its_task_ends() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -416,7 +413,7 @@ async fn an_agent_whose_hold_is_given_back_still_works_with_the_service_until_it
 }
 
 #[tokio::test]
-async fn a_deferral_has_a_longest_time_and_a_sensible_moment() -> Result<()> {
+async fn deferral_has_a_maximum_length_and_a_valid_time() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     db.set("max_defer_seconds", json!(100)).await?;
@@ -450,7 +447,7 @@ async fn a_deferral_has_a_longest_time_and_a_sensible_moment() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_api_puts_off_and_shows_it_wherever_a_service_is() -> Result<()> {
+async fn api_defers_a_service_and_shows_it_in_every_view() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;
@@ -497,7 +494,7 @@ async fn the_api_puts_off_and_shows_it_wherever_a_service_is() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_call_that_goes_on_may_grow_and_one_that_did_not_go_out_waits() -> Result<()> {
+async fn dispatched_hold_may_grow_and_an_undispatched_one_waits() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let stream = hold_of(&reserve(&db.owner, id, "1").await?);

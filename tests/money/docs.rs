@@ -45,7 +45,7 @@ fn told_by_psql(db: &Database, sql: &str, service: &str) -> Result<String> {
 }
 
 #[tokio::test]
-async fn each_block_of_sql_answers_what_it_says() -> Result<()> {
+async fn sql_examples_return_their_documented_output() -> Result<()> {
     let blocks = blocks(DOCUMENT, "sql");
     assert!(blocks.len() >= 3, "{blocks:?}");
     for sql in blocks {
@@ -65,7 +65,7 @@ async fn each_block_of_sql_answers_what_it_says() -> Result<()> {
 }
 
 #[tokio::test]
-async fn each_block_of_python_prints_what_it_says() -> Result<()> {
+async fn python_examples_print_their_documented_output() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;

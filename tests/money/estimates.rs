@@ -42,7 +42,7 @@ async fn set_floor(db: &Database, id: Uuid, floor: Value) -> sqlx::Result<()> {
 }
 
 #[tokio::test]
-async fn without_history_and_floor_it_is_refused_and_asks_nobody() -> Result<()> {
+async fn request_without_history_or_floor_is_refused_without_approval() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "100").await?;
@@ -80,7 +80,7 @@ async fn without_history_and_floor_it_is_refused_and_asks_nobody() -> Result<()>
 }
 
 #[tokio::test]
-async fn nineteen_of_twenty_calls_cost_no_more_than_what_is_held() -> Result<()> {
+async fn estimate_covers_the_p95_cost() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "1000").await?;
     for cost in 1..=20 {
@@ -132,7 +132,7 @@ async fn each_kind_of_task_has_its_own_history_and_a_new_one_the_floor() -> Resu
 }
 
 #[tokio::test]
-async fn a_new_template_has_the_history_of_what_its_tasks_require() -> Result<()> {
+async fn new_template_uses_the_history_of_its_required_capabilities() -> Result<()> {
     let world = World::create().await?;
     let db = &world.db;
     let id = service(&db.owner, "model", "1000").await?;
@@ -176,7 +176,7 @@ async fn all_calls_of_the_last_30_days_count_and_no_older_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_waits_for_money_while_it_is_reckoned() -> Result<()> {
+async fn computing_estimates_does_not_block_reservations() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "1000").await?;
     expire(&db.owner, hold_of(&reserve(&db.owner, id, "1").await?)).await?;
@@ -215,7 +215,7 @@ async fn a_repeated_request_without_an_estimate_is_answered_the_same() -> Result
 }
 
 #[tokio::test]
-async fn what_is_only_presumed_counts_once_somebody_says_what_it_came_to() -> Result<()> {
+async fn presumed_cost_counts_only_once_the_real_cost_is_known() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "1000").await?;
     charge(&db.owner, id, "2", None).await?;
@@ -235,7 +235,7 @@ async fn what_is_only_presumed_counts_once_somebody_says_what_it_came_to() -> Re
 }
 
 #[tokio::test]
-async fn what_was_corrected_counts_as_what_it_came_to() -> Result<()> {
+async fn corrected_call_counts_at_its_corrected_cost() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10000").await?;
     charge(&db.owner, id, "1000", None).await?;
@@ -259,7 +259,7 @@ async fn correct_all(db: &Database, cost: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_call_that_goes_on_counts_once_in_its_day_as_what_it_came_to() -> Result<()> {
+async fn corrected_or_late_settled_call_counts_once_at_its_final_cost() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10000").await?;
     charge(&db.owner, id, "1000", None).await?;

@@ -28,8 +28,7 @@ async fn extend_with(db: &Database, hold_id: Uuid, arguments: Value) -> sqlx::Re
 }
 
 #[tokio::test]
-async fn more_is_held_as_far_as_the_limit_goes_and_a_refusal_leaves_the_hold_as_it_is() -> Result<()>
-{
+async fn hold_extends_up_to_the_limit_and_a_refusal_leaves_it_unchanged() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve(&db.owner, id, "4").await?);
@@ -56,7 +55,7 @@ async fn more_is_held_as_far_as_the_limit_goes_and_a_refusal_leaves_the_hold_as_
 }
 
 #[tokio::test]
-async fn every_limit_that_the_hold_counts_in_has_a_say() -> Result<()> {
+async fn extension_checks_every_budget_of_the_hold() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -88,7 +87,7 @@ async fn every_limit_that_the_hold_counts_in_has_a_say() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_the_hold_does_not_count_in_is_not_evaded_by_extending() -> Result<()> {
+async fn extension_cannot_bypass_a_new_budget_or_window() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let daily = json!({"name": "daily", "budget_usd": 10, "period": "day"});
@@ -143,7 +142,7 @@ async fn a_hold_that_is_over_is_not_extended() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_hold_whose_time_runs_out_while_its_extension_waits_is_over() -> Result<()> {
+async fn hold_that_expires_while_its_extension_waits_is_not_extended() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let made: Value = sqlx::query_scalar(
@@ -177,7 +176,7 @@ async fn a_hold_whose_time_runs_out_while_its_extension_waits_is_over() -> Resul
 }
 
 #[tokio::test]
-async fn suspended_and_disabled_services_widen_nothing() -> Result<()> {
+async fn suspended_and_disabled_services_refuse_extensions() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve(&db.owner, id, "1").await?);
@@ -200,7 +199,7 @@ async fn suspended_and_disabled_services_widen_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn money_that_is_due_back_is_there_for_an_extension() -> Result<()> {
+async fn extension_can_use_money_of_expired_holds() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve(&db.owner, id, "4").await?);
@@ -213,8 +212,7 @@ async fn money_that_is_due_back_is_there_for_an_extension() -> Result<()> {
 }
 
 #[tokio::test]
-async fn usage_costs_what_it_did_when_the_hold_was_made_and_the_answer_says_what_would_do()
--> Result<()> {
+async fn extension_uses_pinned_prices_and_reports_affordable_usage() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "1").await?;
     let price = async |price: &str| {
@@ -316,7 +314,7 @@ async fn an_extension_that_waits_for_its_key_has_no_hold_locked() -> Result<()> 
 }
 
 #[tokio::test]
-async fn an_agent_blocks_no_service_with_what_it_holds() -> Result<()> {
+async fn agent_cannot_block_a_service_with_its_holds() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,

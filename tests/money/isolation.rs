@@ -50,7 +50,7 @@ async fn world(db: &Database, agent: &Agent) -> Result<Vec<(String, String)>> {
 }
 
 #[tokio::test]
-async fn each_change_that_began_before_another_one_ended_is_right_or_40001() -> Result<()> {
+async fn overlapping_changes_are_correct_or_fail_to_serialize() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for level in LEVELS {

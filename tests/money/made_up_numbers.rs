@@ -68,7 +68,7 @@ async fn can_pay(db: &Database, agent: &Agent, service_id: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_no_call_can_have_cost_is_refused_and_stops_nobody() -> Result<()> {
+async fn implausible_cost_is_refused_and_suspends_nothing() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = model(&db).await?;
@@ -93,7 +93,7 @@ async fn what_no_call_can_have_cost_is_refused_and_stops_nobody() -> Result<()> 
 }
 
 #[tokio::test]
-async fn what_a_call_has_cost_is_charged_however_far_beyond_the_limit() -> Result<()> {
+async fn real_cost_is_charged_however_far_over_budget() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = model(&db).await?;
@@ -137,7 +137,7 @@ async fn over_http_the_refusal_names_the_amount() -> Result<()> {
 }
 
 #[tokio::test]
-async fn people_are_told_whose_cost_has_suspended_a_service() -> Result<()> {
+async fn suspension_alert_names_who_caused_it() -> Result<()> {
     for way in [
         "select devart.charge_service('{service}', 999999)",
         "select devart.settle_charge('{hold}', 999999)",

@@ -30,7 +30,7 @@ async fn settle_usage(db: &Database, hold_id: Uuid, usage: Value) -> sqlx::Resul
 }
 
 #[tokio::test]
-async fn a_call_above_the_threshold_is_held_and_settled_at_the_dearer_price() -> Result<()> {
+async fn call_above_the_threshold_is_held_and_settled_at_the_higher_price() -> Result<()> {
     let db = Database::create().await?;
     let id = long_context(&db).await?;
     for (tokens, cost) in [(0, "0"), (100, "1"), (101, "2.02")] {
@@ -46,7 +46,7 @@ async fn a_call_above_the_threshold_is_held_and_settled_at_the_dearer_price() ->
 }
 
 #[tokio::test]
-async fn who_extends_in_parts_pays_the_dearer_price_too() -> Result<()> {
+async fn hold_extended_in_parts_pays_the_higher_price() -> Result<()> {
     let db = Database::create().await?;
     let id = long_context(&db).await?;
     let held = reserve_with(&db.owner, id, json!({"usage": {"input_token": 60}})).await?;
@@ -73,7 +73,7 @@ async fn who_extends_in_parts_pays_the_dearer_price_too() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_wrong_threshold_is_corrected_and_one_that_makes_no_sense_refused() -> Result<()> {
+async fn wrong_threshold_is_corrected_and_an_invalid_one_refused() -> Result<()> {
     let db = Database::create().await?;
     let id = long_context(&db).await?;
     let run = async |sql: &'static str| sqlx::query(sql).bind(id).execute(&db.owner).await;

@@ -136,7 +136,7 @@ async fn use_up(session: &mut PgConnection, hold: Uuid, choice: usize) -> Result
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_goes_over_a_limit_and_nobody_waits_in_a_circle() -> Result<()> {
+async fn concurrent_spending_exceeds_no_limit_and_never_deadlocks() -> Result<()> {
     let world = World::create().await?;
     let done = AtomicBool::new(false);
     let working = async {

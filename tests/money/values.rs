@@ -47,7 +47,7 @@ const DOORS: &[&str] = &[
 ];
 
 #[tokio::test]
-async fn what_is_no_amount_of_money_is_refused_at_every_door() -> Result<()> {
+async fn invalid_amount_is_refused_on_every_interface() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     budget(&db.owner, "run", Uuid::now_v7(), "10").await?;
@@ -136,7 +136,7 @@ async fn tried(session: &mut PgConnection, sql: String) -> Result<sqlx::Result<(
 }
 
 #[tokio::test]
-async fn what_is_no_usage_is_refused_at_every_door() -> Result<()> {
+async fn invalid_usage_is_refused_on_every_interface() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     sqlx::query("select devart.set_service_price($1, 'request', 0.5)")
@@ -170,7 +170,7 @@ async fn what_is_no_usage_is_refused_at_every_door() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_no_usage_is_a_422_that_names_it() -> Result<()> {
+async fn invalid_usage_is_a_422_naming_the_field() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let agent = db.agent(&[]).await?;
@@ -209,7 +209,7 @@ async fn what_is_no_usage_is_a_422_that_names_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn functions_name_the_argument_that_is_no_amount() -> Result<()> {
+async fn functions_name_the_invalid_amount_argument() -> Result<()> {
     let db = Database::create().await?;
     service(&db.owner, "model", "10").await?;
     for (sql, field) in [
@@ -241,7 +241,7 @@ async fn functions_name_the_argument_that_is_no_amount() -> Result<()> {
 }
 
 #[tokio::test]
-async fn estimates_whose_sum_is_large_are_handed_out_and_so_is_what_comes_after() -> Result<()> {
+async fn large_sum_of_estimates_does_not_block_claims() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = service_with(&db.owner, json!({"name": "unlimited"})).await?;
@@ -288,7 +288,7 @@ async fn a_service_is_usable_again_after_the_largest_settlement() -> Result<()> 
 }
 
 #[tokio::test]
-async fn what_is_free_is_admitted_also_when_a_budget_is_overdrawn() -> Result<()> {
+async fn free_call_is_admitted_on_an_overdrawn_budget() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -344,7 +344,7 @@ const INSIDE: [(&str, &str); 3] = [
 ];
 
 #[tokio::test]
-async fn a_task_whose_money_cannot_be_reckoned_fails_alone() -> Result<()> {
+async fn task_whose_cost_cannot_be_computed_fails_alone() -> Result<()> {
     for (what, sql) in INSIDE {
         for by_start in [false, true] {
             let db = Database::create().await?;
@@ -378,7 +378,7 @@ async fn a_task_whose_money_cannot_be_reckoned_fails_alone() -> Result<()> {
 }
 
 #[tokio::test]
-async fn thresholds_that_no_list_could_show_are_refused_at_every_door() -> Result<()> {
+async fn malformed_thresholds_are_refused_on_every_interface() -> Result<()> {
     let db = Database::create().await?;
     service(&db.owner, "model", "10").await?;
     budget(&db.owner, "run", Uuid::now_v7(), "10").await?;
@@ -441,7 +441,7 @@ const COMPUTED: [&str; 2] = [
 ];
 
 #[tokio::test]
-async fn every_amount_that_is_kept_is_a_number() -> Result<()> {
+async fn every_stored_amount_is_a_number() -> Result<()> {
     let db = Database::create().await?;
     let unbounded: Vec<String> = sqlx::query_scalar(UNBOUNDED).fetch_all(&db.owner).await?;
     assert_eq!(unbounded, COMPUTED);
@@ -460,7 +460,7 @@ async fn every_amount_that_is_kept_is_a_number() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_costs_less_than_a_millionth_is_not_free() -> Result<()> {
+async fn cost_below_a_millionth_is_not_free() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "10").await?;
@@ -537,7 +537,7 @@ async fn an_estimate_is_rounded_up_also_when_it_is_written_by_hand() -> Result<(
 }
 
 #[tokio::test]
-async fn what_is_free_stays_free_at_a_spent_limit() -> Result<()> {
+async fn free_call_stays_free_on_an_exhausted_budget() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "1").await?;
@@ -577,7 +577,7 @@ async fn free_unit(db: &Database, service_id: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_estimates_nothing_does_not_walk_past_a_spent_limit() -> Result<()> {
+async fn zero_estimate_does_not_bypass_an_exhausted_budget() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "10").await?;

@@ -8,7 +8,7 @@ use crate::support::{Database, refusal, run_sql, sqlstate};
 
 /// Maintenance, for example, reads schedules and then agents in one transaction.
 #[tokio::test]
-async fn it_deadlocks_with_no_order_of_reading_the_tables() -> Result<()> {
+async fn project_creation_does_not_deadlock_with_readers() -> Result<()> {
     let is_waiting = "select count(*) > 0 from pg_stat_activity
         where datname = current_database() and wait_event in ('relation', 'PgSleep')";
     for first in ["agents", "schedules", "workflows"] {
@@ -30,7 +30,7 @@ async fn it_deadlocks_with_no_order_of_reading_the_tables() -> Result<()> {
 }
 
 #[tokio::test]
-async fn it_gives_up_during_a_backup_and_later_projects_do_not_wait() -> Result<()> {
+async fn project_creation_times_out_during_a_backup_and_later_ones_do_not_wait() -> Result<()> {
     let db = Database::create().await?;
     let (mut backup, mut admin) = (db.session().await?, db.session().await?);
     let read = "begin; select from devart.workflows";

@@ -12,7 +12,7 @@ use crate::support::{Database, sqlstate};
 const LIFE: [&str; 3] = ["TODO", "IN_PROGRESS", "DONE"];
 
 #[tokio::test]
-async fn the_history_is_that_of_single_calls() -> Result<()> {
+async fn batch_writes_the_same_history_as_single_calls() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut session = db.session_as(agent.caller()).await?;
@@ -39,7 +39,7 @@ async fn the_history_is_that_of_single_calls() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_depends_on_its_tasks_goes_and_nothing_else() -> Result<()> {
+async fn batch_unblocks_only_its_dependents() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create_many(&db.owner, 8).await?;
@@ -61,7 +61,7 @@ async fn what_depends_on_its_tasks_goes_and_nothing_else() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_that_fails_leaves_nothing_for_the_next_call_of_its_session() -> Result<()> {
+async fn failed_batch_leaves_no_state_in_its_session() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create_many(&db.owner, 3).await?;
@@ -79,7 +79,7 @@ async fn one_that_fails_leaves_nothing_for_the_next_call_of_its_session() -> Res
 }
 
 #[tokio::test]
-async fn a_trigger_of_others_finds_the_event_of_its_change() -> Result<()> {
+async fn user_trigger_sees_the_event_of_its_change() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create_many(&db.owner, 3).await?;

@@ -65,7 +65,7 @@ async fn a_claim_under_the_same_key_gives_the_same_leases_and_one_under_another_
 }
 
 #[tokio::test]
-async fn what_has_ended_is_not_given_again() -> Result<()> {
+async fn repeated_claim_omits_finished_tasks() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create_many(&db.owner, 3).await?;
@@ -150,7 +150,7 @@ async fn a_claim_waits_for_an_earlier_one_under_its_key_and_is_answered_the_same
 }
 
 #[tokio::test]
-async fn a_task_that_is_given_again_still_has_its_money() -> Result<()> {
+async fn repeated_claim_keeps_the_tasks_hold() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "10").await?;

@@ -233,7 +233,7 @@ async fn the_order_holds_across_capabilities_that_online_agents_have() -> Result
 }
 
 #[tokio::test]
-async fn paused_and_declined_tasks_are_passed() -> Result<()> {
+async fn paused_and_declined_tasks_are_skipped() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     db.agent(&[]).await?;

@@ -60,7 +60,7 @@ async fn every_counter_has_a_range() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_sets_a_counter_to_where_adding_to_it_fails() -> Result<()> {
+async fn counter_cannot_be_set_where_it_would_overflow() -> Result<()> {
     let db = outbox_rows::database().await?;
     db.agent(&[]).await?;
     let id = service(&db.owner, "model", "10").await?;
@@ -116,8 +116,7 @@ async fn a_task_of_the_last_attempt_is_handed_out_beside_the_others() -> Result<
 }
 
 #[tokio::test]
-async fn a_task_that_was_rescued_too_often_to_count_fails_beside_others_that_are_rescued()
--> Result<()> {
+async fn task_at_the_maximum_requeue_count_fails_while_others_are_requeued() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut tasks = Vec::new();
@@ -138,7 +137,7 @@ async fn a_task_that_was_rescued_too_often_to_count_fails_beside_others_that_are
 }
 
 #[tokio::test]
-async fn a_message_that_failed_too_often_to_count_is_buried_and_its_batch_goes_on() -> Result<()> {
+async fn message_at_the_maximum_attempt_count_is_dead_lettered_alone() -> Result<()> {
     let db = outbox_rows::database().await?;
     enqueue(&db.owner, None, 1, 2).await?;
     sqlx::query("update devart_private.outbox set attempt = $1 where payload ->> 'n' = '1'")

@@ -34,7 +34,7 @@ async fn a_long_chain_is_made_and_cancelled(length: i64) -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_links_tasks_to_a_chain_does_not_walk_it_for_each() -> Result<()> {
+async fn linking_tasks_does_not_walk_the_chain_for_each() -> Result<()> {
     for level in ["read committed", "repeatable read", "serializable"] {
         let db = Database::create().await?;
         create_many(&db.owner, 500).await?;
@@ -58,7 +58,7 @@ async fn who_links_tasks_to_a_chain_does_not_walk_it_for_each() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nor_when_something_depends_on_each_of_them_and_a_long_circle_is_found() -> Result<()> {
+async fn linking_tasks_with_dependents_is_cheap_and_finds_a_long_cycle() -> Result<()> {
     for order in ["asc", "desc"] {
         let db = Database::create().await?;
         create_many(&db.owner, 500).await?;

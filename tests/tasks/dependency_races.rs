@@ -53,7 +53,7 @@ async fn a_task_made_while_its_dependency_is_being_completed_is_not_stuck() -> R
 }
 
 #[tokio::test]
-async fn a_dependency_completed_while_its_dependent_is_being_made_lets_it_go() -> Result<()> {
+async fn dependency_completed_during_creation_unblocks_its_dependent() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let first = create(&db.owner, json!({"title": "first"})).await?;
@@ -77,8 +77,7 @@ async fn a_dependency_completed_while_its_dependent_is_being_made_lets_it_go() -
 }
 
 #[tokio::test]
-async fn who_completes_tasks_and_who_makes_one_depend_on_them_do_not_wait_for_each_other()
--> Result<()> {
+async fn completion_and_adding_dependencies_do_not_deadlock() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let first = create(&db.owner, json!({"title": "first"})).await?;
@@ -123,7 +122,7 @@ async fn who_completes_tasks_and_who_makes_one_depend_on_them_do_not_wait_for_ea
 }
 
 #[tokio::test]
-async fn what_waits_for_a_failed_task_waits_on_for_its_retry() -> Result<()> {
+async fn dependent_of_a_failed_task_waits_for_its_retry() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let first = create(&db.owner, json!({"title": "first"})).await?;
@@ -141,8 +140,7 @@ async fn what_waits_for_a_failed_task_waits_on_for_its_retry() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_waits_for_a_deleted_task_is_cancelled_and_a_cancelled_one_not_waited_for()
--> Result<()> {
+async fn deletion_cancels_dependents_and_a_cancelled_dependency_is_refused() -> Result<()> {
     let db = Database::create().await?;
     for delete in [
         "select devart.delete_task($1)",
@@ -171,7 +169,7 @@ async fn what_waits_for_a_deleted_task_is_cancelled_and_a_cancelled_one_not_wait
 }
 
 #[tokio::test]
-async fn what_depended_on_a_done_task_outlives_it() -> Result<()> {
+async fn dependent_outlives_its_completed_dependency() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let first = create(&db.owner, json!({"title": "first"})).await?;
@@ -215,7 +213,7 @@ async fn a_task_whose_dependency_is_cancelled_is_retried_only_after_it() -> Resu
 }
 
 #[tokio::test]
-async fn a_task_given_back_by_its_worker_does_not_wait_for_what_was_cancelled() -> Result<()> {
+async fn requeued_task_does_not_wait_for_a_cancelled_dependency() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let task_id = create(&db.owner, json!({"title": "t"})).await?;
@@ -298,8 +296,7 @@ async fn complete_all(session: &mut PgConnection, claims: &[&Claim]) -> sqlx::Re
 }
 
 #[tokio::test]
-async fn batches_that_let_the_same_tasks_go_in_another_order_do_not_wait_for_each_other()
--> Result<()> {
+async fn batches_that_unblock_tasks_in_different_orders_do_not_deadlock() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut ids = Vec::new();
@@ -342,7 +339,7 @@ async fn batches_that_let_the_same_tasks_go_in_another_order_do_not_wait_for_eac
 }
 
 #[tokio::test]
-async fn a_heartbeat_and_a_batch_in_another_order_do_not_wait_for_each_other() -> Result<()> {
+async fn heartbeat_and_batch_in_different_orders_do_not_deadlock() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut held = Vec::new();
@@ -376,7 +373,7 @@ async fn a_heartbeat_and_a_batch_in_another_order_do_not_wait_for_each_other() -
 }
 
 #[tokio::test]
-async fn a_deactivated_agent_learns_no_state_of_what_it_would_depend_on() -> Result<()> {
+async fn deactivated_agent_learns_no_dependency_status() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let own = create(&db.owner, json!({"title": "own"})).await?;
@@ -407,7 +404,7 @@ async fn a_deactivated_agent_learns_no_state_of_what_it_would_depend_on() -> Res
 }
 
 #[tokio::test]
-async fn a_new_task_locks_what_it_depends_on_in_the_order_of_all() -> Result<()> {
+async fn new_task_locks_dependencies_in_the_global_order() -> Result<()> {
     let db = Database::create().await?;
     let mut dependencies = Vec::new();
     for n in 0..8 {
@@ -437,8 +434,7 @@ async fn a_new_task_locks_what_it_depends_on_in_the_order_of_all() -> Result<()>
 }
 
 #[tokio::test]
-async fn who_lets_a_task_wait_and_who_ends_its_dependency_never_wait_for_each_other() -> Result<()>
-{
+async fn blocking_a_task_and_ending_its_dependency_do_not_deadlock() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for (end, becomes) in [
@@ -480,7 +476,7 @@ async fn who_lets_a_task_wait_and_who_ends_its_dependency_never_wait_for_each_ot
 }
 
 #[tokio::test]
-async fn who_cancels_a_task_and_who_ends_one_behind_it_do_not_wait_for_each_other() -> Result<()> {
+async fn cancelling_a_task_and_ending_a_dependent_do_not_deadlock() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let first = create(&db.owner, json!({"title": "first"})).await?;
@@ -521,8 +517,7 @@ async fn who_cancels_a_task_and_who_ends_one_behind_it_do_not_wait_for_each_othe
 }
 
 #[tokio::test]
-async fn who_deletes_a_task_and_who_deletes_one_behind_it_do_not_wait_for_each_other() -> Result<()>
-{
+async fn deleting_a_task_and_its_dependent_do_not_deadlock() -> Result<()> {
     const DELETE: &str = "select devart.delete_task($1)";
     let db = Database::create().await?;
     let first = create(&db.owner, json!({"title": "first"})).await?;
@@ -569,7 +564,7 @@ async fn who_deletes_a_task_and_who_deletes_one_behind_it_do_not_wait_for_each_o
 
 /// A task may wait for a younger one. Whoever ends that one locks the older first.
 #[tokio::test]
-async fn who_ends_a_task_that_an_older_one_waits_for_waits_for_nobody_in_a_circle() -> Result<()> {
+async fn ending_the_dependency_of_an_older_task_does_not_deadlock() -> Result<()> {
     const COMPLETE: &str = "select devart.complete_task($1, $2)";
     const COMPLETE_MANY: &str = "select devart.complete_tasks(array[$1::uuid], array[$2::uuid])";
     const CANCEL: &str = "select devart.cancel_task($1) where $2 is distinct from $1";

@@ -8,7 +8,7 @@ use crate::support::queue::{claim, complete, create, create_many};
 use crate::support::{Database, sqlstate};
 
 #[tokio::test]
-async fn row_triggers_of_others_see_every_event() -> Result<()> {
+async fn user_row_triggers_see_every_event() -> Result<()> {
     let db = Database::create().await?;
     sqlx::raw_sql(
         "create table public.seen (what text);
@@ -43,7 +43,7 @@ async fn row_triggers_of_others_see_every_event() -> Result<()> {
 }
 
 #[tokio::test]
-async fn constraints_of_others_hold_and_refuse_the_change_with_its_event() -> Result<()> {
+async fn user_constraints_refuse_the_change_with_its_event() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create(&db.owner, json!({"title": "may not be claimed"})).await?;

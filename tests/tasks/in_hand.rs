@@ -42,7 +42,7 @@ async fn take(url: &str, agent: Uuid, batch: i32) -> Result<usize> {
 }
 
 #[tokio::test]
-async fn what_other_sessions_have_handed_out_counts_committed_or_not() -> Result<()> {
+async fn limit_counts_committed_and_uncommitted_claims_of_other_sessions() -> Result<()> {
     let (plain, preloaded) = (Database::create().await?, cluster::durable().await?);
     for url in [plain.url(), preloaded.url("devart")] {
         for begin in ["", "begin", "begin isolation level repeatable read"] {
@@ -63,7 +63,7 @@ async fn what_other_sessions_have_handed_out_counts_committed_or_not() -> Result
 }
 
 #[tokio::test]
-async fn claims_of_the_same_moment_share_the_room_and_one_that_is_ended_leaves_it() -> Result<()> {
+async fn concurrent_claims_share_the_limit_and_a_killed_one_frees_its_part() -> Result<()> {
     let (plain, preloaded) = (Database::create().await?, cluster::durable().await?);
     for url in [plain.url(), preloaded.url("devart")] {
         share_the_room(&url).await?;
@@ -87,7 +87,7 @@ async fn share_the_room(url: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_claim_under_way_takes_nothing_of_the_room_of_another_agent() -> Result<()> {
+async fn claim_in_flight_does_not_use_another_agents_limit() -> Result<()> {
     let db = Database::create().await?;
     let first = agent(&db.url()).await?;
     // Their ids end alike, so they have one place in shared memory.
@@ -156,7 +156,7 @@ async fn the_limit_holds_on_a_server_whose_spare_memory_went_to_locks() -> Resul
 }
 
 #[tokio::test]
-async fn room_that_was_made_and_rolled_back_is_none() -> Result<()> {
+async fn capacity_freed_by_a_rolled_back_transaction_does_not_count() -> Result<()> {
     let preloaded = cluster::durable().await?;
     let url = preloaded.url("devart");
     for (begin, undo) in [

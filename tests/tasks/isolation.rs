@@ -140,7 +140,7 @@ async fn check(db: &Database, told: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn each_change_that_began_before_another_one_ended_is_right_or_40001() -> Result<()> {
+async fn overlapping_changes_are_correct_or_fail_to_serialize() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut owner = db.session().await?;
@@ -162,7 +162,7 @@ async fn each_change_that_began_before_another_one_ended_is_right_or_40001() -> 
 }
 
 #[tokio::test]
-async fn each_change_that_waits_for_another_one_is_right_or_40001() -> Result<()> {
+async fn blocked_changes_are_correct_or_fail_to_serialize() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut owner = db.session().await?;

@@ -21,7 +21,7 @@ async fn create_all(session: &mut PgConnection, tasks: Value) -> sqlx::Result<Ve
 }
 
 #[tokio::test]
-async fn a_key_used_for_anything_else_is_refused() -> Result<()> {
+async fn key_reused_for_a_different_request_is_refused() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session_as(db.person("supervisor").await?).await?;
     let other_service = service(&db.owner, "model", "10").await?;
@@ -103,7 +103,7 @@ async fn a_batch_with_known_keys_gives_for_each_what_create_task_would() -> Resu
 }
 
 #[tokio::test]
-async fn a_batch_leaves_out_nothing_in_silence() -> Result<()> {
+async fn batch_drops_no_item_silently() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session().await?;
     let open = create(&mut session, json!({"title": "open"})).await?;
@@ -252,7 +252,7 @@ async fn child(agent: &Http, parent: Uuid, key: &str, body: Value) -> Result<(u1
 }
 
 #[tokio::test]
-async fn a_child_is_made_once_whoever_attempts_its_parent_and_however_late() -> Result<()> {
+async fn child_is_created_once_across_all_attempts_of_its_parent() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let (first, second) = (db.agent(&[]).await?, db.agent(&[]).await?);
@@ -297,7 +297,7 @@ async fn a_child_is_made_once_whoever_attempts_its_parent_and_however_late() -> 
 }
 
 #[tokio::test]
-async fn a_child_that_people_made_is_no_agents() -> Result<()> {
+async fn users_and_agents_have_separate_child_keys() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let parent = create(&db.owner, json!({"title": "parent"})).await?;

@@ -27,7 +27,7 @@ async fn fill(db: &Database, caller: Caller, prefix: &str, count: i32) -> sqlx::
 }
 
 #[tokio::test]
-async fn no_lane_and_no_task_asks_for_what_no_client_can_read() -> Result<()> {
+async fn lanes_and_tasks_refuse_unreadable_capabilities() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session().await?;
     for odd in ["'{NULL}'", "'{{a,b},{c,d}}'", "'[5:6]={a,b}'"] {
@@ -43,8 +43,8 @@ async fn no_lane_and_no_task_asks_for_what_no_client_can_read() -> Result<()> {
     Ok(())
 }
 
-in_two_sizes!(one_statement_cannot_make_lanes_without_end, Some(25), None);
-async fn one_statement_cannot_make_lanes_without_end(per_caller: Option<i32>) -> Result<()> {
+in_two_sizes!(one_statement_cannot_exceed_the_lane_limit, Some(25), None);
+async fn one_statement_cannot_exceed_the_lane_limit(per_caller: Option<i32>) -> Result<()> {
     let db = Database::create().await?;
     if let Some(limit) = per_caller {
         db.set("max_lanes_per_caller", json!(limit)).await?;
@@ -133,7 +133,7 @@ async fn task_for(db: &Database, capability: &str) -> sqlx::Result<Uuid> {
 }
 
 #[tokio::test]
-async fn a_lane_that_nobody_needed_for_a_day_goes_and_others_stay() -> Result<()> {
+async fn only_lanes_unused_for_a_day_are_deleted() -> Result<()> {
     let db = Database::create().await?;
     let mut deactivated = db.agent(&["retired"]).await?;
     let agent = db.agent(&["served", "busy", "idle"]).await?;
@@ -171,7 +171,7 @@ async fn a_lane_that_nobody_needed_for_a_day_goes_and_others_stay() -> Result<()
 }
 
 #[tokio::test]
-async fn a_task_that_comes_back_after_its_lane_went_is_handed_out_all_the_same() -> Result<()> {
+async fn requeued_task_is_claimable_after_its_lane_was_deleted() -> Result<()> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["rabbitmq.task"])).await?;
     let agent = db.agent(&["a", "b"]).await?;
@@ -210,8 +210,7 @@ async fn a_task_that_comes_back_after_its_lane_went_is_handed_out_all_the_same()
 }
 
 #[tokio::test]
-async fn a_task_whose_lane_went_gets_another_one_though_there_are_as_many_as_may_be() -> Result<()>
-{
+async fn deleted_lane_is_recreated_for_its_task_even_at_the_lane_limit() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&["a", "b"]).await?;
     let id = create(

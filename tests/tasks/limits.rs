@@ -76,7 +76,7 @@ async fn a_task_that_runs_too_long_is_ended_whatever_its_heartbeats_say() -> Res
 }
 
 #[tokio::test]
-async fn an_agent_gets_no_more_tasks_than_it_may_have_in_hand() -> Result<()> {
+async fn agent_cannot_exceed_its_running_task_limit() -> Result<()> {
     let db = Database::create().await?;
     db.set("max_tasks_in_hand", json!(20)).await?;
     let (greedy, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
@@ -97,8 +97,8 @@ async fn an_agent_gets_no_more_tasks_than_it_may_have_in_hand() -> Result<()> {
     Ok(())
 }
 
-in_two_sizes!(one_agent_does_not_take_all, Some(100), None);
-async fn one_agent_does_not_take_all(limit: Option<i32>) -> Result<()> {
+in_two_sizes!(one_agent_cannot_claim_all_tasks, Some(100), None);
+async fn one_agent_cannot_claim_all_tasks(limit: Option<i32>) -> Result<()> {
     let db = Database::create().await?;
     if let Some(limit) = limit {
         db.set("max_tasks_in_hand", json!(limit)).await?;

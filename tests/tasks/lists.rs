@@ -123,7 +123,7 @@ async fn pages(session: &mut PgConnection, arguments: &str) -> Result<Vec<Uuid>>
 }
 
 #[tokio::test]
-async fn each_filter_finds_what_it_asks_for_newest_first_whoever_asks() -> Result<()> {
+async fn each_filter_returns_its_matches_newest_first_for_every_caller() -> Result<()> {
     let db = Database::create().await?;
     fill(&db).await?;
     let callers = [
@@ -194,7 +194,7 @@ async fn index_all(db: &Database) {
 }
 
 #[tokio::test]
-async fn beside_many_finished_tasks_a_list_looks_at_few() -> Result<()> {
+async fn list_reads_few_rows_beside_many_finished_tasks() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?.id;
     let mut owner = db.session().await?;
@@ -272,7 +272,7 @@ async fn beside_many_finished_tasks_a_list_looks_at_few() -> Result<()> {
 /// A word is looked for where there is less to look at: among the titles that have it, or among the
 /// tasks that fulfil the filter.
 #[tokio::test]
-async fn a_word_that_no_task_of_a_filter_has_is_missed_fast_however_common_it_is() -> Result<()> {
+async fn search_for_a_common_word_outside_the_filter_is_fast() -> Result<()> {
     let db = Database::create().await?;
     let mut owner = db.session().await?;
     run_sql(
@@ -349,7 +349,7 @@ async fn a_title_is_found_at_once_and_after_each_change() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_longest_title_is_found_by_all_of_it_and_nothing_by_more() -> Result<()> {
+async fn longest_title_matches_in_full_and_a_longer_query_matches_nothing() -> Result<()> {
     let db = Database::create().await?;
     create(&db.owner, json!({"title": "ü".repeat(500)})).await?;
     let mut viewer = db.session_as(db.person("viewer").await?).await?;

@@ -96,7 +96,7 @@ async fn grafanas_reader_cannot_fill_the_table_of_locks_from_any_database() -> R
 }
 
 #[tokio::test]
-async fn an_advisory_lock_of_sql_decides_nothing() {
+async fn sql_advisory_lock_does_not_affect_maintenance() {
     let mut users = Vec::new();
     let directories = ["sql/idempotent", "sql/incremental", "pg_devart/src"];
     for directory in directories {
@@ -114,7 +114,7 @@ async fn an_advisory_lock_of_sql_decides_nothing() {
 }
 
 #[tokio::test]
-async fn work_that_stands_still_is_seen_by_readiness_and_by_a_metric() -> Result<()> {
+async fn stalled_maintenance_shows_in_readiness_and_a_metric() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let mut owner = db.session().await?;
@@ -189,7 +189,7 @@ async fn one_step_that_fails_holds_up_no_other() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_one_step_did_is_there_while_another_waits() -> Result<()> {
+async fn maintenance_step_commits_while_another_waits() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     expire(&db.owner, hold_of(&reserve(&db.owner, id, "1").await?)).await?;
@@ -212,7 +212,7 @@ async fn what_one_step_did_is_there_while_another_waits() -> Result<()> {
 }
 
 #[tokio::test]
-async fn periodic_work_and_a_heartbeat_do_not_wait_for_each_other() -> Result<()> {
+async fn maintenance_and_heartbeat_do_not_deadlock() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = create(&db.owner, json!({"title": "t"})).await?;
@@ -257,7 +257,7 @@ async fn periodic_work_and_a_heartbeat_do_not_wait_for_each_other() -> Result<()
 }
 
 #[tokio::test]
-async fn a_blocked_task_that_waits_for_nothing_goes_after_a_minute() -> Result<()> {
+async fn blocked_task_without_open_dependencies_is_unblocked_after_a_minute() -> Result<()> {
     let db = Database::create().await?;
     let insert = "insert into devart.tasks (title, status) values ('t', 'BLOCKED') returning id";
     let id = sqlx::query_scalar(insert).fetch_one(&db.owner).await?;
@@ -289,7 +289,7 @@ const DUE: &str = "
     update devart.approvals set expires_at = now();";
 
 #[tokio::test]
-async fn one_bad_row_is_put_off_with_its_reason_and_holds_up_no_other() -> Result<()> {
+async fn bad_row_is_deferred_with_its_reason_and_blocks_no_other() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for title in ["bad", "good"] {
@@ -355,7 +355,7 @@ async fn one_bad_row_is_put_off_with_its_reason_and_holds_up_no_other() -> Resul
 }
 
 #[tokio::test]
-async fn a_bad_hold_and_a_bad_agent_are_put_off_for_themselves() -> Result<()> {
+async fn bad_hold_and_bad_agent_are_deferred_individually() -> Result<()> {
     let db = Database::create().await?;
     let id = service_with(&db.owner, json!({"name": "model"})).await?;
     let holds = [
@@ -390,7 +390,7 @@ async fn a_bad_hold_and_a_bad_agent_are_put_off_for_themselves() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_bad_hold_that_is_kept_or_ended_is_put_off_for_itself() -> Result<()> {
+async fn bad_hold_being_renewed_or_ended_is_deferred_individually() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "100").await?;
     let (worker, gone) = (db.agent(&[]).await?, db.agent(&[]).await?);
@@ -437,7 +437,7 @@ async fn a_bad_hold_that_is_kept_or_ended_is_put_off_for_itself() -> Result<()> 
 }
 
 #[tokio::test]
-async fn a_task_whose_time_never_comes_has_failed_and_says_why() -> Result<()> {
+async fn task_that_is_never_due_fails_with_a_reason() -> Result<()> {
     let db = Database::create().await?;
     let later = json!({"title": "t", "run_at": "2999-01-01T00:00:00Z"});
     let (endless, later) = (
@@ -471,7 +471,7 @@ async fn a_task_whose_time_never_comes_has_failed_and_says_why() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whether_the_disk_has_room_is_told_beside_a_dump() -> Result<()> {
+async fn disk_space_check_works_during_a_dump() -> Result<()> {
     let db = Database::create().await?;
     let mut dump = db.session().await?;
     let mut dumping = dump.begin().await?;

@@ -52,7 +52,7 @@ async fn acts(session: &mut PgConnection, task: Uuid) -> sqlx::Result<Vec<String
 }
 
 #[tokio::test]
-async fn a_delivery_makes_work_from_outside_and_everybody_is_told() -> Result<()> {
+async fn delivery_creates_a_task_that_is_visibly_untrusted() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     db.set("outbox_topics", json!(["rabbitmq.task"])).await?;
@@ -96,7 +96,7 @@ async fn a_delivery_makes_work_from_outside_and_everybody_is_told() -> Result<()
 }
 
 #[tokio::test]
-async fn whoever_decides_about_it_is_told() -> Result<()> {
+async fn approver_is_told_that_a_task_is_untrusted() -> Result<()> {
     let db = Database::create().await?;
     let strangers = outside(&db, "a/b").await?;
     let asking = json!({"title": "deploy", "parent_task_id": strangers, "needs_approval": true});
@@ -131,7 +131,7 @@ async fn whoever_decides_about_it_is_told() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_descends_from_it_is_from_outside_at_any_depth_whoever_makes_it() -> Result<()> {
+async fn descendants_are_untrusted_at_any_depth_and_for_any_creator() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut worker = db.session_as(agent.caller()).await?;
@@ -175,7 +175,7 @@ async fn both_in_hand(db: &Database) -> Result<(Agent, Uuid, Uuid)> {
 }
 
 #[tokio::test]
-async fn an_agent_with_work_from_outside_in_hand_makes_nothing_of_ones_own() -> Result<()> {
+async fn agent_running_an_untrusted_task_creates_only_untrusted_tasks() -> Result<()> {
     let db = Database::create().await?;
     let (agent, own, lease) = both_in_hand(&db).await?;
     let mut worker = db.session_as(agent.caller()).await?;
@@ -223,7 +223,7 @@ fn fill(sql: &str, own: Uuid, lease: Uuid) -> String {
 }
 
 #[tokio::test]
-async fn what_an_agent_says_beside_work_from_outside_is_as_external() -> Result<()> {
+async fn output_of_an_agent_running_an_untrusted_task_is_untrusted() -> Result<()> {
     let db = Database::create().await?;
     for sql in WRITING {
         let (agent, own, lease) = both_in_hand(&db).await?;
@@ -251,7 +251,7 @@ async fn what_an_agent_says_beside_work_from_outside_is_as_external() -> Result<
 }
 
 #[tokio::test]
-async fn an_agent_forgets_nothing_of_a_task_from_outside_that_it_ended_first() -> Result<()> {
+async fn ended_untrusted_task_still_taints_tasks_claimed_beside_it() -> Result<()> {
     let db = Database::create().await?;
     let cancelled = "select devart.cancel_task('{own}')";
     for (end, by) in [
@@ -330,7 +330,7 @@ async fn strangers_below(db: &Database) -> Result<(Agent, Uuid, Uuid)> {
 }
 
 #[tokio::test]
-async fn what_is_written_after_reading_the_result_of_a_child_is_as_external() -> Result<()> {
+async fn output_after_reading_an_untrusted_childs_result_is_untrusted() -> Result<()> {
     let db = Database::create().await?;
     for by in ["its agent", "a token for it", "the next agent"] {
         let (agent, parent, lease) = strangers_below(&db).await?;
@@ -365,7 +365,7 @@ async fn what_is_written_after_reading_the_result_of_a_child_is_as_external() ->
 }
 
 #[tokio::test]
-async fn the_result_of_a_child_can_get_into_all_that_its_reader_has_in_hand() -> Result<()> {
+async fn untrusted_child_result_taints_all_claimed_tasks_of_its_reader() -> Result<()> {
     let db = Database::create().await?;
     for ends_first in [false, true] {
         let (_, parent, lease) = strangers_below(&db).await?;
@@ -389,7 +389,7 @@ async fn the_result_of_a_child_can_get_into_all_that_its_reader_has_in_hand() ->
 }
 
 #[tokio::test]
-async fn what_was_made_of_a_task_before_is_from_outside_with_it() -> Result<()> {
+async fn taint_spreads_to_existing_descendants_and_dependents() -> Result<()> {
     let db = Database::create().await?;
     let parent = create(&db.owner, json!({"title": "parent"})).await?;
     let mut session = db.session().await?;
@@ -424,7 +424,7 @@ async fn until_it_waits<T>(db: &Database, it: &JoinHandle<T>) {
 }
 
 #[tokio::test]
-async fn what_is_made_at_the_same_moment_is_not_overlooked() -> Result<()> {
+async fn taint_reaches_concurrently_created_tasks() -> Result<()> {
     let db = Database::create().await?;
     let strangers = outside(&db, "a/b").await?;
     let above = async || -> Result<(Uuid, Uuid)> {
@@ -470,7 +470,7 @@ async fn what_is_made_at_the_same_moment_is_not_overlooked() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_comes_from_two_repositories_is_of_none() -> Result<()> {
+async fn task_tainted_by_two_repositories_has_no_repository() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (one, other) = (outside(&db, "a/b").await?, outside(&db, "c/d").await?);
@@ -487,7 +487,7 @@ async fn what_comes_from_two_repositories_is_of_none() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_waits_for_it_reads_its_result_and_is_from_outside() -> Result<()> {
+async fn dependent_of_an_untrusted_task_is_untrusted() -> Result<()> {
     let db = Database::create().await?;
     let first = create(&db.owner, json!({"title": "first"})).await?;
     let second = create(&db.owner, json!({"title": "second", "depends_on": [first]})).await?;
@@ -515,7 +515,7 @@ async fn what_waits_for_it_reads_its_result_and_is_from_outside() -> Result<()> 
 }
 
 #[tokio::test]
-async fn only_people_trust_it_by_the_function_and_it_is_audited() -> Result<()> {
+async fn only_users_can_mark_a_task_trusted_and_it_is_audited() -> Result<()> {
     let db = Database::create().await?;
     let id = outside(&db, "a/b").await?;
     let update = format!("update devart.tasks set trust = 'internal' where id = '{id}'");
@@ -580,8 +580,7 @@ async fn only_people_trust_it_by_the_function_and_it_is_audited() -> Result<()> 
 }
 
 #[tokio::test]
-async fn what_it_does_outside_for_good_takes_an_approval_or_the_rule_of_its_repository()
--> Result<()> {
+async fn once_effects_and_egress_need_approval_or_a_repository_rule() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut worker = db.session_as(agent.caller()).await?;
@@ -621,7 +620,7 @@ async fn what_it_does_outside_for_good_takes_an_approval_or_the_rule_of_its_repo
 }
 
 #[tokio::test]
-async fn the_rule_of_a_repository_names_it_and_what_it_may() -> Result<()> {
+async fn malformed_repository_rule_is_refused() -> Result<()> {
     let db = Database::create().await?;
     for rule in [
         json!("a/b:publish"),

@@ -25,7 +25,7 @@ async fn release(executor: impl PgExecutor<'_>, claim: &Claim) -> sqlx::Result<S
 }
 
 #[tokio::test]
-async fn a_task_may_be_given_back_any_number_of_times() -> Result<()> {
+async fn task_can_be_requeued_any_number_of_times() -> Result<()> {
     let db = Database::create().await?;
     db.set("max_rescues", json!(1)).await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
@@ -52,7 +52,7 @@ async fn a_task_may_be_given_back_any_number_of_times() -> Result<()> {
 }
 
 #[tokio::test]
-async fn only_whoever_has_the_lease_gives_a_task_back() -> Result<()> {
+async fn only_the_lease_holder_can_requeue_a_task() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     create(&db.owner, json!({"title": "t"})).await?;
@@ -81,7 +81,7 @@ async fn only_whoever_has_the_lease_gives_a_task_back() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_was_given_back_holds_no_money_and_gets_it_again() -> Result<()> {
+async fn requeued_task_releases_its_hold_and_reserves_again() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "2").await?;
@@ -126,7 +126,7 @@ async fn over_http_a_repeated_release_is_answered_the_same() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_an_agent_does_not_know_is_offered_again_later_and_later() -> Result<()> {
+async fn declined_task_is_offered_again_with_backoff() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&["draw"]).await?;
@@ -162,8 +162,7 @@ async fn what_an_agent_does_not_know_is_offered_again_later_and_later() -> Resul
 }
 
 #[tokio::test]
-async fn what_an_agent_cannot_do_at_the_moment_is_offered_again_whatever_it_asks_for() -> Result<()>
-{
+async fn temporarily_declined_task_is_rescheduled_despite_required_capabilities() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&["draw"]).await?;
@@ -202,7 +201,7 @@ async fn declined_tasks(db: &Database) -> sqlx::Result<Vec<Uuid>> {
 }
 
 #[tokio::test]
-async fn who_declines_whatever_comes_keeps_it_from_nobody_else() -> Result<()> {
+async fn agent_that_declines_everything_does_not_block_other_agents() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     create_many(&db.owner, 5).await?;
@@ -230,7 +229,7 @@ async fn who_declines_whatever_comes_keeps_it_from_nobody_else() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_has_declined_a_thousand_tasks_is_given_nothing_for_a_while() -> Result<()> {
+async fn agent_is_throttled_after_a_thousand_declines() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     create(&db.owner, json!({"title": "t"})).await?;
@@ -247,7 +246,7 @@ async fn who_has_declined_a_thousand_tasks_is_given_nothing_for_a_while() -> Res
 }
 
 #[tokio::test]
-async fn what_was_meant_for_an_agent_that_does_not_know_it_fails_for_good() -> Result<()> {
+async fn declined_task_with_required_capabilities_fails_permanently() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&["draw"]).await?;
     let new = json!({"title": "t", "required_capabilities": ["draw"]});

@@ -49,7 +49,7 @@ async fn one_of_each(db: &Database) -> Result<Vec<Uuid>> {
 }
 
 #[tokio::test]
-async fn a_claim_sets_aside_what_nobody_could_read_and_hands_out_the_next() -> Result<()> {
+async fn claim_fails_an_unreadable_task_and_returns_the_next() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let old = one_of_each(&db).await?;
@@ -73,7 +73,7 @@ async fn a_claim_sets_aside_what_nobody_could_read_and_hands_out_the_next() -> R
 }
 
 #[tokio::test]
-async fn a_batch_goes_on_without_them_and_an_invitation_is_dropped() -> Result<()> {
+async fn batch_claim_and_start_skip_unreadable_tasks() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let old = one_of_each(&db).await?;
@@ -89,7 +89,7 @@ async fn a_batch_goes_on_without_them_and_an_invitation_is_dropped() -> Result<(
 }
 
 #[tokio::test]
-async fn any_number_of_them_is_worked_off_in_a_few_claims() -> Result<()> {
+async fn many_unreadable_tasks_are_cleared_in_a_few_claims() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let many = "select 'old', 'CRITICAL', repeat('7', 6000)::jsonb from generate_series(1, 250)";
@@ -121,7 +121,7 @@ async fn unlucky(db: &Database, code: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_whose_money_is_an_error_fails_for_itself() -> Result<()> {
+async fn task_with_a_reservation_error_fails_alone() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -151,7 +151,7 @@ async fn a_task_whose_money_is_an_error_fails_for_itself() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_another_attempt_may_overcome_fails_no_task() -> Result<()> {
+async fn transient_error_fails_no_task() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -169,7 +169,7 @@ async fn what_another_attempt_may_overcome_fails_no_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_list_shows_what_nobody_could_read_and_everything_beside_it() -> Result<()> {
+async fn list_shows_unreadable_tasks_beside_the_others() -> Result<()> {
     let db = Database::create().await?;
     let old = one_of_each(&db).await?;
     create(&db.owner, json!({"title": "good", "payload": {"a": 1}})).await?;
@@ -200,7 +200,7 @@ async fn a_list_shows_what_nobody_could_read_and_everything_beside_it() -> Resul
 }
 
 #[tokio::test]
-async fn an_agent_is_served_over_http_beside_them() -> Result<()> {
+async fn http_claim_works_despite_unreadable_tasks() -> Result<()> {
     let db = Database::create().await?;
     one_of_each(&db).await?;
     let good = create(&db.owner, json!({"title": "good", "priority": "LOW"})).await?;
@@ -221,7 +221,7 @@ async fn an_agent_is_served_over_http_beside_them() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_approved_task_that_nobody_could_read_holds_up_no_other_when_it_is_due() -> Result<()> {
+async fn approved_unreadable_task_blocks_no_other_when_due() -> Result<()> {
     let db = Database::create().await?;
     let exponents = OLD[1];
     old_tasks(&db, &format!("values ('old', 'CRITICAL', {exponents})")).await?;

@@ -32,7 +32,7 @@ async fn approve(db: &Database, task_id: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_that_is_made_to_wait_for_people_asks_them() -> Result<()> {
+async fn setting_awaiting_approval_creates_a_request() -> Result<()> {
     let db = Database::create().await?;
     for from in ["TODO", "SCHEDULED", "FAILED", "DONE", "CANCELLED"] {
         let id = create(&db.owner, json!({"title": from})).await?;
@@ -79,7 +79,7 @@ async fn no_task_is_in_progress_without_a_lease_that_ends() -> Result<()> {
 
 /// They run after those of devart that choose a state.
 #[tokio::test]
-async fn no_trigger_of_others_leaves_a_task_that_nothing_moves_on() -> Result<()> {
+async fn user_trigger_cannot_leave_a_task_stuck() -> Result<()> {
     let db = Database::create().await?;
     let id = create(&db.owner, json!({"title": "t"})).await?;
     for (change, rule) in [
@@ -119,7 +119,7 @@ async fn no_trigger_of_others_leaves_a_task_that_nothing_moves_on() -> Result<()
 }
 
 #[tokio::test]
-async fn what_a_task_waits_for_goes_only_with_it() -> Result<()> {
+async fn wait_or_approval_cannot_be_deleted_without_its_task() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     create(&db.owner, json!({"title": "sleeps"})).await?;

@@ -116,7 +116,7 @@ fn refused(code: &str) -> [Value; 4] {
 }
 
 #[tokio::test]
-async fn while_everything_is_stopped_nothing_begins_and_what_was_dispatched_ends() -> Result<()> {
+async fn global_stop_blocks_new_work_and_lets_dispatched_calls_finish() -> Result<()> {
     let mut work = Work::create().await?;
     let waiting = create(&work.db.owner, json!({"title": "waiting"})).await?;
     assert_eq!(work.stops().await?, json!([]));
@@ -147,7 +147,7 @@ async fn while_everything_is_stopped_nothing_begins_and_what_was_dispatched_ends
 }
 
 #[tokio::test]
-async fn a_pause_keeps_its_own_from_beginning_and_nothing_else() -> Result<()> {
+async fn pause_blocks_only_its_own_scope() -> Result<()> {
     let mut work = Work::create().await?;
     let run = run_of(&work.db, work.own.task_id).await?;
     let admitted = [Value::Null, Value::Null, Value::Null, Value::Null];
@@ -179,7 +179,7 @@ async fn a_pause_keeps_its_own_from_beginning_and_nothing_else() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_has_money_of_a_paused_service_set_aside_hears_of_it() -> Result<()> {
+async fn agent_with_a_hold_on_a_paused_service_is_notified() -> Result<()> {
     let mut work = Work::create().await?;
     let told = |task_id: Option<Uuid>| json!([{"scope": "service", "reason": "not now", "task_id": task_id}]);
     pause(&work.db, "service", work.service_id).await?;
@@ -200,7 +200,7 @@ async fn whoever_has_money_of_a_paused_service_set_aside_hears_of_it() -> Result
 }
 
 #[tokio::test]
-async fn what_is_paused_is_passed_over_and_comes_when_it_is_resumed() -> Result<()> {
+async fn paused_tasks_are_skipped_until_resumed() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut session = db.session().await?;
@@ -269,7 +269,7 @@ async fn a_claim_does_not_walk_over_a_long_paused_run_again_and_again() -> Resul
 }
 
 #[tokio::test]
-async fn a_paused_task_that_waits_for_long_lends_its_age_to_nobody() -> Result<()> {
+async fn age_of_a_paused_task_does_not_promote_others() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let titled = async |title: &str, priority: &str| {
@@ -289,7 +289,7 @@ async fn a_paused_task_that_waits_for_long_lends_its_age_to_nobody() -> Result<(
 }
 
 #[tokio::test]
-async fn what_descends_from_a_paused_task_or_run_is_paused_too() -> Result<()> {
+async fn pause_applies_to_descendants_of_a_task_or_run() -> Result<()> {
     let mut work = Work::create().await?;
     let run = run_of(&work.db, work.own.task_id).await?;
     let mut parent = work.own.task_id;
@@ -324,7 +324,7 @@ async fn what_descends_from_a_paused_task_or_run_is_paused_too() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_paused_service_is_not_billed_in_place_of_another() -> Result<()> {
+async fn paused_service_is_not_billed_as_a_fallback() -> Result<()> {
     let db = Database::create().await?;
     let last = service(&db.owner, "last", "10").await?;
     let columns = json!({"name": "second", "budget_usd": 10, "substitute_service_id": last});
@@ -347,7 +347,7 @@ async fn a_paused_service_is_not_billed_in_place_of_another() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_costly_task_waits_for_the_end_of_a_pause_and_not_for_people() -> Result<()> {
+async fn task_with_a_cost_waits_out_a_pause_without_an_approval_request() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let service_id = service(&db.owner, "model", "10").await?;
@@ -419,7 +419,7 @@ async fn money_is_not_admitted_again_under_its_key_while_it_is_stopped() -> Resu
 }
 
 #[tokio::test]
-async fn a_stop_waits_for_no_open_transaction_and_what_that_began_cannot_commit() -> Result<()> {
+async fn stop_does_not_wait_for_open_transactions_and_fails_their_new_work() -> Result<()> {
     let mut work = Work::create().await?;
     let waiting = create(&work.db.owner, json!({"title": "waiting"})).await?;
     for isolation in ["read committed", "repeatable read", "serializable"] {
@@ -443,7 +443,7 @@ async fn a_stop_waits_for_no_open_transaction_and_what_that_began_cannot_commit(
 }
 
 #[tokio::test]
-async fn a_pause_keeps_back_only_commits_of_what_descends_from_it() -> Result<()> {
+async fn pause_fails_only_commits_of_its_descendants() -> Result<()> {
     let mut work = Work::create().await?;
     let parent = create(&work.db.owner, json!({"title": "parent"})).await?;
     let other = create(&work.db.owner, json!({"title": "other"})).await?;
@@ -466,7 +466,7 @@ async fn a_pause_keeps_back_only_commits_of_what_descends_from_it() -> Result<()
 }
 
 #[tokio::test]
-async fn a_transaction_that_sees_the_past_begins_nothing_either() -> Result<()> {
+async fn stop_applies_to_a_transaction_with_an_old_snapshot() -> Result<()> {
     let mut work = Work::create().await?;
     create(&work.db.owner, json!({"title": "waiting"})).await?;
     let begin = "begin isolation level repeatable read; select from devart.tasks limit 1";
@@ -479,7 +479,7 @@ async fn a_transaction_that_sees_the_past_begins_nothing_either() -> Result<()> 
 }
 
 #[tokio::test]
-async fn what_a_savepoint_took_back_does_not_keep_a_commit_back() -> Result<()> {
+async fn work_rolled_back_to_a_savepoint_does_not_fail_the_commit() -> Result<()> {
     let mut work = Work::create().await?;
     create(&work.db.owner, json!({"title": "waiting"})).await?;
     let mut transaction = work.session.begin().await?;
@@ -509,7 +509,7 @@ async fn a_stop_that_is_rolled_back_stops_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_stop_is_audited_and_told_once() -> Result<()> {
+async fn stop_is_audited_and_alerted_once() -> Result<()> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;
     let agent = db.agent(&[]).await?;
@@ -549,7 +549,7 @@ async fn audited(pool: &PgPool) -> Result<Vec<String>> {
 }
 
 #[tokio::test]
-async fn only_what_there_is_is_paused_and_with_a_reason_that_can_be_told() -> Result<()> {
+async fn pause_needs_an_existing_target_and_a_valid_reason() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for (kind, id, state) in [
@@ -603,7 +603,7 @@ async fn stops_change_by_their_functions_only() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_was_spent_is_charged_also_to_what_is_paused() -> Result<()> {
+async fn incurred_cost_is_charged_during_a_pause() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let service_id = service(&db.owner, "model", "100").await?;

@@ -104,7 +104,7 @@ async fn an_agent_of_the_api_gets_nothing_while_it_is_stopped_and_is_told_why() 
 }
 
 #[tokio::test]
-async fn what_is_not_there_cannot_be_paused_over_http() -> Result<()> {
+async fn unknown_target_cannot_be_paused_over_http() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let people = api.client(db.person("supervisor").await?);

@@ -20,7 +20,7 @@ async fn call(world: &World, sql: &'static str, id: Uuid) -> sqlx::Result<()> {
 }
 
 #[tokio::test]
-async fn a_cancelled_run_takes_all_below_it_along_and_a_retry_brings_it_back() -> Result<()> {
+async fn run_cancellation_cancels_descendants_and_retry_restores_them() -> Result<()> {
     let world = World::create().await?;
     let owner = &world.db.owner;
     let run_id = world.run(json!([template("a", json!({}))])).await?;
@@ -53,7 +53,7 @@ async fn a_cancelled_run_takes_all_below_it_along_and_a_retry_brings_it_back() -
 }
 
 #[tokio::test]
-async fn a_failed_run_takes_many_along_in_portions_a_completed_one_none() -> Result<()> {
+async fn failed_run_cancels_descendants_in_batches_and_a_completed_run_does_not() -> Result<()> {
     let world = World::create().await?;
     let many = "select devart.create_tasks((
                     select jsonb_agg(jsonb_build_object('title', 'child', 'parent_task_id', $1::uuid))
@@ -85,7 +85,7 @@ async fn a_failed_run_takes_many_along_in_portions_a_completed_one_none() -> Res
 }
 
 #[tokio::test]
-async fn a_retry_tries_again_what_had_failed_below_it_and_waits_for_it() -> Result<()> {
+async fn run_retry_retries_and_awaits_failed_children() -> Result<()> {
     let world = World::create().await?;
     let owner = &world.db.owner;
     let only_once = json!({"max_retries": 0});
@@ -114,7 +114,7 @@ async fn a_retry_tries_again_what_had_failed_below_it_and_waits_for_it() -> Resu
 }
 
 #[tokio::test]
-async fn a_retry_brings_back_what_depended_on_others_however_many_there_are() -> Result<()> {
+async fn run_retry_restores_any_number_of_dependents() -> Result<()> {
     let world = World::create().await?;
     let run_id = world.run(json!([template("a", json!({}))])).await?;
     let held = world.take().await?;
@@ -144,7 +144,7 @@ async fn a_retry_brings_back_what_depended_on_others_however_many_there_are() ->
 }
 
 #[tokio::test]
-async fn a_retry_brings_back_what_depended_on_tasks_of_the_run_itself() -> Result<()> {
+async fn run_retry_restores_dependents_of_its_own_tasks() -> Result<()> {
     let world = World::create().await?;
     let owner = &world.db.owner;
     let run_id = world
@@ -180,7 +180,7 @@ async fn a_retry_brings_back_what_depended_on_tasks_of_the_run_itself() -> Resul
 }
 
 #[tokio::test]
-async fn who_has_something_locked_that_depends_on_a_child_is_not_waited_for() -> Result<()> {
+async fn locked_dependent_of_a_child_does_not_block() -> Result<()> {
     cancelled_beside_a_locked_dependent(Database::create().await?).await
 }
 

@@ -24,7 +24,7 @@ fn said(output: &Output) -> String {
 }
 
 #[tokio::test]
-async fn a_mistake_is_told_with_file_line_and_template() -> Result<()> {
+async fn error_names_the_file_line_and_template() -> Result<()> {
     let world = World::create().await?;
     let db = &world.db;
     let file = std::env::temp_dir().join(format!("{}.yaml", db.name()));
@@ -78,7 +78,7 @@ async fn a_mistake_is_told_with_file_line_and_template() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_error_of_an_agent_commands_the_terminal() -> Result<()> {
+async fn agent_error_cannot_control_the_terminal() -> Result<()> {
     let world = World::create().await?;
     let run_id = world
         .run(json!([template("a", json!({"max_retries": 0}))]))

@@ -11,7 +11,7 @@ use crate::support::budget::{amount, correct, hold_of, reserve_with, service, se
 use crate::support::queue::create;
 
 #[tokio::test]
-async fn lists_and_single_runs_tell_what_was_charged_after_their_end() -> Result<()> {
+async fn run_list_and_detail_include_late_charges() -> Result<()> {
     let world = World::create().await?;
     let owner = &world.db.owner;
     // The test runs maintenance itself. The API's would lock the run when the test ends it.

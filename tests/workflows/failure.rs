@@ -19,7 +19,7 @@ async fn failing(world: &World, rule: serde_json::Value) -> Result<Uuid> {
 }
 
 #[tokio::test]
-async fn a_template_that_fails_for_good_fails_the_run() -> Result<()> {
+async fn permanently_failed_template_fails_the_run() -> Result<()> {
     let world = World::create().await?;
     let run_id = failing(&world, json!({})).await?;
     world.lose("a").await?;
@@ -38,7 +38,7 @@ async fn a_template_that_fails_for_good_fails_the_run() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_run_goes_on_without_what_may_fail() -> Result<()> {
+async fn run_continues_after_an_optional_template_fails() -> Result<()> {
     let world = World::create().await?;
     let run_id = failing(&world, json!({"when_exhausted": "skip"})).await?;
     world.lose("a").await?;
@@ -53,7 +53,7 @@ async fn a_run_goes_on_without_what_may_fail() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_compensates_runs_only_after_the_failure() -> Result<()> {
+async fn compensation_runs_only_after_the_failure() -> Result<()> {
     let world = World::create().await?;
     let pay = json!({"when_exhausted": "compensate", "compensate_with": "refund"});
     let templates = json!([
@@ -94,7 +94,7 @@ async fn a_cancelled_or_deleted_task_counts_as_failed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_successor_that_cannot_be_made_harms_nobody_who_completes() -> Result<()> {
+async fn failure_to_create_a_successor_does_not_fail_the_completion() -> Result<()> {
     let world = World::create().await?;
     let broken = json!({"depends_on": ["a"], "title_template": "{{ tasks.a.result.name }}"});
     let run_id = world
@@ -113,7 +113,7 @@ async fn a_successor_that_cannot_be_made_harms_nobody_who_completes() -> Result<
 }
 
 #[tokio::test]
-async fn what_compensates_is_not_cancelled_by_another_failure() -> Result<()> {
+async fn compensation_is_not_cancelled_by_another_failure() -> Result<()> {
     let world = World::create().await?;
     let undone_by = |key: &str| json!({"when_exhausted": "compensate", "compensate_with": key});
     let templates = json!([

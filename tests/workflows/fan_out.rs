@@ -111,7 +111,7 @@ async fn anything_but_a_list_fails_with_its_reason_and_is_not_retried() -> Resul
 }
 
 #[tokio::test]
-async fn enough_successes_are_enough() -> Result<()> {
+async fn fan_out_succeeds_at_its_success_threshold() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world
         .workflow(json!([each(json!({"min_success": 2})), summary()]))
@@ -141,7 +141,7 @@ async fn enough_successes_are_enough() -> Result<()> {
 }
 
 #[tokio::test]
-async fn only_so_many_are_to_be_had_at_once() -> Result<()> {
+async fn fan_out_respects_its_parallelism_limit() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world
         .workflow(json!([each(json!({"max_parallel": 2}))]))
@@ -184,7 +184,7 @@ async fn with_b_waiting(world: &World) -> Result<Uuid> {
 }
 
 #[tokio::test]
-async fn a_task_that_has_its_turn_still_waits_for_what_it_depends_on() -> Result<()> {
+async fn task_with_a_slot_still_waits_for_its_dependencies() -> Result<()> {
     let world = World::create().await?;
     let run_id = with_b_waiting(&world).await?;
     assert_eq!(world.finish_all().await?, ["before", "b", "c"]);
@@ -193,7 +193,7 @@ async fn a_task_that_has_its_turn_still_waits_for_what_it_depends_on() -> Result
 }
 
 #[tokio::test]
-async fn another_has_its_turn_when_one_is_cancelled_or_deleted_that_had_it() -> Result<()> {
+async fn cancelled_or_deleted_task_passes_its_slot_on() -> Result<()> {
     let world = World::create().await?;
     for end in [
         "select devart.cancel_task(id) from devart.tasks where title = 'b' and finished_at is null",

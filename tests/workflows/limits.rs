@@ -90,7 +90,7 @@ async fn a_sum_of_many_lists_stays_within_the_work_budget() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_reads_of_a_skipped_template_reads_null() -> Result<()> {
+async fn skipped_template_reads_as_null() -> Result<()> {
     let world = World::create().await?;
     let after = |more: Value| {
         let mut more = more;
@@ -150,7 +150,7 @@ fn winding(references: usize) -> Value {
 }
 
 #[tokio::test]
-async fn no_schema_takes_more_stack_than_there_is() -> Result<()> {
+async fn no_schema_overflows_the_stack() -> Result<()> {
     let world = World::create().await?;
     let apply = async |references| {
         let (schema, templates) = (winding(references), [template("a", json!({}))]);
@@ -165,7 +165,7 @@ async fn no_schema_takes_more_stack_than_there_is() -> Result<()> {
 }
 
 #[tokio::test]
-async fn variables_are_told_by_their_names_and_may_be_left_out() -> Result<()> {
+async fn errors_name_the_variable_and_optional_variables_may_be_omitted() -> Result<()> {
     let world = World::create().await?;
     let apply = async |schema: Value| {
         let title = json!({"title_template": "Look at {{ variables.note }}"});

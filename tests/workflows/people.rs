@@ -51,7 +51,7 @@ async fn a_paused_run_begins_nothing_until_it_is_resumed() -> Result<()> {
 
 /// By their agent, or by their no to it.
 #[tokio::test]
-async fn who_ended_the_task_before_may_approve_the_next() -> Result<()> {
+async fn user_who_ended_the_previous_task_may_approve_the_next() -> Result<()> {
     let world = World::create().await?;
     let mut person = world
         .db
@@ -141,7 +141,7 @@ async fn a_retry_keeps_what_has_succeeded() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_template_that_made_no_sense_is_planned_anew_by_a_retry() -> Result<()> {
+async fn retry_replans_a_template_that_failed_planning() -> Result<()> {
     let world = World::create().await?;
     let reads = json!({"depends_on": ["a"], "title_template": "{{ tasks.a.result.n }}"});
     let run_id = world
@@ -184,7 +184,7 @@ async fn a_fork_reuses_the_results_before_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_fork_goes_without_the_variables_that_people_take_away() -> Result<()> {
+async fn fork_omits_removed_variables() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world.workflow(chain()).await?;
     let run_id = world.trigger(workflow_id, json!({"n": 1, "m": 2})).await?;
@@ -198,7 +198,7 @@ async fn a_fork_goes_without_the_variables_that_people_take_away() -> Result<()>
 }
 
 #[tokio::test]
-async fn what_an_open_fork_reads_is_not_deleted() -> Result<()> {
+async fn tasks_that_an_open_fork_reads_are_not_deleted() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world.workflow(chain()).await?;
     let run_id = world.trigger(workflow_id, json!({"n": 1})).await?;
@@ -228,7 +228,7 @@ async fn what_an_open_fork_reads_is_not_deleted() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_run_reads_is_not_deleted_while_people_fork_or_retry_it() -> Result<()> {
+async fn tasks_that_a_run_reads_are_not_deleted_during_fork_or_retry() -> Result<()> {
     deleted_while_read(Database::create().await?).await
 }
 
@@ -310,7 +310,7 @@ async fn the_same_key_gives_the_same_run() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_starts_a_run_does_not_approve_its_tasks() -> Result<()> {
+async fn user_who_starts_a_run_cannot_approve_its_tasks() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world
         .workflow(json!([
@@ -339,7 +339,7 @@ async fn whoever_starts_a_run_does_not_approve_its_tasks() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_time_that_people_are_asked_does_not_count_for_a_timeout() -> Result<()> {
+async fn approval_wait_does_not_count_toward_the_timeout() -> Result<()> {
     let world = World::create().await?;
     let start = async |name: &str, needs_approval: bool| -> Result<Uuid> {
         let a = template("a", json!({"needs_approval": needs_approval}));
@@ -421,7 +421,7 @@ async fn neither_a_pause_nor_the_time_before_a_retry_counts_for_a_timeout() -> R
 }
 
 #[tokio::test]
-async fn a_retry_keeps_what_people_have_made_of_a_task_that_was_sent_back() -> Result<()> {
+async fn retry_keeps_edits_to_a_task_that_was_sent_back() -> Result<()> {
     let world = World::create().await?;
     let run_id = world
         .run(json!([template("a", json!({"needs_approval": true}))]))
@@ -443,7 +443,7 @@ async fn a_retry_keeps_what_people_have_made_of_a_task_that_was_sent_back() -> R
 }
 
 #[tokio::test]
-async fn asking_again_makes_nothing_in_a_run_that_has_ended() -> Result<()> {
+async fn repeated_trigger_creates_no_task_in_an_ended_run() -> Result<()> {
     let world = World::create().await?;
     let never = json!({"condition": "false", "when_unmet": "fail"});
     let workflow_id = world
@@ -462,7 +462,7 @@ async fn asking_again_makes_nothing_in_a_run_that_has_ended() -> Result<()> {
 }
 
 #[tokio::test]
-async fn maintenance_leaves_runs_alone_that_people_are_just_retrying() -> Result<()> {
+async fn maintenance_skips_runs_being_retried() -> Result<()> {
     maintained_while_retried(Database::create().await?).await
 }
 
@@ -498,7 +498,7 @@ pub async fn maintained_while_retried(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_fork_also_reuses_what_ended_beside_its_template() -> Result<()> {
+async fn fork_reuses_finished_parallel_branches() -> Result<()> {
     let world = World::create().await?;
     let run_id = world
         .run(json!([
@@ -556,8 +556,7 @@ async fn a_run_ends_whatever_it_costs_and_what_is_charged_later_counts() -> Resu
 }
 
 #[tokio::test]
-async fn a_stop_that_outlasts_its_timeout_fails_no_run_whatever_reasons_it_is_given() -> Result<()>
-{
+async fn stop_longer_than_the_run_timeout_fails_no_run_even_if_its_reason_changes() -> Result<()> {
     for (stop, resume) in [
         ("emergency_stop(REASON)", "resume_work()"),
         ("pause('run', id, REASON)", "resume('run', id)"),

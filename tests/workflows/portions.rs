@@ -53,7 +53,7 @@ fn unless_timed_out<T>(outcome: sqlx::Result<T>) -> Option<sqlx::Result<T>> {
 }
 
 #[tokio::test]
-async fn a_statement_leaves_off_after_half_its_timeout_or_seven_seconds() -> Result<()> {
+async fn statement_yields_after_half_its_timeout_or_seven_seconds() -> Result<()> {
     let world = World::create().await?;
     let allowed = "select (devart_private.leaves_off_at() - statement_timestamp())::text";
     for (timeout, expected) in [("10s", "00:00:05"), ("1h", "00:00:07"), ("0", "00:00:07")] {
@@ -68,7 +68,7 @@ async fn a_statement_leaves_off_after_half_its_timeout_or_seven_seconds() -> Res
 }
 
 #[tokio::test]
-async fn a_task_ends_in_time_whatever_comes_after_it() -> Result<()> {
+async fn task_completes_in_time_regardless_of_its_successors() -> Result<()> {
     let world = World::create().await?;
     sqlx::raw_sql(SLOW).execute(&world.db.owner).await?;
     let after = |n| slow(&format!("t{n}"), 0.04, json!({"depends_on": ["a"]}));
@@ -92,7 +92,7 @@ async fn a_task_ends_in_time_whatever_comes_after_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_comes_after_a_task_is_made_with_its_end_though_that_takes_seconds() -> Result<()> {
+async fn successors_are_created_at_completion_even_if_it_takes_seconds() -> Result<()> {
     let world = World::create().await?;
     leave_off_after(&world, "1 hour").await?;
     sqlx::raw_sql(SLOW).execute(&world.db.owner).await?;
@@ -107,7 +107,7 @@ async fn what_comes_after_a_task_is_made_with_its_end_though_that_takes_seconds(
 }
 
 #[tokio::test]
-async fn a_template_that_takes_too_long_by_itself_fails_by_itself() -> Result<()> {
+async fn template_that_keeps_exceeding_the_time_limit_fails_its_run() -> Result<()> {
     let world = World::create().await?;
     sqlx::raw_sql(SLOW).execute(&world.db.owner).await?;
     let run_id = world
@@ -136,7 +136,7 @@ async fn a_template_that_takes_too_long_by_itself_fails_by_itself() -> Result<()
 }
 
 #[tokio::test]
-async fn a_large_run_ends_at_once_and_its_tasks_in_portions() -> Result<()> {
+async fn large_run_ends_at_once_and_its_tasks_in_batches() -> Result<()> {
     let world = World::create().await?;
     leave_off_after(&world, "1 hour").await?;
     let each = json!({"for_each": "variables.items", "max_items": 10_000});
@@ -164,7 +164,7 @@ async fn a_large_run_ends_at_once_and_its_tasks_in_portions() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_large_run_is_retried_in_portions() -> Result<()> {
+async fn large_run_is_retried_in_batches() -> Result<()> {
     let world = World::create().await?;
     leave_off_after(&world, "1 hour").await?;
     sqlx::raw_sql(
@@ -238,7 +238,7 @@ async fn a_schedule_that_catches_up_holds_up_nobody() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_left_of_many_ended_runs_is_cancelled_beside_who_writes_for_long() -> Result<()> {
+async fn tasks_of_ended_runs_are_cancelled_despite_a_long_transaction() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world.workflow(json!([template("a", json!({}))])).await?;
     let mut writer = world.db.session().await?;

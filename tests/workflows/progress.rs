@@ -133,7 +133,7 @@ async fn a_run_and_what_descends_from_it_share_their_costs() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_reads_results_from_outside_is_from_outside() -> Result<()> {
+async fn task_that_reads_untrusted_results_is_untrusted() -> Result<()> {
     let world = World::create().await?;
     let reads = json!({"depends_on": ["a"], "title_template": "{{ tasks.a.result }}"});
     let run_id = world

@@ -88,7 +88,7 @@ pub async fn many_siblings(db: Database, siblings: usize) -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_two_last_ones_at_once_one_makes_the_successor() -> Result<()> {
+async fn two_concurrent_last_completions_create_one_successor() -> Result<()> {
     for siblings in [0, 2, 65] {
         last_two(Database::create().await?, siblings).await?;
     }
@@ -126,12 +126,12 @@ pub async fn last_two(db: Database, siblings: usize) -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_ends_tasks_waits_for_nobody_who_has_their_run_locked() -> Result<()> {
+async fn ending_tasks_does_not_wait_for_the_run_lock() -> Result<()> {
     ended_beside_a_locked_run(Database::create().await?).await
 }
 
 #[tokio::test]
-async fn who_loses_the_last_task_waits_for_nobody_who_has_its_run_locked() -> Result<()> {
+async fn losing_the_last_task_does_not_wait_for_the_run_lock() -> Result<()> {
     lost_beside_a_locked_run(Database::create().await?).await
 }
 
@@ -191,7 +191,7 @@ pub async fn ended_beside_a_locked_run(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_made_while_its_run_is_cancelled_is_cancelled_after_it() -> Result<()> {
+async fn task_created_during_run_cancellation_is_cancelled_afterwards() -> Result<()> {
     cancelled_while_going_on(Database::create().await?).await
 }
 
@@ -263,8 +263,7 @@ async fn change_beside<T: Send + 'static>(
 }
 
 #[tokio::test]
-async fn who_ends_a_task_and_who_changes_the_next_in_turn_do_not_wait_for_each_other() -> Result<()>
-{
+async fn ending_a_task_and_changing_the_next_in_line_do_not_deadlock() -> Result<()> {
     next_in_turn_is_changed(Database::create().await?).await
 }
 
@@ -298,8 +297,7 @@ pub async fn next_in_turn_is_changed(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_retries_a_run_and_who_deletes_what_it_plans_anew_do_not_wait_for_each_other()
--> Result<()> {
+async fn run_retry_and_deleting_a_replanned_task_do_not_deadlock() -> Result<()> {
     retried_while_deleted(Database::create().await?).await
 }
 
@@ -323,7 +321,7 @@ pub async fn retried_while_deleted(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_cancels_a_run_waits_for_nobody_who_ends_a_task_of_it() -> Result<()> {
+async fn run_cancellation_does_not_wait_for_a_task_being_ended() -> Result<()> {
     cancelled_while_a_task_ends(Database::create().await?).await
 }
 
@@ -388,7 +386,7 @@ async fn behind<A: Send + 'static, B: Send + 'static>(
 }
 
 #[tokio::test]
-async fn who_cancels_many_and_who_ends_one_of_them_do_not_wait_for_each_other() -> Result<()> {
+async fn bulk_cancellation_and_ending_one_task_do_not_deadlock() -> Result<()> {
     many_cancelled_while_one_ends(Database::create().await?).await
 }
 
@@ -419,8 +417,7 @@ pub async fn many_cancelled_while_one_ends(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_nobody_approved_in_time_and_a_batch_of_the_same_runs_do_not_wait_for_each_other()
--> Result<()> {
+async fn approval_expiry_and_a_batch_in_the_same_runs_do_not_deadlock() -> Result<()> {
     expired_beside_a_batch(Database::create().await?).await
 }
 
@@ -470,7 +467,7 @@ pub async fn expired_beside_a_batch(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_fails_a_run_and_who_begins_to_compensate_do_not_wait_for_each_other() -> Result<()> {
+async fn run_failure_and_starting_compensation_do_not_deadlock() -> Result<()> {
     failed_while_compensating(Database::create().await?).await
 }
 
@@ -531,7 +528,7 @@ pub async fn failed_while_compensating(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_deletes_tasks_of_runs_and_who_forks_one_do_not_wait_for_each_other() -> Result<()> {
+async fn task_deletion_and_run_fork_do_not_deadlock() -> Result<()> {
     forked_while_deleted(Database::create().await?).await
 }
 
@@ -618,7 +615,7 @@ async fn cancel_and_retry(world: &World) -> Result<()> {
 }
 
 #[tokio::test]
-async fn runs_that_people_cancel_and_retry_while_many_work_still_end() -> Result<()> {
+async fn runs_cancelled_and_retried_under_load_still_end() -> Result<()> {
     many_work_beside_people(Database::create().await?).await
 }
 

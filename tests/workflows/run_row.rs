@@ -67,7 +67,7 @@ async fn no_completion_locks_its_run_however_that_ends() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_run_that_is_through_in_time_does_not_time_out_before_its_end_is_written() -> Result<()> {
+async fn run_finished_in_time_does_not_time_out_before_its_end_is_written() -> Result<()> {
     let world = World::create().await?;
     let templates = [template("only", json!({}))];
     let definition = json!({"name": "w", "timeout_seconds": 60, "templates": templates});
@@ -87,7 +87,7 @@ async fn a_run_that_is_through_in_time_does_not_time_out_before_its_end_is_writt
 }
 
 #[tokio::test]
-async fn one_round_of_periodic_work_completes_the_runs_of_a_busy_second() -> Result<()> {
+async fn one_maintenance_round_completes_the_runs_of_a_busy_second() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world.workflow(json!([template("only", json!({}))])).await?;
     // One statement each: after seven seconds, a statement leaves new tasks to maintain().
@@ -121,7 +121,7 @@ async fn a_run_whose_end_is_due_cannot_be_cancelled() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_compensates_is_made_with_the_completion_and_outlasts_another_failure() -> Result<()> {
+async fn compensation_is_created_at_completion_and_survives_another_failure() -> Result<()> {
     let world = World::create().await?;
     let mut templates = after_first(json!({
         "title_template": "{{ tasks.first.result.name }}", "when_exhausted": "compensate",
@@ -155,7 +155,7 @@ fn undone() -> Value {
 }
 
 #[tokio::test]
-async fn nothing_more_is_made_of_a_run_whose_failure_is_due_but_what_compensates() -> Result<()> {
+async fn run_about_to_fail_creates_only_compensations() -> Result<()> {
     let world = World::create().await?;
     let run_id = world
         .run(json!([
@@ -177,8 +177,7 @@ async fn nothing_more_is_made_of_a_run_whose_failure_is_due_but_what_compensates
 }
 
 #[tokio::test]
-async fn who_fails_a_run_neither_waits_for_who_begins_to_compensate_nor_misses_that() -> Result<()>
-{
+async fn run_failure_neither_waits_for_nor_misses_a_starting_compensation() -> Result<()> {
     let world = World::create().await?;
     let run_id = world
         .run(json!([

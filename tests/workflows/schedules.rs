@@ -38,7 +38,7 @@ async fn starts(
 }
 
 #[tokio::test]
-async fn an_hour_that_is_left_out_starts_once_at_its_end_and_a_repeated_one_once() -> Result<()> {
+async fn skipped_and_repeated_dst_hours_each_start_once() -> Result<()> {
     let world = World::create().await?;
     for (cron, zone, after, expected) in [
         // 02:00 to 03:00 is left out.
@@ -186,7 +186,7 @@ async fn outcomes(world: &World) -> Result<Vec<String>> {
 }
 
 #[tokio::test]
-async fn several_maintainers_start_nothing_twice() -> Result<()> {
+async fn concurrent_schedulers_start_nothing_twice() -> Result<()> {
     two_maintainers(Database::create().await?).await
 }
 
@@ -211,7 +211,7 @@ pub async fn two_maintainers(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_version_that_somebody_has_locked_is_started_later_and_holds_up_nobody() -> Result<()> {
+async fn locked_version_starts_later_and_blocks_no_other() -> Result<()> {
     started_while_locked(Database::create().await?).await
 }
 
@@ -372,7 +372,7 @@ async fn after_a_day_of_downtime_only_the_last_hour_is_made_up_for() -> Result<(
 }
 
 #[tokio::test]
-async fn of_very_many_starts_that_were_left_out_each_is_a_row_with_its_reason() -> Result<()> {
+async fn each_of_many_skipped_starts_is_recorded_with_its_reason() -> Result<()> {
     let world = World::create().await?;
     schedule(&world, "* * * * *", json!({"catch_up_seconds": 0})).await?;
     look_back(&world, "2 days").await?;
@@ -396,7 +396,7 @@ async fn of_very_many_starts_that_were_left_out_each_is_a_row_with_its_reason() 
 }
 
 #[tokio::test]
-async fn a_start_is_left_out_while_the_run_before_is_open() -> Result<()> {
+async fn start_is_skipped_while_the_previous_run_is_open() -> Result<()> {
     let world = World::create().await?;
     schedule(&world, "* * * * *", json!({})).await?;
     for overlap in ["skip", "cancel_previous"] {
@@ -425,7 +425,7 @@ async fn a_start_is_left_out_while_the_run_before_is_open() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_run_whose_last_task_is_done_keeps_no_start_from_being_made() -> Result<()> {
+async fn run_whose_last_task_is_done_does_not_block_the_next_start() -> Result<()> {
     let world = World::create().await?;
     schedule(&world, "* * * * *", json!({})).await?;
     for _ in 0..2 {
@@ -529,7 +529,7 @@ async fn a_schedule_pauses_when_its_runs_have_failed_and_not_only_at_its_next_st
 }
 
 #[tokio::test]
-async fn a_zone_that_is_called_like_an_abbreviation_has_its_summer_time() -> Result<()> {
+async fn zone_named_like_an_abbreviation_observes_dst() -> Result<()> {
     let world = World::create().await?;
     let noon = starts(&world, "0 12 1 7 *", "CET", "2026-01-01T00:00:00Z", 1).await?;
     assert_eq!(noon, ["2026-07-01T10:00:00Z"]);
@@ -542,7 +542,7 @@ async fn a_zone_that_is_called_like_an_abbreviation_has_its_summer_time() -> Res
 }
 
 #[tokio::test]
-async fn what_could_never_start_is_refused() -> Result<()> {
+async fn schedule_that_can_never_start_is_refused() -> Result<()> {
     let world = World::create().await?;
     schedule(&world, "@daily", json!({})).await?;
     for (changes, told) in [
@@ -615,7 +615,7 @@ async fn a_schedule_that_can_start_nothing_any_more_pauses_itself() -> Result<()
 }
 
 #[tokio::test]
-async fn a_name_is_a_line_that_people_can_read() -> Result<()> {
+async fn name_must_be_one_printable_line() -> Result<()> {
     let world = World::create().await?;
     schedule(&world, "@daily", json!({})).await?;
     for name in ["", " \t", "a\nb", "a\u{1b}[2J"] {
@@ -629,7 +629,7 @@ async fn a_name_is_a_line_that_people_can_read() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_start_that_waits_while_its_schedule_is_changed_is_made_or_noted() -> Result<()> {
+async fn start_pending_during_a_schedule_change_is_made_or_recorded() -> Result<()> {
     let other_times = "its schedule changed before the run was created";
     for (change, outcome) in [
         (json!({"jitter_seconds": 0}), "run"),

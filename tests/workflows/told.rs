@@ -14,7 +14,7 @@ async fn alerts(world: &World) -> Result<Vec<Value>> {
 }
 
 #[tokio::test]
-async fn people_are_told_of_a_failed_run_but_not_of_each_one_like_it() -> Result<()> {
+async fn failed_run_alerts_without_repeating_for_similar_failures() -> Result<()> {
     let world = World::create().await?;
     world
         .db
@@ -38,7 +38,7 @@ async fn people_are_told_of_a_failed_run_but_not_of_each_one_like_it() -> Result
 }
 
 #[tokio::test]
-async fn the_inbox_has_all_that_failed_or_stands_still() -> Result<()> {
+async fn inbox_lists_failed_and_stalled_work() -> Result<()> {
     let world = World::create().await?;
     let owner = &world.db.owner;
     let failed = create(owner, json!({"title": "alone", "max_retries": 0})).await?;
@@ -89,7 +89,7 @@ async fn the_inbox_has_all_that_failed_or_stands_still() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_whose_turn_has_not_come_says_so_and_is_not_stuck() -> Result<()> {
+async fn task_waiting_for_a_slot_says_so_and_is_not_stuck() -> Result<()> {
     let world = World::create().await?;
     let owner = &world.db.owner;
     let each = json!({"for_each": "[1, 2, 3]", "max_parallel": 1});

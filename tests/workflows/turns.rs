@@ -32,7 +32,7 @@ const TIME_HAS_COME: &str =
 const WAIT: &str = "select devart.await_event($1, $2, 'go', key => $1::text)";
 
 #[tokio::test]
-async fn who_leaves_a_task_lets_the_next_go_and_the_task_gets_in_line_again() -> Result<()> {
+async fn waiting_task_frees_its_slot_and_queues_again() -> Result<()> {
     let world = World::create().await?;
     for (leave, come_back) in [
         (WAIT, "select devart.emit_event('go', key => $1::text), $2"),
@@ -71,7 +71,7 @@ async fn who_leaves_a_task_lets_the_next_go_and_the_task_gets_in_line_again() ->
 }
 
 #[tokio::test]
-async fn who_is_not_approved_yet_holds_nobody_up() -> Result<()> {
+async fn unapproved_task_does_not_block_others() -> Result<()> {
     let world = World::create().await?;
     let run_id = one_at_a_time(&world, json!({"needs_approval": true})).await?;
     for title in ["c", "a", "b"] {
@@ -91,7 +91,7 @@ async fn who_is_not_approved_yet_holds_nobody_up() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_is_retried_gets_in_line_again() -> Result<()> {
+async fn retried_task_queues_again() -> Result<()> {
     let world = World::create().await?;
     let run_id = one_at_a_time(&world, json!({"min_success": 1})).await?;
     world.lose("a").await?;
@@ -110,7 +110,7 @@ async fn who_is_retried_gets_in_line_again() -> Result<()> {
 
 /// The turn that it waits for is no task that was deleted before it was done.
 #[tokio::test]
-async fn who_waits_for_a_turn_is_not_cancelled_with_what_was_done_before() -> Result<()> {
+async fn task_waiting_for_a_slot_survives_deletion_of_a_done_dependency() -> Result<()> {
     let world = World::create().await?;
     let before = create(&world.db.owner, json!({"title": "before"})).await?;
     world.finish("before", json!(null)).await?;
@@ -131,7 +131,7 @@ async fn who_waits_for_a_turn_is_not_cancelled_with_what_was_done_before() -> Re
 }
 
 #[tokio::test]
-async fn who_leaves_a_task_waits_for_nobody_and_the_next_goes_a_little_later() -> Result<()> {
+async fn starting_a_wait_never_blocks_and_the_slot_passes_on_later() -> Result<()> {
     left_while_another_ends(Database::create().await?).await
 }
 

@@ -12,7 +12,7 @@ fn definition(templates: Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_mistake_is_refused_by_its_place() -> Result<()> {
+async fn invalid_definition_is_refused_with_its_path() -> Result<()> {
     let world = World::create().await?;
     for (templates, told) in [
         (json!([]), "templates must contain 1 to 2000 task templates"),
@@ -85,7 +85,7 @@ async fn a_version_that_has_run_stays_as_it_is() -> Result<()> {
 
 /// Its runs go on by its templates.
 #[tokio::test]
-async fn nobody_changes_a_version_that_has_run_by_hand() -> Result<()> {
+async fn version_that_has_run_refuses_direct_updates() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world.workflow(json!([template("a", json!({}))])).await?;
     let change = async |sql: &str| {
@@ -110,7 +110,7 @@ async fn nobody_changes_a_version_that_has_run_by_hand() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_changes_a_version_waits_for_whoever_is_starting_a_run_of_it() -> Result<()> {
+async fn version_change_waits_for_a_starting_run() -> Result<()> {
     changed_while_started(Database::create().await?).await
 }
 
@@ -140,8 +140,7 @@ pub async fn changed_while_started(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_sees_the_past_changes_no_version_that_has_run_and_starts_none_that_was_changed()
--> Result<()> {
+async fn old_snapshot_cannot_change_a_used_version_or_start_a_changed_one() -> Result<()> {
     changed_beside_the_first_run(Database::create().await?).await
 }
 

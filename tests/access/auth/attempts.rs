@@ -37,7 +37,7 @@ async fn guess(api: &Api, email: &str) -> Result<usize> {
 }
 
 #[tokio::test]
-async fn strangers_who_guess_do_not_keep_the_owner_out() -> Result<()> {
+async fn password_guessing_does_not_lock_out_the_owner() -> Result<()> {
     let db = Database::create().await?;
     let api = api(&db).await?;
     account(&db, EMAIL, "admin").await?;
@@ -51,7 +51,7 @@ async fn strangers_who_guess_do_not_keep_the_owner_out() -> Result<()> {
 }
 
 #[tokio::test]
-async fn right_passwords_are_not_counted_and_wrong_ones_from_one_address_are_few() -> Result<()> {
+async fn only_failed_logins_count_toward_the_address_limit() -> Result<()> {
     let db = Database::create().await?;
     let api = api(&db).await?;
     account(&db, EMAIL, "admin").await?;
@@ -88,7 +88,7 @@ async fn one_account_has_one_count_however_its_address_is_written() -> Result<()
 }
 
 #[tokio::test]
-async fn mails_are_few_and_the_answers_tell_nothing() -> Result<()> {
+async fn emails_are_rate_limited_and_responses_reveal_nothing() -> Result<()> {
     let db = Database::create().await?;
     let api = api(&db).await?;
     account(&db, EMAIL, "admin").await?;
@@ -109,7 +109,7 @@ async fn mails_are_few_and_the_answers_tell_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_account_has_few_mails_sent_to_another_address_from_wherever_it_asks() -> Result<()> {
+async fn email_change_is_rate_limited_per_account() -> Result<()> {
     let db = Database::create().await?;
     let api = api(&db).await?;
     account(&db, EMAIL, "viewer").await?;

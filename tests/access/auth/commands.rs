@@ -94,7 +94,7 @@ async fn operators_manage_accounts_without_the_api() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_account_is_not_invited_and_nobody_without_one_gets_a_password() -> Result<()> {
+async fn commands_refuse_a_duplicate_invite_an_unknown_account_and_an_unknown_role() -> Result<()> {
     let db = Database::create().await?;
     must(&db, &["add", "ada@example.org", "--role", "viewer"])?;
     for arguments in [

@@ -117,7 +117,7 @@ async fn left_with_another_password(by_operator: bool) -> Result<BTreeMap<String
 }
 
 #[tokio::test]
-async fn with_another_password_nothing_else_opens_an_account_as_before() -> Result<()> {
+async fn password_change_revokes_other_credentials() -> Result<()> {
     let (mut by_owner, mut by_operator) = (BTreeMap::new(), BTreeMap::new());
     for (table, after_owner, after_operator) in BELONGINGS {
         by_owner.insert((*table).to_owned(), *after_owner);
@@ -129,7 +129,7 @@ async fn with_another_password_nothing_else_opens_an_account_as_before() -> Resu
 }
 
 #[tokio::test]
-async fn a_code_that_is_exchanged_during_a_reset_opens_nothing_and_disturbs_nobody() -> Result<()> {
+async fn code_exchanged_during_a_reset_grants_no_access() -> Result<()> {
     let db = Database::create().await?;
     let user = account(&db, EMAIL, "viewer").await?;
     let browser = Secret::random();
@@ -182,7 +182,7 @@ async fn during_a_reset<T>(db: &Database, attempt: impl Future<Output = T>) -> R
 }
 
 #[tokio::test]
-async fn a_session_that_a_reset_ends_opens_no_further_door_meanwhile() -> Result<()> {
+async fn session_cannot_create_credentials_during_a_reset() -> Result<()> {
     let db = Database::create().await?;
     let person = account(&db, EMAIL, "supervisor").await?;
     db.account_of(Caller::Person(person), "supervisor", &[])
@@ -200,7 +200,7 @@ async fn a_session_that_a_reset_ends_opens_no_further_door_meanwhile() -> Result
 }
 
 #[tokio::test]
-async fn a_session_that_a_reset_ends_changes_no_account_meanwhile() -> Result<()> {
+async fn session_cannot_change_the_account_during_a_reset() -> Result<()> {
     let db = Database::create().await?;
     let person = account(&db, EMAIL, "viewer").await?;
     for (password, new_email) in [(Some("mine"), None), (None, Some("eve@example.org"))] {

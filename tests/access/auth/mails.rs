@@ -54,7 +54,7 @@ async fn a_mail_server_that_is_busy_gets_the_email_later() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_email_is_lost_with_the_process_that_decided_on_it() -> Result<()> {
+async fn queued_email_survives_its_process() -> Result<()> {
     let server = StandIn::start().await?;
     let (db, api) = start(&server).await?;
     db.set("sign_up_open", json!(true)).await?;
@@ -111,7 +111,7 @@ async fn no_email_is_lost_with_the_process_that_decided_on_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_email_to_nobody_is_buried_and_holds_up_no_other() -> Result<()> {
+async fn undeliverable_email_is_dead_lettered_and_blocks_no_other() -> Result<()> {
     let server = StandIn::start().await?;
     let (db, api) = start(&server).await?;
     server.refuse_address("gone@example.org");
@@ -134,7 +134,7 @@ async fn an_email_to_nobody_is_buried_and_holds_up_no_other() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_same_is_written_whether_there_is_an_account_or_not() -> Result<()> {
+async fn writes_are_the_same_with_or_without_an_account() -> Result<()> {
     let db = Database::create().await?;
     db.set("sign_up_open", json!(true)).await?;
     account(&db, EMAIL, "viewer").await?;
@@ -198,7 +198,7 @@ async fn emails_that_wait_for_the_mail_server_hold_up_no_new_ones() -> Result<()
 }
 
 #[tokio::test]
-async fn an_address_cannot_be_more_than_one() -> Result<()> {
+async fn recipient_must_be_one_bare_address() -> Result<()> {
     let server = StandIn::start().await?;
     let (db, api) = start(&server).await?;
     account(&db, EMAIL, "viewer").await?;

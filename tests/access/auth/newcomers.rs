@@ -27,7 +27,7 @@ async fn role(db: &Database, email: &str) -> Result<Option<String>> {
 }
 
 #[tokio::test]
-async fn only_who_is_invited_or_of_a_listed_domain_has_a_role() -> Result<()> {
+async fn role_requires_an_invitation_or_a_listed_domain() -> Result<()> {
     let db = Database::create().await?;
     db.set("new_user_domains", json!(["example.org"])).await?;
     db.set("new_user_role", json!("supervisor")).await?;
@@ -52,7 +52,7 @@ async fn only_who_is_invited_or_of_a_listed_domain_has_a_role() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_address_counts_once_it_is_confirmed_and_a_role_taken_away_stays_away() -> Result<()> {
+async fn role_needs_a_confirmed_address_and_stays_removed() -> Result<()> {
     let db = Database::create().await?;
     db.set("new_user_domains", json!(["example.org"])).await?;
     let email = "ada@example.org";
@@ -73,7 +73,7 @@ async fn an_address_counts_once_it_is_confirmed_and_a_role_taken_away_stays_away
 }
 
 #[tokio::test]
-async fn nobody_becomes_an_admin_by_a_setting_that_was_written_by_hand() -> Result<()> {
+async fn directly_written_setting_cannot_grant_admin() -> Result<()> {
     let db = Database::create().await?;
     db.set("new_user_domains", json!(["example.org"])).await?;
     for (number, role) in ["admin", "boss"].into_iter().enumerate() {

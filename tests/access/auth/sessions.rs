@@ -15,7 +15,7 @@ use crate::support::{Caller, Database, sqlstate};
 const EMAIL: &str = "ada@example.org";
 
 #[tokio::test]
-async fn after_signing_out_a_token_gets_nothing_not_even_a_kept_answer() -> Result<()> {
+async fn signed_out_token_gets_not_even_a_stored_response() -> Result<()> {
     let db = Database::create().await?;
     account(&db, EMAIL, "admin").await?;
     // The second one has never heard of the session's end.
@@ -53,7 +53,7 @@ async fn after_signing_out_a_token_gets_nothing_not_even_a_kept_answer() -> Resu
 }
 
 #[tokio::test]
-async fn whoever_has_the_token_of_a_session_that_has_ended_ends_no_other_one() -> Result<()> {
+async fn token_of_an_ended_session_cannot_end_another() -> Result<()> {
     let db = Database::create().await?;
     account(&db, EMAIL, "viewer").await?;
     let api = Api::start(&db).await?;
@@ -112,7 +112,7 @@ async fn postgrest_refuses_a_session_that_has_ended_and_lets_those_of_others_pas
 }
 
 #[tokio::test]
-async fn of_many_that_refresh_at_once_by_several_apis_none_is_signed_out() -> Result<()> {
+async fn concurrent_refreshes_across_apis_keep_the_session() -> Result<()> {
     let db = Database::create().await?;
     account(&db, EMAIL, "viewer").await?;
     let apis = [Api::start(&db).await?, Api::start(&db).await?];
@@ -137,7 +137,7 @@ async fn of_many_that_refresh_at_once_by_several_apis_none_is_signed_out() -> Re
 }
 
 #[tokio::test]
-async fn a_thief_who_refreshes_twice_at_once_does_not_go_on_beside_the_owner() -> Result<()> {
+async fn stolen_refresh_token_cannot_fork_the_session() -> Result<()> {
     let db = Database::create().await?;
     account(&db, EMAIL, "viewer").await?;
     let api = Api::start(&db).await?;
@@ -160,7 +160,7 @@ async fn a_thief_who_refreshes_twice_at_once_does_not_go_on_beside_the_owner() -
 }
 
 #[tokio::test]
-async fn whoever_refreshes_while_everybody_is_signed_out_is_out_as_well() -> Result<()> {
+async fn refresh_racing_with_global_sign_out_is_signed_out() -> Result<()> {
     let db = Database::create().await?;
     account(&db, EMAIL, "viewer").await?;
     let apis = [Api::start(&db).await?, Api::start(&db).await?];
@@ -182,7 +182,7 @@ async fn whoever_refreshes_while_everybody_is_signed_out_is_out_as_well() -> Res
 }
 
 #[tokio::test]
-async fn an_old_password_does_not_get_in_by_having_been_quick() -> Result<()> {
+async fn login_racing_with_a_password_change_is_refused() -> Result<()> {
     let db = Database::create().await?;
     let user = account(&db, EMAIL, "viewer").await?;
     let checked: String = sqlx::query_scalar("select encrypted_password from auth.users")
@@ -221,7 +221,7 @@ async fn a_password_is_not_changed_by_an_old_session_alone() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_over_is_forgotten_and_a_session_that_nobody_uses_ends() -> Result<()> {
+async fn expired_records_are_deleted_and_idle_sessions_end() -> Result<()> {
     let db = Database::create().await?;
     account(&db, EMAIL, "viewer").await?;
     let api = Api::start_with(
@@ -251,7 +251,7 @@ async fn what_is_over_is_forgotten_and_a_session_that_nobody_uses_ends() -> Resu
 }
 
 #[tokio::test]
-async fn with_supabase_auth_people_are_told_to_sign_in_there() -> Result<()> {
+async fn with_supabase_auth_users_are_told_to_sign_in_there() -> Result<()> {
     let db = Database::create().await?;
     let settings = [("SUPABASE_URL", "https://example.supabase.co")];
     let api = Api::start_with(&db.authenticator_url(), &settings).await?;

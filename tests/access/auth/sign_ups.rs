@@ -49,7 +49,7 @@ async fn role(db: &Database) -> Result<Option<String>> {
 }
 
 #[tokio::test]
-async fn a_stranger_who_asked_for_an_account_does_not_know_its_password() -> Result<()> {
+async fn sign_up_for_anothers_address_does_not_set_its_password() -> Result<()> {
     let db = Database::create().await?;
     db.set("sign_up_open", json!(true)).await?;
     let api = Api::start(&db).await?;
@@ -84,7 +84,7 @@ async fn an_invitation_is_used_up_by_its_own_links_only() -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_several_links_that_make_an_account_one_does() -> Result<()> {
+async fn only_one_sign_up_link_creates_the_account() -> Result<()> {
     let db = Database::create().await?;
     db.set("sign_up_open", json!(true)).await?;
     let api = Api::start(&db).await?;
@@ -97,7 +97,7 @@ async fn of_several_links_that_make_an_account_one_does() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_email_comes_once_accounts_are_for_everybody_no_more() -> Result<()> {
+async fn closed_sign_up_sends_no_email() -> Result<()> {
     let db = Database::create().await?;
     db.set("sign_up_open", json!(false)).await?;
     sign_up(&db).await?;
@@ -109,7 +109,7 @@ async fn no_email_comes_once_accounts_are_for_everybody_no_more() -> Result<()> 
 }
 
 #[tokio::test]
-async fn a_link_is_not_written_while_another_password_withdraws_it() -> Result<()> {
+async fn email_link_racing_with_a_password_change_is_not_issued() -> Result<()> {
     let db = Database::create().await?;
     let ada = "insert into auth.users (email, email_confirmed_at) values ($1, now()) returning id";
     let ada = sqlx::query_scalar(ada).bind(EMAIL);

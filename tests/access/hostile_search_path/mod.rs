@@ -155,7 +155,7 @@ async fn nothing_on_a_callers_search_path_runs_with_the_owners_rights() -> Resul
 }
 
 #[tokio::test]
-async fn the_attackers_things_are_found_when_the_owners_rights_meet_them() -> Result<()> {
+async fn planted_objects_are_detected_in_a_careless_definer_function() -> Result<()> {
     let world = World::create().await?;
     let mut session = world.session().await?;
     let pinned = "set search_path = pg_catalog, pg_temp";

@@ -773,7 +773,7 @@ fn deed(sql: &str) -> Option<(&str, &str)> {
 }
 
 #[tokio::test]
-async fn whatever_a_role_is_granted_has_a_line_in_which_somebody_of_that_role_may() -> Result<()> {
+async fn every_grant_has_an_allowed_case_in_the_table() -> Result<()> {
     let world = World::create().await?;
     let deeds: Vec<(String, String, Vec<String>)> = sqlx::query_as(include_str!("deeds.sql"))
         .fetch_all(&world.db.owner)
@@ -802,7 +802,7 @@ async fn whatever_a_role_is_granted_has_a_line_in_which_somebody_of_that_role_ma
 }
 
 #[tokio::test]
-async fn a_person_without_a_role_is_nobody() -> Result<()> {
+async fn user_without_a_role_has_no_access() -> Result<()> {
     let db = Database::create().await?;
     create(&db.owner, json!({"title": "t"})).await?;
     let mut stranger = db

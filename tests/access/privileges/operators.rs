@@ -100,7 +100,7 @@ async fn a_login_that_is_a_member_of_a_callers_role_is_no_operator() -> Result<(
 }
 
 #[tokio::test]
-async fn a_member_of_the_role_for_operators_is_one() -> Result<()> {
+async fn member_of_the_operator_role_is_an_operator() -> Result<()> {
     let world = World::create().await?;
     let mut session = login(&world, "named_operator", "devart_operator").await?;
     for sql in MANAGEMENT.iter().chain(WORK) {

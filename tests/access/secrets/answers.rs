@@ -67,7 +67,7 @@ async fn callers(world: &World) -> Result<Vec<(&'static str, Http)>> {
 }
 
 #[tokio::test]
-async fn no_answer_tells_a_secret_to_anybody() -> Result<()> {
+async fn no_response_reveals_a_secret() -> Result<()> {
     let world = World::create().await?;
     let paths = paths(&world).await?;
     let mut told = BTreeSet::new();
@@ -93,7 +93,7 @@ async fn no_answer_tells_a_secret_to_anybody() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_signs_in_or_delivers_is_told_no_secret_but_their_new_tokens() -> Result<()> {
+async fn sign_in_and_delivery_responses_reveal_only_new_tokens() -> Result<()> {
     let world = World::create().await?;
     let World { db, api, admin, .. } = &world;
     let login = |password: &str| json!({"email": EMAIL, "password": password});

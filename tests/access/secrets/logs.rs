@@ -8,7 +8,7 @@ use super::world::World;
 use crate::support::cluster;
 
 #[tokio::test]
-async fn no_log_tells_a_secret() -> Result<()> {
+async fn no_log_reveals_a_secret() -> Result<()> {
     let postgres = cluster::shared().log_file();
     let before = std::fs::read(&postgres)?.len();
     let world = World::create().await?;

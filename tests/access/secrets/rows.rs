@@ -53,7 +53,7 @@ async fn sessions(world: &World) -> Result<Vec<(&'static str, PgConnection)>> {
 }
 
 #[tokio::test]
-async fn no_row_tells_a_secret_to_whoever_may_read_it() -> Result<()> {
+async fn no_readable_row_reveals_a_secret() -> Result<()> {
     let world = World::create().await?;
     let mut told = BTreeSet::new();
     for (reader, mut session) in sessions(&world).await? {

@@ -210,7 +210,7 @@ fn is_held_back(status: &str) -> bool {
 }
 
 #[tokio::test]
-async fn no_pair_of_state_and_step_leads_to_a_worker_without_votes() -> Result<()> {
+async fn no_transition_reaches_a_worker_without_approval() -> Result<()> {
     let world = World::new().await?;
     crate::support::budget::service(&world.db.owner, "model", "0.5").await?;
     let mut allowed = 0;
@@ -256,7 +256,7 @@ async fn no_pair_of_state_and_step_leads_to_a_worker_without_votes() -> Result<(
 
 /// A new one is undecided until it has its step, or a reason to have none.
 #[tokio::test]
-async fn every_function_that_can_change_a_task_is_a_step() -> Result<()> {
+async fn walk_covers_every_function_that_changes_a_task() -> Result<()> {
     let db = Database::create().await?;
     let functions: BTreeSet<String> = sqlx::query_scalar(
         "select distinct p.proname::text from pg_proc p
@@ -280,7 +280,7 @@ async fn every_function_that_can_change_a_task_is_a_step() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_deleted_task_asks_nobody_any_more() -> Result<()> {
+async fn deleting_a_task_closes_its_approval() -> Result<()> {
     let world = World::new().await?;
     let id = world.task("half voted").await?;
     assert_eq!(
@@ -298,7 +298,7 @@ async fn a_deleted_task_asks_nobody_any_more() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_retry_by_the_worker_keeps_the_votes_and_an_edit_back_does_not() -> Result<()> {
+async fn automatic_retry_keeps_votes_and_a_reverted_edit_does_not() -> Result<()> {
     let world = World::new().await?;
     let agent = world.agent_id();
     let id = world.task("approved").await?;
@@ -329,7 +329,7 @@ async fn a_retry_by_the_worker_keeps_the_votes_and_an_edit_back_does_not() -> Re
 }
 
 #[tokio::test]
-async fn whoever_edited_or_retried_does_not_approve() -> Result<()> {
+async fn user_who_edited_or_retried_cannot_approve() -> Result<()> {
     let world = World::new().await?;
     world.db.set("approval_quorum", json!(1)).await?;
     for step in [
@@ -347,7 +347,7 @@ async fn whoever_edited_or_retried_does_not_approve() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whose_task_it_was_does_not_approve_what_somebody_else_has_done_once_more() -> Result<()> {
+async fn original_creator_cannot_approve_a_replayed_task() -> Result<()> {
     let world = World::new().await?;
     world.db.set("approval_quorum", json!(1)).await?;
     let old = world.task("approved").await?;
@@ -367,7 +367,7 @@ async fn whose_task_it_was_does_not_approve_what_somebody_else_has_done_once_mor
 }
 
 #[tokio::test]
-async fn whoever_retried_a_run_does_not_approve_what_it_asks_later() -> Result<()> {
+async fn user_who_retried_a_run_cannot_approve_its_later_requests() -> Result<()> {
     let world = World::new().await?;
     world.db.set("approval_quorum", json!(1)).await?;
     let workflow = json!({"name": "w", "templates": [
@@ -399,7 +399,7 @@ async fn whoever_retried_a_run_does_not_approve_what_it_asks_later() -> Result<(
 }
 
 #[tokio::test]
-async fn a_row_inserted_directly_waits_for_people_in_each_state_that_it_asks_for() -> Result<()> {
+async fn directly_inserted_task_awaits_approval_whatever_its_status() -> Result<()> {
     let world = World::new().await?;
     for state in ["TODO", "SCHEDULED", "BLOCKED", "AWAITING_APPROVAL"] {
         let mut session = world.session("author").await?;
@@ -422,7 +422,7 @@ async fn a_row_inserted_directly_waits_for_people_in_each_state_that_it_asks_for
 }
 
 #[tokio::test]
-async fn of_two_votes_at_once_in_any_isolation_one_sees_the_other() -> Result<()> {
+async fn concurrent_votes_are_serialized_at_every_isolation_level() -> Result<()> {
     for isolation in ["read committed", "repeatable read", "serializable"] {
         two_votes(Database::create().await?, isolation).await?;
     }
@@ -465,7 +465,7 @@ pub async fn two_votes(db: Database, isolation: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_approves_money_for_a_task_of_their_own() -> Result<()> {
+async fn user_cannot_approve_budget_for_their_own_task() -> Result<()> {
     let world = World::new().await?;
     world.db.set("approval_quorum", json!(1)).await?;
     let agent = world.agent_id();
@@ -498,7 +498,7 @@ async fn nobody_approves_money_for_a_task_of_their_own() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_edited_a_failed_task_does_not_approve_it_when_others_retry_it() -> Result<()> {
+async fn editor_of_a_failed_task_cannot_approve_after_another_user_retries() -> Result<()> {
     let world = World::new().await?;
     world.db.set("approval_quorum", json!(1)).await?;
     for step in [
@@ -519,7 +519,7 @@ async fn whoever_edited_a_failed_task_does_not_approve_it_when_others_retry_it()
 }
 
 #[tokio::test]
-async fn a_task_that_waits_for_people_too_does_not_count_as_resumed() -> Result<()> {
+async fn task_that_still_needs_approval_is_not_counted_as_resumed() -> Result<()> {
     let world = World::new().await?;
     let resume = "select devart_private.resume_task($1)";
     let id = world.task("asking").await?;

@@ -59,7 +59,7 @@ fn name(place: &Place) -> Option<&str> {
 }
 
 #[tokio::test]
-async fn schemathesis_finds_no_answer_that_the_document_does_not_know() -> Result<()> {
+async fn schemathesis_finds_no_undocumented_response() -> Result<()> {
     let seed = seed();
     let world = World::create().await?;
     let operations = operations::all(&world.api.anonymous, |_, _| None).await?;

@@ -290,7 +290,7 @@ async fn send_again(world: &World, unanswered: &[Call<'_>]) -> BTreeSet<String> 
 }
 
 #[tokio::test]
-async fn whatever_is_sent_to_the_api_is_answered_as_documented_and_all_still_works() -> Result<()> {
+async fn hostile_requests_get_documented_responses_and_break_nothing() -> Result<()> {
     let seed = seed();
     let mut random = StdRng::seed_from_u64(seed);
     let world = World::create().await?;

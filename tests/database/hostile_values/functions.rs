@@ -339,7 +339,7 @@ async fn session(world: &World, who: Who) -> Result<PgConnection> {
     Ok(session)
 }
 
-/// One of each kind; `each_role_that_somebody_can_have_is_tried` finds who is missing.
+/// One of each kind; `every_assignable_role_is_covered` finds who is missing.
 async fn everybody(world: &World) -> Result<Vec<Who>> {
     let db = &world.db;
     let deactivated = db.agent(&[]).await?;
@@ -387,7 +387,7 @@ const ROLES: &str = "
         where d.refclassid = 'pg_authid'::regclass and d.refobjid = r.oid)";
 
 #[tokio::test]
-async fn each_role_that_somebody_can_have_is_tried() -> Result<()> {
+async fn every_assignable_role_is_covered() -> Result<()> {
     let world = World::create().await?;
     let roles: Vec<String> = sqlx::query_scalar(ROLES)
         .fetch_all(&mut world.db.catalog().await?)
@@ -405,7 +405,7 @@ async fn each_role_that_somebody_can_have_is_tried() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whatever_anybody_gives_a_normal_task_still_goes_all_of_its_way() -> Result<()> {
+async fn hostile_arguments_cause_no_internal_error_and_tasks_still_complete() -> Result<()> {
     let seed = seed();
     let world = World::create().await?;
     let watch = Watch::begin(&world.db).await?;
@@ -442,7 +442,7 @@ async fn whatever_anybody_gives_a_normal_task_still_goes_all_of_its_way() -> Res
 }
 
 #[tokio::test]
-async fn every_function_does_its_work_for_somebody_while_no_argument_is_odd() -> Result<()> {
+async fn every_function_succeeds_for_some_role_with_normal_arguments() -> Result<()> {
     let world = World::create().await?;
     let admin = Who::Somebody(world.db.person("admin").await?);
     let agent = Who::Somebody(world.agent.caller());

@@ -226,7 +226,7 @@ async fn answers(
 }
 
 #[tokio::test]
-async fn whatever_a_request_names_is_there_and_somebody_finds_it() -> Result<()> {
+async fn every_baseline_request_names_an_existing_resource() -> Result<()> {
     let world = World::create().await?;
     let known = |path: &str, name: &str| world.known(path, name);
     let operations = operations::all(&world.api.anonymous, known).await?;

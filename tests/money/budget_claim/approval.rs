@@ -12,7 +12,7 @@ use crate::support::queue::{create, status};
 use crate::support::{Caller, Database, run_sql, sqlstate};
 
 #[tokio::test]
-async fn an_approved_task_gets_its_money_and_nobody_else_does() -> Result<()> {
+async fn approved_money_goes_only_to_its_task() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -67,7 +67,7 @@ async fn an_approval_raises_every_limit_that_stands_in_the_way() -> Result<()> {
 }
 
 #[tokio::test]
-async fn another_service_can_be_made_to_pay_and_a_rejected_task_is_cancelled() -> Result<()> {
+async fn approver_can_switch_the_service_and_rejection_cancels_the_task() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (id, other, poor) = (
@@ -128,7 +128,7 @@ async fn a_task_that_is_sent_back_for_its_cost_can_be_edited_and_retried() -> Re
 
 /// Its agent hears why, and may make a cheaper call, which people can be asked about again.
 #[tokio::test]
-async fn an_agent_whose_call_is_sent_back_goes_on_with_what_people_said() -> Result<()> {
+async fn agent_continues_with_the_note_when_its_call_is_sent_back() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "5").await?;
@@ -162,7 +162,7 @@ async fn an_agent_whose_call_is_sent_back_goes_on_with_what_people_said() -> Res
 
 /// As the money may come back by itself, people have three days from then on.
 #[tokio::test]
-async fn a_question_about_money_ends_and_people_are_reminded_of_it() -> Result<()> {
+async fn budget_request_expires_and_sends_reminders() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (endless, monthly) = (
@@ -202,8 +202,7 @@ async fn a_question_about_money_ends_and_people_are_reminded_of_it() -> Result<(
 }
 
 #[tokio::test]
-async fn nobody_raises_their_own_budget_for_what_descends_from_a_task_that_they_deleted()
--> Result<()> {
+async fn user_cannot_raise_own_budget_for_descendants_of_a_deleted_task() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -246,7 +245,7 @@ async fn nobody_raises_their_own_budget_for_what_descends_from_a_task_that_they_
 }
 
 #[tokio::test]
-async fn who_made_a_task_above_decides_nothing_also_once_that_one_is_gone() -> Result<()> {
+async fn creator_of_a_deleted_ancestor_cannot_approve() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "1").await?;
@@ -295,7 +294,7 @@ async fn who_made_a_task_above_decides_nothing_also_once_that_one_is_gone() -> R
 }
 
 #[tokio::test]
-async fn what_people_grant_a_task_raises_the_limit_of_this_window_only() -> Result<()> {
+async fn approved_increase_applies_to_the_current_window_only() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "10").await?;
@@ -324,7 +323,7 @@ async fn what_people_grant_a_task_raises_the_limit_of_this_window_only() -> Resu
 }
 
 #[tokio::test]
-async fn whoever_sets_a_limit_after_that_sets_it_for_good() -> Result<()> {
+async fn limit_set_after_an_approved_increase_is_permanent() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "1").await?;
@@ -342,7 +341,7 @@ async fn whoever_sets_a_limit_after_that_sets_it_for_good() -> Result<()> {
 }
 
 #[tokio::test]
-async fn another_calendar_ends_what_was_granted_for_the_window() -> Result<()> {
+async fn calendar_change_ends_the_approved_increase() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "1").await?;

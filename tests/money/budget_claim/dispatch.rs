@@ -34,8 +34,7 @@ async fn dispatch(
 }
 
 #[tokio::test]
-async fn a_task_whose_dispatch_is_refused_pauses_asks_and_goes_on_when_people_agree() -> Result<()>
-{
+async fn refused_dispatch_pauses_the_task_until_approval() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -91,8 +90,7 @@ async fn a_task_whose_dispatch_is_refused_pauses_asks_and_goes_on_when_people_ag
 }
 
 #[tokio::test]
-async fn a_refused_dispatch_and_a_settlement_of_its_task_do_not_wait_for_each_other() -> Result<()>
-{
+async fn refused_dispatch_and_settlement_do_not_deadlock() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,

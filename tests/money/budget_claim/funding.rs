@@ -12,7 +12,7 @@ use crate::support::queue::{create, history, start, status};
 use crate::support::{Database, sqlstate};
 
 #[tokio::test]
-async fn a_claim_sets_the_estimate_aside_and_names_the_hold() -> Result<()> {
+async fn claim_reserves_the_estimate_and_names_the_hold() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -61,7 +61,7 @@ async fn save_step(db: &Database, task: &Funded, step: &str, cost: &str) -> Resu
 }
 
 #[tokio::test]
-async fn what_saved_steps_have_cost_is_not_set_aside_again() -> Result<()> {
+async fn cost_of_saved_steps_is_not_reserved_again() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -87,8 +87,7 @@ async fn what_saved_steps_have_cost_is_not_set_aside_again() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_whose_money_is_refused_leaves_the_queue_and_other_work_is_handed_out() -> Result<()>
-{
+async fn over_budget_task_leaves_the_queue_and_others_are_claimed() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -151,8 +150,7 @@ async fn a_started_task_is_funded_or_waits_as_a_claimed_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn another_agents_budget_has_nothing_to_do_with_a_task_that_this_ones_refuses() -> Result<()>
-{
+async fn task_over_one_agents_budget_stays_queued_for_another() -> Result<()> {
     let db = Database::create().await?;
     let (poor, rich) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = service(&db.owner, "model", "100").await?;
@@ -180,7 +178,7 @@ async fn another_agents_budget_has_nothing_to_do_with_a_task_that_this_ones_refu
 
 /// One that stays in a failed transaction would refuse whoever gets the connection next.
 #[tokio::test]
-async fn an_error_while_money_is_set_aside_leaves_the_session_as_it_was() -> Result<()> {
+async fn reservation_error_leaves_the_session_unchanged() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "100").await?;

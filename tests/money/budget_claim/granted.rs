@@ -66,7 +66,7 @@ impl Granted {
 }
 
 #[tokio::test]
-async fn an_edit_of_service_or_amount_voids_what_was_granted() -> Result<()> {
+async fn editing_service_or_amount_voids_the_grant() -> Result<()> {
     for (member, amount) in [
         ("both", "900"),
         ("amount", "900"),
@@ -110,7 +110,7 @@ async fn an_edit_of_service_or_amount_voids_what_was_granted() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_edit_by_hand_and_one_of_anything_else_are_told_apart() -> Result<()> {
+async fn direct_estimate_edit_voids_the_grant_and_a_title_edit_does_not() -> Result<()> {
     let granted = Granted::create().await?;
     let db = &granted.db;
     granted.edit(&json!({"title": "another title"})).await?;
@@ -163,7 +163,7 @@ async fn a_claim_takes_no_hold_that_was_granted_for_another_service_or_for_less(
 }
 
 #[tokio::test]
-async fn a_replayed_dispatch_gives_back_nothing_that_was_granted_since() -> Result<()> {
+async fn replayed_dispatch_does_not_release_a_later_grant() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (db.agent(&[]).await?, service(&db.owner, "P", "10").await?);
     create(&db.owner, json!({"title": "t"})).await?;
@@ -204,7 +204,7 @@ async fn a_replayed_dispatch_gives_back_nothing_that_was_granted_since() -> Resu
 }
 
 #[tokio::test]
-async fn a_grant_for_one_service_is_not_given_back_for_a_call_of_another() -> Result<()> {
+async fn call_to_another_service_does_not_release_the_grant() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (p, q) = (
@@ -234,7 +234,7 @@ async fn a_grant_for_one_service_is_not_given_back_for_a_call_of_another() -> Re
 }
 
 #[tokio::test]
-async fn a_larger_request_that_is_refused_leaves_what_was_granted() -> Result<()> {
+async fn refused_larger_request_keeps_the_grant() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (db.agent(&[]).await?, service(&db.owner, "P", "1").await?);
     create(&db.owner, json!({"title": "t"})).await?;
@@ -290,7 +290,7 @@ async fn a_larger_amount_is_granted_in_place_of_the_smaller() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_was_granted_for_a_call_is_there_beside_what_the_claim_sets_aside() -> Result<()> {
+async fn grant_for_a_call_is_held_beside_the_claims_hold() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (db.agent(&[]).await?, service(&db.owner, "P", "5").await?);
     costly_task(&db.owner, "t", id, "2").await?;
@@ -315,7 +315,7 @@ async fn what_was_granted_for_a_call_is_there_beside_what_the_claim_sets_aside()
 }
 
 #[tokio::test]
-async fn what_another_service_was_made_to_pay_is_taken_up_by_the_claim() -> Result<()> {
+async fn claim_uses_the_grant_on_the_approvers_chosen_service() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (p, q) = (
@@ -339,7 +339,7 @@ async fn what_another_service_was_made_to_pay_is_taken_up_by_the_claim() -> Resu
 }
 
 #[tokio::test]
-async fn what_was_granted_counts_in_the_budget_of_the_agent_that_takes_the_task() -> Result<()> {
+async fn grant_counts_against_the_claiming_agents_budget() -> Result<()> {
     for (first, second) in [(true, true), (true, false), (false, true)] {
         let granted = Granted::to_agent_with(first.then_some("100")).await?;
         let db = &granted.db;
@@ -377,7 +377,7 @@ async fn an_agent_whose_budget_has_no_room_leaves_task_and_money_to_others() -> 
 }
 
 #[tokio::test]
-async fn what_cannot_be_held_again_is_asked_for_again_and_not_held_twice() -> Result<()> {
+async fn grant_that_cannot_be_reserved_again_needs_approval_and_is_held_once() -> Result<()> {
     let granted = Granted::to_agent_with(Some("100")).await?;
     let db = &granted.db;
     charge_spent(&db.owner, granted.service_id, "10", None).await?;
@@ -392,7 +392,7 @@ async fn what_cannot_be_held_again_is_asked_for_again_and_not_held_twice() -> Re
 }
 
 #[tokio::test]
-async fn a_claim_of_several_leaves_what_it_must_hold_again_to_the_next() -> Result<()> {
+async fn batch_claim_leaves_a_grant_needing_a_new_hold_to_the_next_claim() -> Result<()> {
     let granted = Granted::to_agent_with(Some("100")).await?;
     let db = &granted.db;
     let elsewhere = service(&db.owner, "Q", "100").await?;
@@ -414,7 +414,7 @@ async fn a_claim_of_several_leaves_what_it_must_hold_again_to_the_next() -> Resu
 }
 
 #[tokio::test]
-async fn what_was_granted_starts_nothing_on_a_service_that_was_disabled_since() -> Result<()> {
+async fn grant_starts_nothing_on_a_since_disabled_service() -> Result<()> {
     let granted = Granted::create().await?;
     let db = &granted.db;
     sqlx::query(r#"select devart.update_service($1, '{"status": "DISABLED"}')"#)
@@ -453,7 +453,7 @@ const DISABLE: &str = r#"select devart.update_service($1, '{"status": "DISABLED"
 const DEFER: &str = "select devart.defer_service($1, now() + interval '1 hour', 'asked to wait')";
 
 #[tokio::test]
-async fn a_transaction_that_began_while_the_service_served_starts_nothing_after() -> Result<()> {
+async fn open_transaction_starts_nothing_after_its_service_is_disabled() -> Result<()> {
     for level in LEVELS {
         for change in [DISABLE, DEFER] {
             let granted = Granted::create().await?;
@@ -474,7 +474,7 @@ async fn a_transaction_that_began_while_the_service_served_starts_nothing_after(
 }
 
 #[tokio::test]
-async fn a_transaction_that_began_while_the_service_served_lets_no_call_out_after() -> Result<()> {
+async fn open_transaction_dispatches_nothing_after_its_service_is_disabled() -> Result<()> {
     for level in LEVELS {
         let granted = Granted::create().await?;
         let owner = &granted.db.owner;

@@ -29,7 +29,7 @@ async fn stands(db: &Database, task: Uuid) -> Result<Uuid> {
 }
 
 #[tokio::test]
-async fn the_money_of_a_substitute_that_is_paused_or_deferred_ends_no_question() -> Result<()> {
+async fn paused_or_deferred_fallback_does_not_close_a_budget_request() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (poor, rich) = poor_and_rich(&db).await?;
@@ -57,7 +57,7 @@ async fn the_money_of_a_substitute_that_is_paused_or_deferred_ends_no_question()
 }
 
 #[tokio::test]
-async fn where_a_budget_keeps_the_substitute_from_paying_that_is_waited_for() -> Result<()> {
+async fn task_waits_for_the_budget_that_blocks_its_fallback() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (poor, _) = poor_and_rich(&db).await?;
@@ -75,7 +75,7 @@ async fn where_a_budget_keeps_the_substitute_from_paying_that_is_waited_for() ->
 }
 
 #[tokio::test]
-async fn nobody_is_asked_where_another_agent_has_the_money_for_the_substitute() -> Result<()> {
+async fn no_approval_is_requested_if_another_agent_can_afford_the_fallback() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let (poor, _) = poor_and_rich(&db).await?;
@@ -90,7 +90,7 @@ async fn nobody_is_asked_where_another_agent_has_the_money_for_the_substitute() 
 }
 
 #[tokio::test]
-async fn people_grant_what_a_token_for_one_task_may_not_have() -> Result<()> {
+async fn approval_lifts_the_hold_limit_of_a_task_token() -> Result<()> {
     let db = Database::create().await?;
     db.set("max_held_percent", json!(90)).await?;
     let (agent, _) = (db.agent(&[]).await?, db.agent(&[]).await?);
@@ -116,7 +116,7 @@ async fn people_grant_what_a_token_for_one_task_may_not_have() -> Result<()> {
 }
 
 #[tokio::test]
-async fn people_may_raise_a_limit_by_more_than_any_one_amount() -> Result<()> {
+async fn approved_increase_may_exceed_the_maximum_single_amount() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service_with(&db.owner, json!({"name": "model"})).await?;
@@ -137,7 +137,7 @@ async fn people_may_raise_a_limit_by_more_than_any_one_amount() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_substitute_without_a_price_for_the_call_ends_no_question() -> Result<()> {
+async fn fallback_without_a_price_does_not_close_a_budget_request() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let (poor, rich) = poor_and_rich(&db).await?;

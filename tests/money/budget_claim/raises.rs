@@ -28,7 +28,7 @@ async fn limits(db: &Database) -> Result<(Decimal, Decimal)> {
 }
 
 #[tokio::test]
-async fn an_edit_and_a_retry_take_back_what_limits_were_raised_by() -> Result<()> {
+async fn edit_or_retry_revokes_the_increase() -> Result<()> {
     let edit = "select devart.update_task(id, '{\"estimated_cost_usd\": 49}') from devart.tasks";
     let retry = "select devart.cancel_task(id) from devart.tasks;
                  select devart.retry_task(id) from devart.tasks";
@@ -60,7 +60,7 @@ async fn an_edit_and_a_retry_take_back_what_limits_were_raised_by() -> Result<()
 }
 
 #[tokio::test]
-async fn what_is_spent_or_granted_to_others_is_not_taken_back() -> Result<()> {
+async fn revocation_spares_money_spent_or_granted_to_others() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "1").await?;
@@ -85,7 +85,7 @@ async fn what_is_spent_or_granted_to_others_is_not_taken_back() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_raise_that_its_task_has_spent_is_not_taken_back_from_other_money() -> Result<()> {
+async fn spent_increase_is_not_revoked_from_other_money() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "10").await?;
@@ -104,7 +104,7 @@ async fn a_raise_that_its_task_has_spent_is_not_taken_back_from_other_money() ->
 }
 
 #[tokio::test]
-async fn a_call_that_is_refused_takes_back_no_raise_of_another_service() -> Result<()> {
+async fn refused_call_revokes_no_increase_of_another_service() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let first = service(&db.owner, "first", "10").await?;
@@ -125,7 +125,7 @@ async fn a_call_that_is_refused_takes_back_no_raise_of_another_service() -> Resu
 }
 
 #[tokio::test]
-async fn who_retries_many_tasks_locks_no_limit_before_the_commit() -> Result<()> {
+async fn bulk_retry_locks_no_budget_before_commit() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for name in ["first", "second"] {
@@ -232,7 +232,7 @@ impl Granted {
 }
 
 #[tokio::test]
-async fn what_a_call_gives_back_after_the_retry_is_taken_back_then() -> Result<()> {
+async fn money_released_after_a_retry_is_then_revoked() -> Result<()> {
     for (cost, service_usd, task_usd) in [("0", "20", "10"), ("30", "30", "30")] {
         for way in ["settled", "presumed", "corrected"] {
             let granted = Granted::new().await?;
@@ -256,7 +256,7 @@ async fn what_a_call_gives_back_after_the_retry_is_taken_back_then() -> Result<(
 }
 
 #[tokio::test]
-async fn a_release_after_the_retry_wakes_no_task_that_asks() -> Result<()> {
+async fn release_after_a_retry_leaves_the_task_awaiting_approval() -> Result<()> {
     let granted = Granted::new().await?;
     let hold = granted.call().await?;
     granted.cancel_and_retry().await?;
@@ -269,7 +269,7 @@ async fn a_release_after_the_retry_wakes_no_task_that_asks() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_open_call_of_an_earlier_life_is_no_use_of_the_next_grant() -> Result<()> {
+async fn call_open_since_before_a_retry_does_not_use_the_next_grant() -> Result<()> {
     let granted = Granted::new().await?;
     let hold = granted.call().await?;
     granted.cancel_and_retry().await?;
@@ -282,7 +282,7 @@ async fn the_open_call_of_an_earlier_life_is_no_use_of_the_next_grant() -> Resul
 }
 
 #[tokio::test]
-async fn what_another_call_had_of_the_raise_is_taken_back_when_it_ends() -> Result<()> {
+async fn increase_held_by_another_call_is_revoked_when_it_ends() -> Result<()> {
     let granted = Granted::new().await?;
     let owner = &granted.db.owner;
     granted.cancel().await?;
@@ -294,7 +294,7 @@ async fn what_another_call_had_of_the_raise_is_taken_back_when_it_ends() -> Resu
 }
 
 #[tokio::test]
-async fn money_that_people_added_and_others_spent_keeps_no_void_raise() -> Result<()> {
+async fn spent_manual_top_up_does_not_preserve_a_void_increase() -> Result<()> {
     let granted = Granted::new().await?;
     let more = format!("select devart.increase_budget('{}', 100)", granted.service);
     run_sql(&mut granted.db.session().await?, more).await?;
@@ -305,7 +305,7 @@ async fn money_that_people_added_and_others_spent_keeps_no_void_raise() -> Resul
 }
 
 #[tokio::test]
-async fn a_grant_that_came_and_went_takes_nothing_of_one_that_stands() -> Result<()> {
+async fn revoking_a_later_grant_leaves_a_live_grant_intact() -> Result<()> {
     let granted = Granted::new().await?;
     granted.cancel().await?;
     granted.another("60").await?;
@@ -319,7 +319,7 @@ async fn a_grant_that_came_and_went_takes_nothing_of_one_that_stands() -> Result
 }
 
 #[tokio::test]
-async fn a_raise_is_not_reported_between_its_window_and_the_next() -> Result<()> {
+async fn increase_is_not_reported_between_windows() -> Result<()> {
     let db = Database::create().await?;
     let (agent, owner) = (db.agent(&[]).await?.id, &db.owner);
     let id = service(owner, "model", "20").await?;
@@ -356,7 +356,7 @@ async fn a_raise_is_not_reported_between_its_window_and_the_next() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_void_raise_ends_with_its_window() -> Result<()> {
+async fn void_increase_ends_with_its_window() -> Result<()> {
     let granted = Granted::new().await?;
     let (owner, hold) = (&granted.db.owner, granted.call().await?);
     granted.cancel_and_retry().await?;
@@ -369,7 +369,7 @@ async fn a_void_raise_ends_with_its_window() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_settlement_that_cannot_see_the_retry_has_to_be_made_again() -> Result<()> {
+async fn settlement_that_cannot_see_the_retry_must_be_repeated() -> Result<()> {
     let granted = Granted::new().await?;
     let hold = granted.call().await?;
     granted.run("cancel_task").await?;
@@ -384,7 +384,7 @@ async fn a_settlement_that_cannot_see_the_retry_has_to_be_made_again() -> Result
 }
 
 #[tokio::test]
-async fn a_raise_that_another_grant_stands_on_goes_with_that() -> Result<()> {
+async fn void_increase_lasts_until_the_grant_that_relies_on_it_ends() -> Result<()> {
     let granted = Granted::new().await?;
     granted.cancel().await?;
     let other = granted.another("60").await?;
@@ -398,7 +398,7 @@ async fn a_raise_that_another_grant_stands_on_goes_with_that() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_comes_back_to_an_earlier_grant_stays_its_tasks() -> Result<()> {
+async fn money_released_to_an_earlier_grant_stays_with_its_task() -> Result<()> {
     let granted = Granted::new().await?;
     let hold = granted.call().await?;
     let other = granted.another("100").await?;
@@ -411,7 +411,7 @@ async fn what_comes_back_to_an_earlier_grant_stays_its_tasks() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_an_earlier_grant_has_lost_to_others_keeps_no_void_raise() -> Result<()> {
+async fn earlier_grant_spent_by_others_does_not_preserve_a_void_increase() -> Result<()> {
     let granted = Granted::new().await?;
     let owner = &granted.db.owner;
     settle(owner, granted.call().await?, "1").await?;
@@ -424,7 +424,7 @@ async fn what_an_earlier_grant_has_lost_to_others_keeps_no_void_raise() -> Resul
 }
 
 #[tokio::test]
-async fn a_raise_ends_when_the_limit_is_set_and_takes_nothing_of_later_ones() -> Result<()> {
+async fn setting_the_limit_ends_an_increase_without_affecting_later_ones() -> Result<()> {
     let granted = Granted::new().await?;
     let (id, mut session) = (granted.service, granted.db.session().await?);
     granted.cancel().await?;
@@ -444,7 +444,7 @@ async fn a_raise_ends_when_the_limit_is_set_and_takes_nothing_of_later_ones() ->
 }
 
 #[tokio::test]
-async fn a_wrong_charge_puts_the_taking_back_off_until_it_is_corrected() -> Result<()> {
+async fn wrong_charge_delays_revocation_until_corrected() -> Result<()> {
     let granted = Granted::new().await?;
     let (owner, hold) = (&granted.db.owner, granted.call().await?);
     granted.cancel_and_retry().await?;
@@ -458,7 +458,7 @@ async fn a_wrong_charge_puts_the_taking_back_off_until_it_is_corrected() -> Resu
 }
 
 #[tokio::test]
-async fn who_retries_and_claims_in_one_transaction_asks_anew_too() -> Result<()> {
+async fn retry_and_claim_in_one_transaction_needs_a_new_approval() -> Result<()> {
     let granted = Granted::new().await?;
     granted.run("cancel_task").await?;
     let (task, agent) = (granted.task, granted.agent);
@@ -469,7 +469,7 @@ async fn who_retries_and_claims_in_one_transaction_asks_anew_too() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_small_grant_keeps_no_more_of_a_void_raise_than_it_is() -> Result<()> {
+async fn small_grant_preserves_a_void_increase_only_up_to_its_amount() -> Result<()> {
     let granted = Granted::new().await?;
     let owner = &granted.db.owner;
     granted.cancel().await?;
@@ -483,7 +483,7 @@ async fn a_small_grant_keeps_no_more_of_a_void_raise_than_it_is() -> Result<()> 
 }
 
 #[tokio::test]
-async fn a_grant_keeps_all_the_void_raises_that_it_counted_on() -> Result<()> {
+async fn grant_preserves_every_void_increase_that_it_relies_on() -> Result<()> {
     let granted = Granted::new().await?;
     granted.cancel().await?;
     let second = granted.another("60").await?;

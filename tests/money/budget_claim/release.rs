@@ -89,7 +89,7 @@ async fn the_hold_of_a_claim_lasts_as_long_as_its_worker_keeps_the_task() -> Res
 }
 
 #[tokio::test]
-async fn the_hold_of_a_claim_lasts_no_longer_than_any() -> Result<()> {
+async fn claims_hold_respects_the_maximum_hold_duration() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,

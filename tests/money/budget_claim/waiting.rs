@@ -10,7 +10,7 @@ use crate::support::queue::status;
 use crate::support::{Database, refusal};
 
 #[tokio::test]
-async fn tasks_go_on_in_order_when_the_budget_comes_back_as_far_as_it_reaches() -> Result<()> {
+async fn waiting_tasks_resume_in_order_as_far_as_the_budget_allows() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -52,8 +52,7 @@ async fn tasks_go_on_in_order_when_the_budget_comes_back_as_far_as_it_reaches() 
 }
 
 #[tokio::test]
-async fn a_release_an_expiry_a_new_window_and_a_raised_substitute_let_waiting_tasks_go()
--> Result<()> {
+async fn release_expiry_reset_or_fallback_increase_resumes_waiting_tasks() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for way in [
@@ -116,7 +115,7 @@ async fn a_release_an_expiry_a_new_window_and_a_raised_substitute_let_waiting_ta
 }
 
 #[tokio::test]
-async fn a_waiting_task_that_is_cancelled_or_deleted_asks_nothing_any_more() -> Result<()> {
+async fn cancelling_or_deleting_a_task_closes_its_budget_request() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -145,7 +144,7 @@ async fn a_waiting_task_that_is_cancelled_or_deleted_asks_nothing_any_more() -> 
 }
 
 #[tokio::test]
-async fn many_that_cannot_be_paid_hide_none_that_can() -> Result<()> {
+async fn over_budget_tasks_do_not_hide_affordable_ones() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,

@@ -37,7 +37,7 @@ async fn items(http: &Http, path: &str) -> Result<Vec<Value>> {
 }
 
 #[tokio::test]
-async fn a_viewer_sees_what_kinds_of_tasks_cost_and_what_was_for_nothing() -> Result<()> {
+async fn viewer_sees_cost_and_waste_by_task_kind() -> Result<()> {
     let (db, api) = world().await?;
     let viewer = api.client(db.person("viewer").await?);
     let costs = items(&viewer, "/api/analytics/task-costs").await?;
@@ -85,7 +85,7 @@ async fn usage_is_grouped_as_asked_for_and_paged() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_makes_no_sense_is_refused_by_its_name() -> Result<()> {
+async fn invalid_parameter_is_refused_by_name() -> Result<()> {
     let (db, api) = world().await?;
     let viewer = api.client(db.person("viewer").await?);
     for (path, field) in [

@@ -176,7 +176,7 @@ async fn check(world: &World, when: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn answers_are_the_ledger_added_by_hand_before_and_after_it_is_added_up() -> Result<()> {
+async fn reports_match_the_ledger_before_and_after_rollup() -> Result<()> {
     let world = world().await?;
     spend(&world).await?;
     let db = &world.db.owner;
@@ -199,7 +199,7 @@ async fn answers_are_the_ledger_added_by_hand_before_and_after_it_is_added_up() 
 }
 
 #[tokio::test]
-async fn what_is_corrected_after_days_counts_on_the_task_s_own_day() -> Result<()> {
+async fn late_correction_counts_on_the_tasks_own_day() -> Result<()> {
     let world = world().await?;
     let db = &world.db.owner;
     let task = world.begin(json!({"title": "t"})).await?;
@@ -231,7 +231,7 @@ async fn what_is_corrected_after_days_counts_on_the_task_s_own_day() -> Result<(
 }
 
 #[tokio::test]
-async fn a_task_costs_itself_and_all_below_it_once() -> Result<()> {
+async fn task_cost_includes_each_descendant_once() -> Result<()> {
     let world = world().await?;
     let parent = family(&world).await?;
     let costs: (Decimal, Decimal, Decimal, Decimal) = sqlx::query_as(
@@ -245,7 +245,7 @@ async fn a_task_costs_itself_and_all_below_it_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_failed_attempt_saved_is_no_waste_unless_the_task_fails() -> Result<()> {
+async fn saved_steps_of_a_failed_attempt_are_waste_only_if_the_task_fails() -> Result<()> {
     let world = world().await?;
     let db = &world.db.owner;
     let task = json!({"title": "t", "max_retries": 1});
@@ -262,7 +262,7 @@ async fn what_a_failed_attempt_saved_is_no_waste_unless_the_task_fails() -> Resu
 }
 
 #[tokio::test]
-async fn a_retry_that_costs_nothing_takes_failure_and_waste_back() -> Result<()> {
+async fn free_retry_reverses_the_failure_and_waste() -> Result<()> {
     for day in ["today", "2026-01-02"] {
         let world = world().await?;
         let db = &world.db.owner;

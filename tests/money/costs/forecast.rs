@@ -93,7 +93,7 @@ async fn each_hour_is_expected_to_be_like_that_of_the_week_before() -> Result<()
 }
 
 #[tokio::test]
-async fn a_new_service_is_told_by_its_average_and_says_that_little_is_known() -> Result<()> {
+async fn new_service_is_forecast_by_its_average_with_low_confidence() -> Result<()> {
     let db = Database::create().await?;
     let model = json!({"name": "model", "period": "day", "budget_usd": 10000});
     let id = service_with(&db.owner, model).await?;
@@ -114,7 +114,7 @@ async fn a_new_service_is_told_by_its_average_and_says_that_little_is_known() ->
 }
 
 #[tokio::test]
-async fn a_window_that_has_ended_is_over_and_one_without_an_end_expects_nothing() -> Result<()> {
+async fn ended_window_shows_no_spend_and_an_endless_one_has_no_forecast() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session().await?;
     let daily = json!({"name": "daily", "period": "day", "budget_usd": 10});

@@ -157,7 +157,7 @@ async fn look(db: &PgPool) -> Result<i32> {
 }
 
 #[tokio::test]
-async fn what_ended_since_is_flagged_by_itself_and_people_are_told_why() -> Result<()> {
+async fn newly_finished_outlier_is_flagged_and_alerted_with_a_reason() -> Result<()> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;
     finish(&db, &one_outlier("k", 20)).await?;
@@ -195,7 +195,7 @@ async fn unflag(db: &PgPool, task_id: Uuid, reason: &str) -> sqlx::Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_person_unflagged_stays_so() -> Result<()> {
+async fn manually_unflagged_task_stays_unflagged() -> Result<()> {
     let db = Database::create().await?;
     finish(&db, &one_outlier("k", 20)).await?;
     look(&db.owner).await?;
@@ -215,7 +215,7 @@ async fn what_a_person_unflagged_stays_so() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_whose_cost_was_wrong_is_flagged_no_more() -> Result<()> {
+async fn cost_correction_clears_the_flag() -> Result<()> {
     let db = Database::create().await?;
     finish(&db, &one_outlier("k", 20)).await?;
     look(&db.owner).await?;

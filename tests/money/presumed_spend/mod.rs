@@ -36,8 +36,7 @@ async fn presumed(db: &Database, service_id: Uuid, estimate: &str) -> Result<Uui
 }
 
 #[tokio::test]
-async fn what_nobody_settles_is_spent_and_a_late_settlement_corrects_it_once_up_or_down()
--> Result<()> {
+async fn unsettled_hold_is_presumed_spent_and_adjusted_once_by_late_settlement() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "20").await?;
     for (cost, overage, adjustment) in [("3", "0", "-1"), ("5.5", "1.5", "1.5")] {
@@ -68,7 +67,7 @@ async fn what_nobody_settles_is_spent_and_a_late_settlement_corrects_it_once_up_
 }
 
 #[tokio::test]
-async fn a_late_cost_that_is_what_was_presumed_changes_nothing() -> Result<()> {
+async fn late_cost_equal_to_the_presumed_amount_changes_nothing() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     for cost in ["0", "4"] {
@@ -83,7 +82,7 @@ async fn a_late_cost_that_is_what_was_presumed_changes_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_most_that_a_call_can_have_cost_counts_and_not_only_what_was_held() -> Result<()> {
+async fn presumed_spend_is_the_maximum_cost_not_just_the_hold() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = service(&db.owner, "model", "20").await?;
@@ -164,7 +163,7 @@ async fn killing_agents_does_not_overspend_a_budget() -> Result<()> {
 }
 
 #[tokio::test]
-async fn presumed_spending_suspends_and_alerts_and_the_truth_ends_the_suspension() -> Result<()> {
+async fn presumed_spend_suspends_and_alerts_until_the_real_cost_is_settled() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "4").await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;
@@ -217,7 +216,7 @@ async fn presumed_and_adjusted_amounts_go_into_the_window_that_admitted_the_hold
 }
 
 #[tokio::test]
-async fn a_hold_is_dispatched_once_it_is_said_so_and_as_long_as_it_is_not_over() -> Result<()> {
+async fn hold_can_be_marked_dispatched_while_it_is_open() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     let hold = hold_of(&reserve_undispatched(&db.owner, id, "4").await?);
@@ -248,7 +247,7 @@ async fn a_hold_is_dispatched_once_it_is_said_so_and_as_long_as_it_is_not_over()
 }
 
 #[tokio::test]
-async fn of_all_who_want_to_be_the_first_with_a_hold_one_is() -> Result<()> {
+async fn only_one_caller_wins_the_first_dispatch() -> Result<()> {
     const FIRST: &str = "select devart.mark_dispatched($1, first => true)";
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
@@ -269,7 +268,7 @@ async fn of_all_who_want_to_be_the_first_with_a_hold_one_is() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_claims_hold_is_given_back_unless_its_agent_took_it_up() -> Result<()> {
+async fn claims_hold_is_released_unless_its_agent_used_it() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (
         db.agent(&[]).await?,
@@ -335,8 +334,7 @@ async fn the_hold_of_a_live_lease_can_be_dispatched_after_its_own_time() -> Resu
 }
 
 #[tokio::test]
-async fn what_an_agent_had_dispatched_is_spent_when_its_task_ends_or_it_is_deactivated()
--> Result<()> {
+async fn dispatched_hold_is_presumed_spent_at_task_end_or_deactivation() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "100").await?;
     let agent = db.agent(&[]).await?;

@@ -51,7 +51,7 @@ async fn a_failure_that_is_retried_says_when_and_a_final_one_says_why() -> Resul
 }
 
 #[tokio::test]
-async fn a_task_that_keeps_losing_its_workers_is_dead() -> Result<()> {
+async fn task_that_keeps_losing_its_workers_is_dead_lettered() -> Result<()> {
     let db = database().await?;
     db.set("max_rescues", json!(1)).await?;
     let agent = db.agent(&[]).await?;

@@ -46,7 +46,7 @@ async fn each_set_of_capabilities_has_a_routing_key_of_its_own() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_lane_with_waiting_tasks_is_known_unless_messages_wait_as_long() -> Result<()> {
+async fn lane_reports_waiting_tasks_unless_the_outbox_is_as_far_behind() -> Result<()> {
     let db = Database::create().await?;
     create(
         &db.owner,
@@ -102,7 +102,7 @@ async fn a_heartbeat_tells_the_queues_that_the_agent_can_serve() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_hears_of_its_capabilities_queues_before_a_task_asks_for_one() -> Result<()> {
+async fn agent_learns_its_queues_before_any_task_uses_them() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&["a", "b"]).await?;
     assert_eq!(

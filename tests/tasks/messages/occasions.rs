@@ -12,7 +12,7 @@ use crate::support::queue::{
 };
 
 #[tokio::test]
-async fn while_nobody_delivers_messages_none_are_written() -> Result<()> {
+async fn no_messages_are_written_while_the_topic_is_disabled() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = create(&db.owner, json!({"title": "t", "max_retries": 1})).await?;
@@ -26,7 +26,7 @@ async fn while_nobody_delivers_messages_none_are_written() -> Result<()> {
 }
 
 #[tokio::test]
-async fn every_way_in_which_a_task_becomes_todo_invites_to_it() -> Result<()> {
+async fn every_transition_to_todo_sends_a_notification() -> Result<()> {
     let db = database().await?;
     let agent = db.agent(&[]).await?;
     let id = create(&db.owner, json!({"title": "t", "max_retries": 0})).await?;
@@ -78,7 +78,7 @@ async fn every_way_in_which_a_task_becomes_todo_invites_to_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_edit_that_moves_a_waiting_task_invites_to_it_again() -> Result<()> {
+async fn edit_that_moves_a_queued_task_sends_a_new_notification() -> Result<()> {
     let db = database().await?;
     let id = create(&db.owner, json!({"title": "t"})).await?;
     messages(&db).await?;
@@ -100,7 +100,7 @@ async fn an_edit_that_moves_a_waiting_task_invites_to_it_again() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_supervisors_plain_statements_invite_as_functions_do() -> Result<()> {
+async fn supervisors_direct_sql_notifies_like_the_functions() -> Result<()> {
     let db = database().await?;
     let mut supervisor = db.session_as(db.person("supervisor").await?).await?;
     let id: Uuid = sqlx::query_scalar("insert into devart.tasks (title) values ('t') returning id")
@@ -115,7 +115,7 @@ async fn a_supervisors_plain_statements_invite_as_functions_do() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_bulk_insert_invites_to_each_of_its_tasks_in_order() -> Result<()> {
+async fn bulk_insert_notifies_for_each_task_in_order() -> Result<()> {
     let db = database().await?;
     create_many(&db.owner, 1_000).await?;
     let titles: Vec<Value> = messages(&db)
@@ -129,7 +129,7 @@ async fn a_bulk_insert_invites_to_each_of_its_tasks_in_order() -> Result<()> {
 }
 
 #[tokio::test]
-async fn waiting_tasks_are_invited_again_in_the_order_of_claims() -> Result<()> {
+async fn notifications_are_resent_in_claim_order() -> Result<()> {
     let db = Database::create().await?;
     let low = create(&db.owner, json!({"title": "low", "priority": "LOW"})).await?;
     let critical = create(

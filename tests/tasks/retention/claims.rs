@@ -9,7 +9,7 @@ use crate::support::{Database, run_sql};
 
 /// How long they take beside ten million: `devart-bench finished`.
 #[tokio::test]
-async fn a_claim_and_its_completion_read_no_more_beside_finished_tasks() -> Result<()> {
+async fn claim_and_completion_reads_do_not_grow_with_finished_tasks() -> Result<()> {
     const TABLES: [&str; 6] = [
         "tasks",
         "tasks_pkey",

@@ -70,7 +70,7 @@ async fn changes_months(db: &Database) -> Result<bool> {
 }
 
 #[tokio::test]
-async fn what_nobody_needs_any_more_goes_with_all_that_tells_of_it() -> Result<()> {
+async fn expired_data_is_deleted_with_its_related_rows() -> Result<()> {
     let db = with_old_work().await?;
     let stay: Vec<String> = titles(&db.owner)
         .await?
@@ -101,7 +101,7 @@ async fn what_nobody_needs_any_more_goes_with_all_that_tells_of_it() -> Result<(
 
 /// Both rounds wait for the sums of costs, and those may come just between the two.
 #[tokio::test]
-async fn the_round_of_runs_waits_for_that_of_their_tasks() -> Result<()> {
+async fn run_cleanup_waits_for_task_cleanup() -> Result<()> {
     const TASKS_HAD_THEIRS: &str = "
         update devart_private.retention_rounds
         set ended_before = devart_private.retention_begin('retention_days_tasks') - $1::interval
@@ -126,7 +126,7 @@ async fn the_round_of_runs_waits_for_that_of_their_tasks() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_ledger_says_the_same_of_every_day_when_its_rows_have_gone() -> Result<()> {
+async fn daily_ledger_totals_survive_row_deletion() -> Result<()> {
     const SPENT: &str = "
         select jsonb_agg(jsonb_build_array(d.day, d.usd) order by d.day)
         from (select date_trunc('day', c.created_at, 'UTC') as day, sum(c.amount_usd) as usd
@@ -149,7 +149,7 @@ async fn the_ledger_says_the_same_of_every_day_when_its_rows_have_gone() -> Resu
 }
 
 #[tokio::test]
-async fn a_longer_time_keeps_what_a_shorter_one_lets_go() -> Result<()> {
+async fn longer_retention_keeps_rows_that_a_shorter_one_deletes() -> Result<()> {
     let db = with_old_work().await?;
     let before = titles(&db.owner).await?;
     db.set("retention_days_tasks", json!(300)).await?;
@@ -166,7 +166,7 @@ async fn a_longer_time_keeps_what_a_shorter_one_lets_go() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_longer_time_ends_a_round_that_began_with_a_shorter_one() -> Result<()> {
+async fn raising_retention_ends_a_cleanup_round_in_progress() -> Result<()> {
     let db = with_old_work().await?;
     let before = titles(&db.owner).await?;
     sqlx::query(
@@ -207,7 +207,7 @@ async fn a_clock_that_jumps_ahead_deletes_nothing_for_a_day() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_clock_that_went_back_keeps_nothing_from_going() -> Result<()> {
+async fn clock_that_jumps_back_does_not_block_cleanup() -> Result<()> {
     let db = with_old_work().await?;
     sqlx::raw_sql(
         "update devart_private.retention_rounds
@@ -247,7 +247,7 @@ async fn a_run_whose_results_may_have_gone_is_not_forked() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_that_cannot_be_deleted_keeps_no_other() -> Result<()> {
+async fn undeletable_task_does_not_block_others() -> Result<()> {
     let db = with_old_work().await?;
     sqlx::raw_sql(
         "create function public.refuse() returns trigger language plpgsql as $$
@@ -273,7 +273,7 @@ async fn a_task_that_cannot_be_deleted_keeps_no_other() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_people_delete_is_still_in_the_audit_log() -> Result<()> {
+async fn manual_deletion_is_still_audited() -> Result<()> {
     let db = Database::create().await?;
     let task_id = create(&db.owner, json!({"title": "deleted by hand"})).await?;
     sqlx::query("select devart.delete_task($1)")
@@ -290,7 +290,7 @@ async fn what_people_delete_is_still_in_the_audit_log() -> Result<()> {
 }
 
 #[tokio::test]
-async fn failures_of_a_schedule_do_not_come_to_stand_in_a_row() -> Result<()> {
+async fn cleanup_does_not_make_a_schedules_failures_consecutive() -> Result<()> {
     let db = with_old_work().await?;
     sqlx::raw_sql(
         r#"select devart.create_workflow(

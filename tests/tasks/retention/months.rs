@@ -49,7 +49,7 @@ async fn this_month(pool: &PgPool) -> Result<String> {
 }
 
 #[tokio::test]
-async fn events_go_into_their_month_and_before_it_is_made_to_the_others() -> Result<()> {
+async fn events_go_to_their_monthly_partition_or_the_default_one() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut session = db.session().await?;
@@ -82,7 +82,7 @@ async fn events_go_into_their_month_and_before_it_is_made_to_the_others() -> Res
 }
 
 #[tokio::test]
-async fn whoever_reads_the_history_for_long_holds_up_no_claim_and_no_periodic_work() -> Result<()> {
+async fn long_history_read_blocks_neither_claims_nor_maintenance() -> Result<()> {
     let db = with_old_work().await?;
     let agent = db.agent(&[]).await?;
     let mut reader = db.session().await?;
@@ -109,7 +109,7 @@ async fn whoever_reads_the_history_for_long_holds_up_no_claim_and_no_periodic_wo
 }
 
 #[tokio::test]
-async fn a_month_that_nobody_is_left_of_leaves_nothing() -> Result<()> {
+async fn partition_without_live_rows_is_dropped() -> Result<()> {
     let db = with_old_work().await?;
     sqlx::raw_sql(
         "set session_replication_role = replica;

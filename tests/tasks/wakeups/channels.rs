@@ -100,7 +100,7 @@ async fn several_topics_of_one_transaction_all_arrive() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_topic_longer_than_a_name_wakes_those_who_listen_to_its_beginning() -> Result<()> {
+async fn overlong_topic_wakes_listeners_of_its_truncated_name() -> Result<()> {
     let cluster = cluster::notified().await;
     // 7 + 55 bytes, and a character of two bytes that 63 would cut in half.
     let topic = format!("{}éand so on, for long enough", "x".repeat(55));

@@ -43,7 +43,7 @@ async fn session_sends(listener: &mut PgListener, connection: &mut PgConnection)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_first_after_a_quiet_moment_sends_itself() -> Result<()> {
+async fn session_sends_the_first_wakeup_after_idle_itself() -> Result<()> {
     let cluster = cluster::notified().await;
     let mut listener = listen(cluster, &["devart_quiet"]).await?;
     let mut connection = session(cluster).await?;
