@@ -45,7 +45,7 @@ fn login(user: &str, password: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_key_lets_its_own_agent_in_for_as_long_as_both_count() -> Result<()> {
+async fn broker_login_needs_a_valid_key_of_an_active_agent() -> Result<()> {
     let db = Database::create().await?;
     let api = api(&db, &[]).await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
@@ -146,7 +146,7 @@ async fn an_agent_may_read_the_queues_that_its_heartbeats_name_and_nothing_else(
 }
 
 #[tokio::test]
-async fn for_whoever_is_not_the_broker_nothing_is_there() -> Result<()> {
+async fn broker_routes_are_hidden_from_other_callers() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let form = login(&agent.id.to_string(), &agent.key);
@@ -171,7 +171,7 @@ async fn for_whoever_is_not_the_broker_nothing_is_there() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_agent_that_logs_in_again_and_again_is_slowed_down_and_no_other() -> Result<()> {
+async fn login_flood_throttles_only_its_own_agent() -> Result<()> {
     let db = Database::create().await?;
     let api = api(&db, &[("API_BROKER_LOGIN_LIMIT_PER_AGENT", "2")]).await?;
     let (busy, quiet) = (db.agent(&[]).await?, db.agent(&[]).await?);

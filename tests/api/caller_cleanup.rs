@@ -120,7 +120,7 @@ async fn dropped_after<T>(polls: usize, future: impl Future<Output = T>) -> bool
 }
 
 #[tokio::test]
-async fn a_caller_who_goes_away_at_any_moment_of_a_transaction_leaves_nothing() -> Result<()> {
+async fn abandoned_transaction_leaves_no_caller_state() -> Result<()> {
     let world = World::create().await?;
     for moment in 1..MOMENTS {
         let gone = dropped_after(moment, world.change()).await;
@@ -135,7 +135,7 @@ async fn a_caller_who_goes_away_at_any_moment_of_a_transaction_leaves_nothing() 
 }
 
 #[tokio::test]
-async fn a_caller_who_goes_away_at_any_moment_of_a_call_leaves_nothing() -> Result<()> {
+async fn abandoned_call_leaves_no_caller_state() -> Result<()> {
     let world = World::create().await?;
     for moment in 1..MOMENTS {
         let gone = dropped_after(moment, world.call()).await;
@@ -183,7 +183,7 @@ async fn a_transaction_in_which_a_statement_failed_cannot_be_committed() -> Resu
 }
 
 #[tokio::test]
-async fn a_statement_that_fails_leaves_nothing() -> Result<()> {
+async fn failed_statement_leaves_no_caller_state() -> Result<()> {
     let world = World::create().await?;
     {
         let mut transaction = db::begin_as(&world.pool, &world.caller).await?;
@@ -203,7 +203,7 @@ async fn a_statement_that_fails_leaves_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_role_that_cannot_be_taken_on_leaves_nothing() -> Result<()> {
+async fn failed_role_switch_leaves_no_caller_state() -> Result<()> {
     let mut world = World::create().await?;
     sqlx::query("create role outsider login password 'outsider'")
         .execute(&world.db.owner)
@@ -228,7 +228,7 @@ async fn a_role_that_cannot_be_taken_on_leaves_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_statement_that_takes_too_long_leaves_nothing() -> Result<()> {
+async fn statement_timeout_leaves_no_caller_state() -> Result<()> {
     let world = World::with_statement_timeout(Duration::from_secs(2)).await?;
     {
         let mut transaction = db::begin_as(&world.pool, &world.caller).await?;
@@ -248,7 +248,7 @@ async fn a_statement_that_takes_too_long_leaves_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_connection_that_breaks_leaves_nothing() -> Result<()> {
+async fn broken_connection_leaves_no_caller_state() -> Result<()> {
     let world = World::create().await?;
     {
         let mut transaction = db::begin_as(&world.pool, &world.caller).await?;
@@ -266,7 +266,7 @@ async fn a_connection_that_breaks_leaves_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_commit_that_fails_leaves_nothing() -> Result<()> {
+async fn failed_commit_leaves_no_caller_state() -> Result<()> {
     let world = World::create().await?;
     refuse_at_commit(&world.db, "agents", "update").await?;
     assert_eq!(sqlstate(&world.change().await), "23514");
@@ -285,7 +285,7 @@ async fn a_commit_that_fails_leaves_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_the_commit_refuses_is_never_answered_as_done() -> Result<()> {
+async fn failed_commit_is_never_reported_as_success() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let supervisor = api.client(db.person("supervisor").await?);

@@ -38,7 +38,7 @@ async fn ask(api: &Api, path: &str) -> Result<String> {
 }
 
 #[tokio::test]
-async fn health_is_answered_beside_more_half_sent_heads_than_there_are_places() -> Result<()> {
+async fn health_responds_when_partial_requests_exceed_the_connection_limit() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start_with(
         &db.authenticator_url(),
@@ -70,7 +70,7 @@ async fn health_is_answered_beside_more_half_sent_heads_than_there_are_places() 
 }
 
 #[tokio::test]
-async fn who_does_not_finish_a_head_is_cut_and_who_waits_for_a_task_is_not() -> Result<()> {
+async fn unfinished_headers_time_out_but_a_waiting_claim_does_not() -> Result<()> {
     let db = Database::create().await?;
     let settings = [
         ("API_HEAD_TIMEOUT_MS", "2000"),
@@ -98,7 +98,7 @@ async fn who_does_not_finish_a_head_is_cut_and_who_waits_for_a_task_is_not() -> 
 }
 
 #[tokio::test]
-async fn who_is_answered_before_the_body_was_read_hears_that_the_connection_closes() -> Result<()> {
+async fn response_before_the_body_is_read_has_connection_close() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let unsigned =
@@ -143,7 +143,7 @@ async fn send_unsigned(api: &Api, body: &[u8]) -> Result<()> {
 }
 
 #[tokio::test]
-async fn bodies_of_nobody_in_particular_hold_little_and_keep_others_from_nothing() -> Result<()> {
+async fn unauthenticated_bodies_use_bounded_memory_and_do_not_block_logins() -> Result<()> {
     const UNSIGNED: usize = 500;
     let db = Database::create().await?;
     let settings = [("API_TRUST_FORWARDED_FOR", "true")];
@@ -166,7 +166,7 @@ async fn bodies_of_nobody_in_particular_hold_little_and_keep_others_from_nothing
 }
 
 #[tokio::test]
-async fn viewers_who_do_not_read_are_cut_and_hold_little() -> Result<()> {
+async fn stalled_readers_are_disconnected_and_use_bounded_memory() -> Result<()> {
     const VIEWERS: usize = 12;
     const REQUESTS: usize = 40;
     let db = Database::create().await?;
@@ -236,7 +236,7 @@ async fn pages_of_large_tasks_are_short_and_give_each_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn every_answer_forbids_frames_and_caches() -> Result<()> {
+async fn every_response_forbids_framing_and_caching() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     for path in [
@@ -265,7 +265,7 @@ async fn every_answer_forbids_frames_and_caches() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_head_that_cannot_be_read_is_refused_in_words() -> Result<()> {
+async fn malformed_request_head_is_refused_with_a_message() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     for (head, status, code) in [

@@ -9,7 +9,7 @@ use crate::support::api::Api;
 use crate::support::queue::create;
 
 #[tokio::test]
-async fn no_answer_names_a_constraint() -> Result<()> {
+async fn no_response_names_a_constraint() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let admin = api.client(db.person("admin").await?);

@@ -13,7 +13,7 @@ use crate::support::wait::eventually;
 const CALLS: usize = 8;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn creates_at_once_over_dead_connections_are_each_made_once() -> Result<()> {
+async fn concurrent_creates_over_dead_connections_happen_once_each() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let supervisor = api.client(db.person("supervisor").await?);
@@ -24,7 +24,7 @@ async fn creates_at_once_over_dead_connections_are_each_made_once() -> Result<()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn creates_one_by_one_over_dead_connections_are_each_made_once() -> Result<()> {
+async fn sequential_creates_over_dead_connections_happen_once_each() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let supervisor = api.client(db.person("supervisor").await?);

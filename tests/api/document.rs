@@ -270,7 +270,7 @@ fn a_body_may_be_left_out_where_all_of_its_members_may() {
 
 /// Of two, the document would have one, for both.
 #[test]
-fn no_two_types_that_travel_have_the_same_name() {
+fn api_types_have_unique_names() {
     let mut names = std::collections::HashSet::new();
     for file in sources::below("services/api") {
         let text = std::fs::read_to_string(file).expect("text");

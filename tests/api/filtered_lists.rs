@@ -68,7 +68,7 @@ async fn limits(client: &Http, filter: &str) -> Result<Vec<f64>> {
 }
 
 #[tokio::test]
-async fn a_list_has_all_that_its_filter_lets_through_newest_first() -> Result<()> {
+async fn filtered_list_is_complete_and_newest_first() -> Result<()> {
     let db = Database::create().await?;
     db.writes_money();
     run_sql(&mut db.session().await?, FILL.to_owned()).await?;
@@ -114,7 +114,7 @@ async fn a_list_has_all_that_its_filter_lets_through_newest_first() -> Result<()
 }
 
 #[tokio::test]
-async fn beside_thousands_of_others_a_few_are_looked_at() -> Result<()> {
+async fn filtered_list_reads_few_rows_among_thousands() -> Result<()> {
     let db = Database::create().await?;
     db.writes_money();
     run_sql(&mut db.session().await?, FILL.to_owned()).await?;

@@ -82,7 +82,7 @@ async fn a_delivery_may_come_as_a_form_and_is_listed_with_what_it_is_about() -> 
 }
 
 #[tokio::test]
-async fn an_agent_speaks_on_the_pull_request_of_its_task_and_on_no_other() -> Result<()> {
+async fn agent_posts_only_on_its_tasks_pull_request() -> Result<()> {
     let (db, api) = connected().await?;
     open(&api, "d").await?;
     let agent = db.agent(&["code-review"]).await?;
@@ -132,7 +132,7 @@ async fn an_agent_speaks_on_the_pull_request_of_its_task_and_on_no_other() -> Re
 }
 
 #[tokio::test]
-async fn people_who_manage_tasks_speak_on_what_devart_knows() -> Result<()> {
+async fn task_managers_post_on_known_pull_requests() -> Result<()> {
     let (db, api) = connected().await?;
     open(&api, "d").await?;
     let path = "/api/integrations/github/pr-feedback";
@@ -205,7 +205,7 @@ async fn a_task_has_its_pull_request_with_the_files_that_the_bridge_brings() -> 
 }
 
 #[tokio::test]
-async fn a_rule_says_what_pull_requests_become() -> Result<()> {
+async fn rule_decides_the_work_created_for_pull_requests() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let admin = api.client(db.person("admin").await?);
@@ -252,7 +252,7 @@ async fn a_rule_says_what_pull_requests_become() -> Result<()> {
 }
 
 #[tokio::test]
-async fn github_is_asked_for_a_delivery_again() -> Result<()> {
+async fn redelivery_is_requested_from_github() -> Result<()> {
     let (db, api) = connected().await?;
     let guid = "72d3162e-cc78-11e3-81ab-4c9367dc0958";
     open(&api, guid).await?;

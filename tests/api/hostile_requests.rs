@@ -50,7 +50,7 @@ fn poison() -> Vec<(String, &'static str)> {
 }
 
 #[tokio::test]
-async fn json_that_nobody_could_read_is_a_422_that_names_it_and_why() -> Result<()> {
+async fn unportable_json_is_a_422_with_field_and_reason() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;
@@ -127,7 +127,7 @@ async fn json_that_nobody_could_read_is_a_422_that_names_it_and_why() -> Result<
 }
 
 #[tokio::test]
-async fn what_is_just_readable_comes_back_as_it_was_given_also_when_it_is_repeated() -> Result<()> {
+async fn json_at_the_limits_round_trips_even_when_repeated() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let people = api.client(db.person("supervisor").await?);
@@ -203,7 +203,7 @@ async fn the_error_of_a_task_is_kept_whatever_characters_it_has() -> Result<()> 
 }
 
 #[tokio::test]
-async fn other_texts_that_cannot_be_stored_are_refused_by_the_reason() -> Result<()> {
+async fn other_unstorable_texts_are_refused_with_the_reason() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.client(db.person("admin").await?);
@@ -245,7 +245,7 @@ async fn other_texts_that_cannot_be_stored_are_refused_by_the_reason() -> Result
 }
 
 #[tokio::test]
-async fn texts_that_no_index_could_hold_are_a_422() -> Result<()> {
+async fn text_too_long_to_index_is_a_422() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.client(db.person("admin").await?);
@@ -314,7 +314,7 @@ async fn a_delivery_with_a_long_id_is_refused_and_others_are_noted() -> Result<(
 }
 
 #[tokio::test]
-async fn postgres_own_words_reach_nobody() -> Result<()> {
+async fn raw_postgres_errors_are_not_exposed() -> Result<()> {
     let db = Database::create().await?;
     run_sql(
         &mut db.session().await?,

@@ -107,7 +107,7 @@ async fn the_scheduler_leaves_a_silent_connection() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pool_keeps_its_place_whenever_the_server_goes_silent() -> Result<()> {
+async fn pool_slot_survives_an_unresponsive_server() -> Result<()> {
     let db = Database::create().await?;
     let mut network = Network::new();
     let target = db.cluster().port();

@@ -21,7 +21,7 @@ async fn not_ready(api: &Api, reason: &str) {
 }
 
 #[tokio::test]
-async fn a_database_that_only_reads_is_not_ready_and_a_claim_says_so() -> Result<()> {
+async fn read_only_database_is_not_ready_and_a_claim_says_so() -> Result<()> {
     let db = Database::create().await?;
     let mut api = Api::start(&db).await?;
     let agent = api.agent(&db.agent(&[]).await?);
@@ -57,7 +57,7 @@ async fn set_read_only(db: &Database, to: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_hands_out_tasks_refuses_where_nothing_can_be_written() -> Result<()> {
+async fn claim_functions_refuse_a_read_only_database() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let task = create(&db.owner, json!({"title": "t"})).await?;
@@ -74,7 +74,7 @@ async fn what_hands_out_tasks_refuses_where_nothing_can_be_written() -> Result<(
 }
 
 #[tokio::test]
-async fn another_schema_is_not_ready_and_only_a_newer_one_is_served_from() -> Result<()> {
+async fn schema_mismatch_is_not_ready_and_only_a_newer_schema_is_served() -> Result<()> {
     let db = Database::create().await?;
     let mut api = Api::start(&db).await?;
     sqlx::raw_sql("insert into devart_private.migrations (name, sha256) values ('9999_x.sql', '')")
@@ -176,7 +176,7 @@ async fn readiness_does_not_wait_for_connections_that_others_hold() -> Result<()
 
 /// A server that begins where its primary was stopped, and waits for what that writes next.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_claim_on_a_standby_is_answered_by_a_sentence() -> Result<()> {
+async fn claim_on_a_standby_gets_a_clear_error() -> Result<()> {
     let cluster = cluster::durable().await?;
     let mut api = Api::start_with(&cluster.authenticator_url(DATABASE), &[]).await?;
     let mut owner = PgConnection::connect(&cluster.url(DATABASE)).await?;

@@ -20,7 +20,7 @@ const ENDLESS: &str = "
     $$";
 
 #[tokio::test]
-async fn searches_without_end_leave_claims_and_lists_alone_and_are_ended() -> Result<()> {
+async fn slow_searches_time_out_without_blocking_claims_or_lists() -> Result<()> {
     let db = Database::create().await?;
     let settings = [
         ("API_SEARCH_TIMEOUT_MS", "2000"),
@@ -106,7 +106,7 @@ async fn under_way(db: &Database) -> Result<i64> {
 }
 
 #[tokio::test]
-async fn a_person_who_asks_for_much_at_once_waits_for_turns_and_others_do_not() -> Result<()> {
+async fn concurrent_requests_queue_per_user() -> Result<()> {
     let db = Database::create().await?;
     let settings = [
         ("DATABASE_MAX_CONNECTIONS", "2"),
@@ -170,7 +170,7 @@ async fn each_login_has_a_limit_on_its_connections() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_with_many_slow_calls_waits_for_turns_and_other_agents_do_not() -> Result<()> {
+async fn slow_calls_queue_per_agent() -> Result<()> {
     let db = Database::create().await?;
     let settings = [
         ("DATABASE_MAX_CONNECTIONS", "4"),

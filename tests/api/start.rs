@@ -28,7 +28,7 @@ async fn refusal(settings: &[(&str, &str)]) -> Result<String> {
 }
 
 #[tokio::test]
-async fn a_setting_that_would_let_in_anybody_or_nobody_is_refused_by_name() -> Result<()> {
+async fn unsafe_or_unusable_auth_setting_is_refused_by_name() -> Result<()> {
     const DEMO: &str = "super-secret-jwt-token-with-at-least-32-characters-long";
     let nowhere = "/nowhere/at/all.pem";
     let refused: [(&[(&str, &str)], &str); 12] = [

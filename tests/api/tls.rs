@@ -45,7 +45,7 @@ async fn connect(api: &Api) -> Result<TcpStream> {
 }
 
 #[tokio::test]
-async fn who_does_not_speak_tls_is_cut_and_harms_nobody_else() -> Result<()> {
+async fn non_tls_client_is_disconnected_without_affecting_others() -> Result<()> {
     let (db, directory) = (Database::create().await?, Directory::make()?);
     let certificate = directory.certificate("a")?;
     let settings = [("API_HANDSHAKE_TIMEOUT_MS", "3000")];

@@ -63,7 +63,7 @@ async fn a_turn_has_the_reads_of_its_last_attempt_and_every_effect() -> Result<(
 }
 
 #[tokio::test]
-async fn a_childs_effects_are_its_turns_and_change_no_history_that_was_read() -> Result<()> {
+async fn childs_effects_count_for_its_turn_without_changing_read_history() -> Result<()> {
     let world = World::start().await?;
     let task = begin(&world, "Refund").await?;
     let child = json!({"title": "child", "parent_task_id": task.id});

@@ -8,7 +8,7 @@ use super::world::{World, refused, text};
 use crate::support::http::Http;
 
 #[tokio::test]
-async fn a_role_below_it_reads_the_result_but_no_file_or_stream() -> Result<()> {
+async fn role_below_the_prompt_role_reads_the_result_but_no_file_or_stream() -> Result<()> {
     let world = World::start().await?;
     world
         .create(json!({"title": "t", "conversation": "c"}))

@@ -35,7 +35,7 @@ const TASKS: usize = 5_000;
 const TASKS_PER_DISTURBANCE: usize = 400;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_task_is_finished_once_whatever_dies_meanwhile() -> Result<()> {
+async fn every_task_is_finished_once_despite_random_crashes() -> Result<()> {
     let tasks = number("DEVART_CHAOS_TASKS")?.map_or(TASKS, |number| number as usize);
     survives(tasks, disturbances).await
 }

@@ -282,7 +282,7 @@ async fn a_renamed_model_keeps_its_spending_and_keys_and_a_removed_one_warns() -
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_setting_that_someone_changes_meanwhile_is_no_change_of_the_file() -> Result<()> {
+async fn concurrent_setting_change_is_not_attributed_to_the_file() -> Result<()> {
     let it = Company::start().await?;
     let mut other = it.db.owner.begin().await?;
     let change = "select devart.set_setting('lease_seconds', '77'), devart.create_project('shop')";

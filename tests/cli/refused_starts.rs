@@ -95,7 +95,7 @@ async fn last_words(name: &str, settings: &[(&str, &str)]) -> Result<String> {
 }
 
 #[tokio::test]
-async fn an_older_schema_than_the_programs_is_refused_with_what_to_do() -> Result<()> {
+async fn older_schema_is_refused_with_advice() -> Result<()> {
     let db = Database::create().await?;
     let newest = "select max(name) from devart_private.migrations";
     let needed: String = sqlx::query_scalar(newest).fetch_one(&db.owner).await?;
@@ -120,7 +120,7 @@ async fn an_older_schema_than_the_programs_is_refused_with_what_to_do() -> Resul
 }
 
 #[tokio::test]
-async fn a_newer_schema_than_the_programs_is_refused_with_what_to_do() -> Result<()> {
+async fn newer_schema_is_refused_with_advice() -> Result<()> {
     let db = Database::create().await?;
     let newest = "select max(name) from devart_private.migrations";
     let known: String = sqlx::query_scalar(newest).fetch_one(&db.owner).await?;
@@ -232,7 +232,7 @@ const GUESSED: &[(&str, Settings)] = &[
 ];
 
 #[tokio::test]
-async fn a_secret_that_anybody_could_guess_is_refused_by_its_setting() -> Result<()> {
+async fn guessable_secret_is_refused_by_setting_name() -> Result<()> {
     for (name, guessed) in GUESSED {
         let usual = [
             ("API_BIND", NOWHERE),

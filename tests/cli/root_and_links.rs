@@ -122,7 +122,7 @@ fn with_links(
 
 #[test]
 #[cfg_attr(no_root, ignore = "needs root")]
-fn no_link_of_postgres_leads_root_astray() -> Result<()> {
+fn root_does_not_follow_symlinks_planted_by_postgres() -> Result<()> {
     let dir = std::env::temp_dir().join(format!("devart-links-pg-{}", Uuid::now_v7()));
     let write = || {
         let options = ClusterOptions {
@@ -146,7 +146,7 @@ fn no_link_of_postgres_leads_root_astray() -> Result<()> {
 
 #[test]
 #[cfg_attr(no_root, ignore = "needs root")]
-fn no_link_of_rabbitmq_leads_root_astray() -> Result<()> {
+fn root_does_not_follow_symlinks_planted_by_rabbitmq() -> Result<()> {
     let dir = std::env::temp_dir().join(format!("devart-links-mq-{}", Uuid::now_v7()));
     let ports = NodePorts {
         clients: 1,
@@ -172,7 +172,7 @@ fn no_link_of_rabbitmq_leads_root_astray() -> Result<()> {
 /// A directory in a place where everybody can make one is not taken over from somebody else.
 #[test]
 #[cfg_attr(no_root, ignore = "needs root")]
-fn what_belongs_to_another_user_is_not_taken_over() -> Result<()> {
+fn files_of_another_user_are_not_taken_over() -> Result<()> {
     let dir = std::env::temp_dir().join(format!("devart-links-tmp-{}", Uuid::now_v7()));
     let nobody = ServerUser::for_server("nobody")?;
     run(nobody.command("/bin/mkdir").arg(&dir))?;

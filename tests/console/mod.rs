@@ -41,15 +41,15 @@ macro_rules! files {
 }
 
 files! {
-    people_sign_in_and_are_signed_out_when_they_leave: "sign_in.test.mjs"
+    users_sign_in_and_are_signed_out_when_they_leave: "sign_in.test.mjs"
     users_sign_in_with_an_identity_provider: "sso.test.mjs"
     sign_in_rules_hold_for_browsers_and_terminals: "sign_in_rules.test.mjs"
     a_new_user_gets_from_sign_in_to_the_cost_report_without_an_admin: "rollout.test.mjs"
     the_first_load_is_small: "first_load.test.mjs"
-    what_is_empty_says_how_to_fill_it: "empty.test.mjs"
+    empty_pages_explain_how_to_add_content: "empty.test.mjs"
     a_run_is_watched_to_its_end: "workflows.test.mjs"
     a_spent_budget_is_red_until_it_is_raised: "budgets.test.mjs"
-    people_edit_without_undoing_what_others_do: "edits.test.mjs"
+    concurrent_edits_do_not_overwrite_each_other: "edits.test.mjs"
     agents_are_registered_and_work_with_their_key: "agents.test.mjs"
     #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
     a_sandbox_is_watched_while_it_works: "sandboxes.test.mjs"
@@ -61,10 +61,10 @@ files! {
     a_team_finds_its_work_and_its_limits: "team.test.mjs"
     webhooks_are_added_tested_and_resent: "webhooks.test.mjs"
     data_is_erased_after_a_preview: "erasure.test.mjs"
-    viewers_only_look: "roles.test.mjs"
+    viewers_have_read_only_access: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     an_issues_turns_are_followed_and_listed: "issues.test.mjs"
-    everything_is_stopped_and_goes_on: "stop.test.mjs"
+    all_work_is_stopped_and_resumed: "stop.test.mjs"
     every_page_is_reached_by_keyboard: "keyboard.test.mjs"
     half_of_the_pages_is_accessible_in_both_themes: "pages.test.mjs" "1/2"
     the_other_half_of_the_pages_is_accessible_in_both_themes: "pages.test.mjs" "2/2"
@@ -91,7 +91,7 @@ long_files! {
     an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"
     costs_are_reported_and_services_shared_by_project: "costs.test.mjs"
-    what_happens_is_seen_at_once: "live.test.mjs"
+    pages_update_live: "live.test.mjs"
     failed_tasks_are_found_and_explained: "troubleshooting.test.mjs"
     a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
 }

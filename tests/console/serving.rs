@@ -33,7 +33,7 @@ async fn page_and_script(http: &Http) -> Result<(Answer, String)> {
 }
 
 #[tokio::test]
-async fn the_page_is_asked_for_anew_and_what_it_is_made_of_is_kept() -> Result<()> {
+async fn page_is_revalidated_and_assets_are_cached() -> Result<()> {
     let api = Api::start_unready(NOWHERE).await?;
     let http = &api.anonymous;
     let (page, script) = page_and_script(http).await?;
@@ -56,7 +56,7 @@ async fn the_page_is_asked_for_anew_and_what_it_is_made_of_is_kept() -> Result<(
 }
 
 #[tokio::test]
-async fn a_browser_gets_what_it_can_unpack() -> Result<()> {
+async fn compression_follows_accept_encoding() -> Result<()> {
     let api = Api::start_unready(NOWHERE).await?;
     let http = &api.anonymous;
     let (_, script) = page_and_script(http).await?;
@@ -75,7 +75,7 @@ async fn a_browser_gets_what_it_can_unpack() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_script_but_the_consoles_own_runs_in_it() -> Result<()> {
+async fn only_the_consoles_own_scripts_may_run() -> Result<()> {
     let api = Api::start_unready(NOWHERE).await?;
     let (page, _) = page_and_script(&api.anonymous).await?;
     let policy = page.header("content-security-policy");
@@ -94,8 +94,7 @@ async fn no_script_but_the_consoles_own_runs_in_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn every_place_of_the_console_can_be_visited_and_mistakes_of_programs_stay_theirs()
--> Result<()> {
+async fn console_routes_serve_the_page_and_api_errors_stay_errors() -> Result<()> {
     let api = Api::start_unready(NOWHERE).await?;
     let http = &api.anonymous;
     let (page, _) = page_and_script(http).await?;
@@ -136,7 +135,7 @@ async fn nothing_beside_the_consoles_files_can_be_read() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_console_is_there_while_the_database_is_not() -> Result<()> {
+async fn console_is_served_while_the_database_is_down() -> Result<()> {
     let api = Api::start_unready(NOWHERE).await?;
     let settings = api.anonymous.get("/config.json").await?;
     assert_eq!(settings.header("cache-control"), "no-store");
@@ -149,7 +148,7 @@ async fn the_console_is_there_while_the_database_is_not() -> Result<()> {
 }
 
 #[tokio::test]
-async fn loading_the_console_takes_none_of_the_requests_that_an_address_has() -> Result<()> {
+async fn console_files_do_not_count_toward_the_address_rate_limit() -> Result<()> {
     let db = Database::create().await?;
     let limit = [("API_RATE_LIMIT_PER_ADDRESS", "1")];
     let api = Api::start_with(&db.authenticator_url(), &limit).await?;

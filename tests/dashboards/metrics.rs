@@ -24,7 +24,7 @@ const NOT_PROVOKED: &[&str] = &[
 ];
 
 #[test]
-fn every_metric_of_operations_is_one_that_the_code_emits() -> Result<()> {
+fn operations_dashboard_uses_only_emitted_metrics() -> Result<()> {
     let emitted = emitted()?;
     for query in Dashboard::named("operations.json")?.queries() {
         let metrics = metrics_of(text(&query.target["expr"]));
@@ -107,7 +107,7 @@ fn prometheus_scrapes_every_bridge() -> Result<()> {
 }
 
 #[tokio::test]
-async fn running_parts_show_the_series_and_labels_that_operations_asks_for() -> Result<()> {
+async fn services_export_the_series_and_labels_of_the_operations_dashboard() -> Result<()> {
     let series: Series = scrape().await?.iter().flat_map(|it| shown(it)).collect();
     let mut missing = BTreeSet::new();
     for query in Dashboard::named("operations.json")?.queries() {

@@ -152,7 +152,7 @@ fn total(rows: &[Value], column: &str) -> f64 {
 }
 
 #[tokio::test]
-async fn each_panel_of_tasks_and_money_shows_what_happened_to_the_role_of_grafana() -> Result<()> {
+async fn task_and_money_panels_show_correct_data_to_the_grafana_role() -> Result<()> {
     let db = world().await?;
     let mut grafana = PgConnection::connect(&db.grafana_url()).await?;
     let dashboard = Dashboard::named("tasks.json")?;

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::support::grafana::{dashboards, directory, list, text};
 
 #[test]
-fn dashboards_have_fixed_unique_uids_and_let_people_choose_the_data_source() -> Result<()> {
+fn dashboards_have_fixed_unique_uids_and_a_selectable_data_source() -> Result<()> {
     let dashboards = dashboards()?;
     assert_eq!(
         dashboards.iter().map(|it| &it.file).collect::<Vec<_>>(),
@@ -58,7 +58,7 @@ fn dashboards_have_fixed_unique_uids_and_let_people_choose_the_data_source() -> 
 }
 
 #[test]
-fn no_two_panels_lie_on_each_other() -> Result<()> {
+fn panels_do_not_overlap() -> Result<()> {
     for dashboard in dashboards()? {
         let mut taken = BTreeMap::new();
         for panel in dashboard.panels() {

@@ -9,7 +9,7 @@ use crate::support::grafana::directory;
 use crate::support::promql::{emitted, metrics_of};
 
 #[test]
-fn each_alert_comes_when_it_should_and_not_before() -> Result<()> {
+fn each_alert_fires_when_due_and_not_before() -> Result<()> {
     let promtool = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.devart/tools/promtool");
     for arguments in [
         ["check", "rules", "rules.yml"],
@@ -28,7 +28,7 @@ fn each_alert_comes_when_it_should_and_not_before() -> Result<()> {
 }
 
 #[test]
-fn every_alert_is_about_what_the_code_emits_and_is_tried() -> Result<()> {
+fn every_alert_uses_emitted_metrics_and_is_tested() -> Result<()> {
     let read = |file: &str| std::fs::read_to_string(directory().join(file));
     let (rules, tests) = (read("rules.yml")?, read("rules.test.yml")?);
     let emitted = emitted()?;

@@ -5,7 +5,7 @@ use super::*;
 const SECRET: &str = "My password is Zorblat, please check it.";
 
 #[tokio::test]
-async fn a_secret_goes_from_the_later_turns_too_and_earlier_ones_stay_whole() -> Result<()> {
+async fn secret_is_erased_from_later_turns_and_earlier_ones_stay_intact() -> Result<()> {
     let world = World::start().await?;
     let headers = [("x-devart-customer", "c_1")];
     let turns: [&[&str]; 5] = [

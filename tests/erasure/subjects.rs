@@ -4,7 +4,7 @@ use super::*;
 use crate::support::projects::{Project, email_of};
 
 #[tokio::test]
-async fn a_customer_is_found_nowhere_and_others_and_the_bills_are_unchanged() -> Result<()> {
+async fn erased_customer_leaves_no_trace_and_others_and_bills_are_unchanged() -> Result<()> {
     let world = World::start().await?;
     let user = world.db.person("supervisor").await?;
     for name in ["Zorblat", "Quixote"] {
@@ -82,7 +82,7 @@ async fn a_customer_is_found_nowhere_and_others_and_the_bills_are_unchanged() ->
 }
 
 #[tokio::test]
-async fn a_task_a_call_a_user_and_a_tag_take_their_copies_along() -> Result<()> {
+async fn erasing_a_task_call_user_or_tag_erases_its_copies() -> Result<()> {
     let world = World::start().await?;
     chat(&world.app, &[("x-devart-tags", "team=support")], &["Hi"])
         .await?

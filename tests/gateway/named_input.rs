@@ -105,7 +105,7 @@ async fn named_input_is_held_by_its_record_its_count_or_a_margin() -> Result<()>
 }
 
 #[tokio::test]
-async fn of_twenty_calls_at_once_at_most_one_exceeds_the_budget() -> Result<()> {
+async fn at_most_one_of_twenty_concurrent_calls_exceeds_the_budget() -> Result<()> {
     let slow = "mock:tokens=10 mock:delay=10";
     let counted = with_part(
         RESPONSES,

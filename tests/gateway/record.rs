@@ -135,7 +135,7 @@ async fn with_recording_off_no_body_is_stored_and_nothing_is_replayed() -> Resul
 }
 
 #[tokio::test]
-async fn a_deleted_task_takes_its_bodies_along() -> Result<()> {
+async fn deleting_a_task_deletes_its_bodies() -> Result<()> {
     let world = World::start().await?;
     let (claim, client) = world.task().await?;
     chat(&client, "Hi").await?.expect(200);

@@ -39,7 +39,7 @@ async fn all_is_well(world: &World) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_draft_and_a_closed_pull_request_keep_the_name_for_when_they_are_open() -> Result<()> {
+async fn draft_or_closed_pull_request_reserves_its_check_name() -> Result<()> {
     for fork in [None, Some("friend")] {
         for is_draft in [true, false] {
             let world = World::create().await?;
@@ -106,7 +106,7 @@ async fn a_fork_keeps_the_name_beside_later_forks_and_in_its_next_pull_request()
 }
 
 #[tokio::test]
-async fn what_a_fork_has_concluded_under_any_name_is_withdrawn_for_a_branch() -> Result<()> {
+async fn forks_conclusions_are_withdrawn_for_a_branch_under_any_name() -> Result<()> {
     let world = World::create().await?;
     world.tell(strangers("opened", 1)?).await?;
     let theirs = world.take().await?;
@@ -147,7 +147,7 @@ async fn at_once(world: &World, first: Value, (event, second): (&str, Value)) ->
 }
 
 #[tokio::test]
-async fn a_fork_that_comes_in_the_same_moment_as_a_branch_has_another_name() -> Result<()> {
+async fn fork_racing_with_a_branch_gets_another_check_name() -> Result<()> {
     let world = World::create().await?;
     // Else the second would wait for the first to note the installation.
     world.tell(event(3, "closed", "b", 1)?).await?;
@@ -159,7 +159,7 @@ async fn a_fork_that_comes_in_the_same_moment_as_a_branch_has_another_name() -> 
 }
 
 #[tokio::test]
-async fn so_has_a_fork_whose_review_is_asked_for_again_in_that_moment() -> Result<()> {
+async fn fork_rereview_racing_with_a_branch_gets_another_check_name() -> Result<()> {
     let world = World::create().await?;
     world.tell(strangers("opened", 1)?).await?;
     all_is_well(&world).await?;

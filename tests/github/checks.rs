@@ -36,7 +36,7 @@ const ENDS: &[(&str, &str)] = &[
 ];
 
 #[tokio::test]
-async fn it_has_a_conclusion_however_its_task_ends() -> Result<()> {
+async fn check_concludes_however_its_task_ends() -> Result<()> {
     let world = World::create().await?;
     let mut operator = world.db.session().await?;
     for (number, (end, conclusion)) in (1..).zip(ENDS) {
@@ -53,7 +53,7 @@ async fn it_has_a_conclusion_however_its_task_ends() -> Result<()> {
 }
 
 #[tokio::test]
-async fn it_follows_a_task_that_is_claimed_and_completed_in_a_batch() -> Result<()> {
+async fn check_follows_a_task_claimed_and_completed_in_a_batch() -> Result<()> {
     let world = World::create().await?;
     let (db, agent) = (&world.db.owner, &world.agent);
     create_many(db, 2).await?;
@@ -68,7 +68,7 @@ async fn it_follows_a_task_that_is_claimed_and_completed_in_a_batch() -> Result<
 }
 
 #[tokio::test]
-async fn a_review_that_never_began_has_none() -> Result<()> {
+async fn review_that_never_started_has_no_check() -> Result<()> {
     let world = World::create().await?;
     world.tell(event(1, "opened", "a", 1)?).await?;
     world.tell(event(1, "closed", "a", 2)?).await?;
@@ -77,7 +77,7 @@ async fn a_review_that_never_began_has_none() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_stranger_with_the_same_commit_changes_no_check_of_others() -> Result<()> {
+async fn outsider_with_the_same_commit_cannot_change_other_checks() -> Result<()> {
     let world = World::create().await?;
     let own = world.under_review(1, "a").await?;
     complete(&world.db.owner, &own).await?;
@@ -113,7 +113,7 @@ async fn a_stranger_with_the_same_commit_changes_no_check_of_others() -> Result<
 }
 
 #[tokio::test]
-async fn it_is_open_again_while_somebody_else_tries() -> Result<()> {
+async fn check_follows_requeues_and_retries() -> Result<()> {
     let world = World::create().await?;
     let lost = world.under_review(1, "a").await?;
     expire_lease(&world.db.owner, lost.task_id).await?;
@@ -133,7 +133,7 @@ async fn it_is_open_again_while_somebody_else_tries() -> Result<()> {
 }
 
 #[tokio::test]
-async fn it_tells_strangers_nothing_of_errors() -> Result<()> {
+async fn check_reveals_no_error_details() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     fail(&world.db.owner, &claim, false).await?;
@@ -158,7 +158,7 @@ pub async fn finish(world: &World, claim: &Claim, result: Value) -> Result<()> {
 }
 
 #[tokio::test]
-async fn it_has_the_summary_of_what_was_done() -> Result<()> {
+async fn check_has_the_result_summary() -> Result<()> {
     let world = World::create().await?;
     let summary = async || -> Result<String> {
         let messages = world.messages("check").await?;
@@ -180,7 +180,7 @@ async fn it_has_the_summary_of_what_was_done() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_result_is_said_on_the_pull_request_by_its_members() -> Result<()> {
+async fn result_fields_become_a_comment_review_and_check() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let review = json!({"body": "Look.", "event": "REQUEST_CHANGES",
@@ -230,7 +230,7 @@ async fn a_result_approves_nothing_and_repeats_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_result_that_means_something_else_says_nothing_there() -> Result<()> {
+async fn unrelated_result_posts_nothing() -> Result<()> {
     let world = World::create().await?;
     for (number, result) in (1..).zip([
         json!({"comment": "a text", "review": {"score": 5}, "check": {"conclusion": "fine"}}),
@@ -253,7 +253,7 @@ async fn a_result_that_means_something_else_says_nothing_there() -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_a_run_all_are_heard_whom_no_other_task_follows() -> Result<()> {
+async fn run_posts_the_results_of_its_final_tasks() -> Result<()> {
     let world = World::create().await?;
     let templates = json!([
         template("first", &[]),
@@ -281,7 +281,7 @@ async fn of_a_run_all_are_heard_whom_no_other_task_follows() -> Result<()> {
 
 /// On GitHub the last one takes the place of the others.
 #[tokio::test]
-async fn of_the_comments_of_a_run_the_last_one_is_written_once() -> Result<()> {
+async fn run_posts_its_last_comment_once() -> Result<()> {
     let world = World::create().await?;
     start(&world, json!([template("a", &[]), template("b", &[])])).await?;
     let first = world.under_review(1, "a").await?;
@@ -298,7 +298,7 @@ async fn of_the_comments_of_a_run_the_last_one_is_written_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_run_that_is_through_is_not_cancelled_with_its_pull_request() -> Result<()> {
+async fn finished_run_is_not_cancelled_with_its_pull_request() -> Result<()> {
     let world = World::create().await?;
     start(&world, json!([template("a", &[])])).await?;
     complete(&world.db.owner, &world.under_review(1, "a").await?).await?;
@@ -308,7 +308,7 @@ async fn a_run_that_is_through_is_not_cancelled_with_its_pull_request() -> Resul
 }
 
 #[tokio::test]
-async fn who_is_telling_of_one_run_holds_up_the_end_of_no_other() -> Result<()> {
+async fn reporting_one_run_does_not_block_the_end_of_another() -> Result<()> {
     let world = World::create().await?;
     start(&world, json!([template("a", &[])])).await?;
     for number in [1, 2] {
@@ -362,7 +362,7 @@ pub async fn start(world: &World, templates: Value) -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_a_workflow_it_follows_the_run_and_not_its_tasks() -> Result<()> {
+async fn workflow_check_follows_the_run_not_its_tasks() -> Result<()> {
     let world = World::create().await?;
     start_runs(&world, false).await?;
     world.tell(event(1, "opened", "a", 1)?).await?;
@@ -405,7 +405,7 @@ async fn titles(world: &World) -> Result<Vec<Value>> {
 }
 
 #[tokio::test]
-async fn of_a_workflow_it_says_whom_the_run_waits_for() -> Result<()> {
+async fn workflow_check_says_what_the_run_waits_for() -> Result<()> {
     let world = World::create().await?;
     start_runs(&world, true).await?;
     let first = world.under_review(1, "a").await?;
@@ -421,7 +421,7 @@ async fn of_a_workflow_it_says_whom_the_run_waits_for() -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_a_workflow_there_is_one_however_fast_its_agent_was() -> Result<()> {
+async fn workflow_gets_a_check_however_fast_it_finishes() -> Result<()> {
     let world = World::create().await?;
     start_runs(&world, true).await?;
     let fast = world.under_review(1, "a").await?;
@@ -432,7 +432,7 @@ async fn of_a_workflow_there_is_one_however_fast_its_agent_was() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_an_agent_says_of_how_far_a_run_is_stays_while_one_is_at_it() -> Result<()> {
+async fn agents_progress_title_stays_while_its_task_runs() -> Result<()> {
     let world = World::create().await?;
     start_runs(&world, false).await?;
     let claim = world.under_review(1, "a").await?;
@@ -450,7 +450,7 @@ async fn what_an_agent_says_of_how_far_a_run_is_stays_while_one_is_at_it() -> Re
 }
 
 #[tokio::test]
-async fn work_that_is_done_once_more_tells_of_the_same_pull_request() -> Result<()> {
+async fn replayed_work_reports_to_the_same_pull_request() -> Result<()> {
     let world = World::create().await?;
     let first = world.under_review(1, "a").await?;
     complete(&world.db.owner, &first).await?;

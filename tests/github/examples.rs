@@ -39,7 +39,7 @@ fn events() -> Result<Vec<Event>> {
 }
 
 #[tokio::test]
-async fn each_is_taken_and_answered_with_a_reason_or_a_task() -> Result<()> {
+async fn each_example_delivery_yields_a_task_or_a_reason() -> Result<()> {
     let world = World::create().await?;
     let api = Api::start(&world.db).await?;
     let mut taken = 0;

@@ -99,7 +99,7 @@ impl World {
 }
 
 #[tokio::test]
-async fn an_agent_speaks_for_the_task_in_its_hand_and_nowhere_else() -> Result<()> {
+async fn agent_posts_only_for_its_claimed_task() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let mut agent = world.db.session_as(world.agent.caller()).await?;
@@ -142,7 +142,7 @@ async fn an_agent_speaks_for_the_task_in_its_hand_and_nowhere_else() -> Result<(
 }
 
 #[tokio::test]
-async fn strangers_make_no_agent_allow_a_merge() -> Result<()> {
+async fn untrusted_input_cannot_make_an_agent_approve_a_merge() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let own = Saying::of_task(&claim);
@@ -170,7 +170,7 @@ async fn strangers_make_no_agent_allow_a_merge() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_people_approved_is_said_byte_by_byte_or_nothing_is() -> Result<()> {
+async fn approved_feedback_is_posted_exactly_or_not_at_all() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let mut agent = world.db.session_as(world.agent.caller()).await?;
@@ -227,7 +227,7 @@ async fn what_people_approved_is_said_byte_by_byte_or_nothing_is() -> Result<()>
 }
 
 #[tokio::test]
-async fn what_people_refused_is_not_said_in_another_way() -> Result<()> {
+async fn rejected_feedback_cannot_be_posted_another_way() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let asking = Saying {
@@ -292,7 +292,7 @@ async fn only_an_approved_review_passes_and_dismisses_a_change_request() -> Resu
 }
 
 #[tokio::test]
-async fn who_manages_tasks_speaks_on_what_is_covered() -> Result<()> {
+async fn task_managers_post_only_on_covered_repositories() -> Result<()> {
     let world = World::create().await?;
     sqlx::query("select devart.set_github_rule('acme/*', required_capabilities => '{a}')")
         .execute(&world.db.owner)
@@ -327,7 +327,7 @@ async fn who_manages_tasks_speaks_on_what_is_covered() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_same_is_said_once_for_the_same_work() -> Result<()> {
+async fn identical_feedback_is_posted_once_for_the_same_work() -> Result<()> {
     let world = World::create().await?;
     let first = world.under_review(1, "a").await?;
     let mut operator = world.db.session().await?;
@@ -356,7 +356,7 @@ async fn the_same_is_said_once_for_the_same_work() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_an_agent_has_found_stays_unless_the_work_fails() -> Result<()> {
+async fn agents_conclusion_stays_unless_the_work_fails() -> Result<()> {
     let world = World::create().await?;
     let mut operator = world.db.session().await?;
     let found = json!({"check": {"conclusion": "action_required", "title": "A secret"}});
@@ -392,7 +392,7 @@ async fn a_further_check_run_that_was_left_open_ends_with_the_work() -> Result<(
 }
 
 #[tokio::test]
-async fn what_makes_no_sense_is_refused_by_its_place() -> Result<()> {
+async fn invalid_feedback_is_refused_with_its_path() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let mut operator = world.db.session().await?;

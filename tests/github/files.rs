@@ -30,7 +30,7 @@ async fn pull_request(session: impl PgExecutor<'_>, task_id: Uuid) -> sqlx::Resu
 }
 
 #[tokio::test]
-async fn they_are_fetched_once_and_read_with_the_task() -> Result<()> {
+async fn files_are_fetched_once_and_read_with_the_task() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let asked = world.messages("diff").await?;
@@ -59,7 +59,7 @@ async fn they_are_fetched_once_and_read_with_the_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_begins_asks_once_more_for_what_could_not_be_had() -> Result<()> {
+async fn starting_a_task_retries_a_failed_file_fetch() -> Result<()> {
     let world = World::create().await?;
     world.db.set("outbox_topics", json!([])).await?;
     world.tell(event(1, "opened", "a", 1)?).await?;
@@ -80,7 +80,7 @@ async fn whoever_begins_asks_once_more_for_what_could_not_be_had() -> Result<()>
 }
 
 #[tokio::test]
-async fn they_are_for_who_sees_the_task() -> Result<()> {
+async fn files_require_access_to_the_task() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let stranger = world.db.agent(&[]).await?.caller();
@@ -101,7 +101,7 @@ async fn they_are_for_who_sees_the_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_no_list_of_files_is_refused() -> Result<()> {
+async fn malformed_file_list_is_refused() -> Result<()> {
     let world = World::create().await?;
     world.under_review(1, "a").await?;
     for files in [

@@ -26,7 +26,7 @@ impl World {
 }
 
 #[tokio::test]
-async fn what_ended_while_it_was_suspended_is_told_afterwards() -> Result<()> {
+async fn outcome_during_a_suspension_is_posted_afterwards() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     assert_eq!(world.checks().await?, ["in_progress"]);
@@ -47,7 +47,7 @@ async fn what_ended_while_it_was_suspended_is_told_afterwards() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_further_check_found_while_it_was_suspended_is_told_as_it_was_said() -> Result<()> {
+async fn extra_check_during_a_suspension_is_posted_unchanged() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     let say = async |check: Value| {
@@ -70,7 +70,7 @@ async fn what_a_further_check_found_while_it_was_suspended_is_told_as_it_was_sai
 }
 
 #[tokio::test]
-async fn what_github_refused_before_it_told_of_that_is_told_afterwards() -> Result<()> {
+async fn check_dead_lettered_before_the_suspend_event_is_posted_afterwards() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     complete(&world.db.owner, &claim).await?;
@@ -85,7 +85,7 @@ async fn what_github_refused_before_it_told_of_that_is_told_afterwards() -> Resu
 }
 
 #[tokio::test]
-async fn a_repository_that_comes_back_learns_how_its_review_ended() -> Result<()> {
+async fn restored_repository_gets_its_reviews_outcome() -> Result<()> {
     let world = World::create().await?;
     world.under_review(1, "a").await?;
     assert_eq!(world.checks().await?, ["in_progress"]);
@@ -113,7 +113,7 @@ async fn a_repository_that_comes_back_learns_how_its_review_ended() -> Result<()
 }
 
 #[tokio::test]
-async fn what_was_under_way_when_it_was_removed_ends_when_it_is_back() -> Result<()> {
+async fn check_open_at_uninstall_concludes_after_reinstall() -> Result<()> {
     let world = World::create().await?;
     world.under_review(1, "a").await?;
     assert_eq!(world.installation("deleted", 1).await?, "accepted");
@@ -138,7 +138,7 @@ async fn what_was_under_way_when_it_was_removed_ends_when_it_is_back() -> Result
 }
 
 #[tokio::test]
-async fn where_it_was_removed_for_good_nothing_is_kept_to_be_told() -> Result<()> {
+async fn pending_state_is_deleted_a_month_after_uninstall() -> Result<()> {
     let world = World::create().await?;
     world.under_review(1, "a").await?;
     assert_eq!(world.installation("deleted", 1).await?, "accepted");
@@ -157,7 +157,7 @@ async fn where_it_was_removed_for_good_nothing_is_kept_to_be_told() -> Result<()
 }
 
 #[tokio::test]
-async fn it_ends_also_where_github_tells_of_the_new_installation_first() -> Result<()> {
+async fn check_concludes_when_the_reinstall_event_arrives_first() -> Result<()> {
     let world = World::create().await?;
     world.under_review(1, "a").await?;
     world.checks().await?;
@@ -174,7 +174,7 @@ async fn it_ends_also_where_github_tells_of_the_new_installation_first() -> Resu
 }
 
 #[tokio::test]
-async fn what_was_said_while_it_was_suspended_is_said_afterwards() -> Result<()> {
+async fn feedback_during_a_suspension_is_posted_afterwards() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     world.installation("suspend", 1).await?;
@@ -198,7 +198,7 @@ async fn what_was_said_while_it_was_suspended_is_said_afterwards() -> Result<()>
 }
 
 #[tokio::test]
-async fn where_it_was_removed_reviews_are_cancelled() -> Result<()> {
+async fn uninstall_cancels_reviews() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     assert_eq!(world.installation("deleted", 1).await?, "accepted");
@@ -210,7 +210,7 @@ async fn where_it_was_removed_reviews_are_cancelled() -> Result<()> {
 }
 
 #[tokio::test]
-async fn installed_anew_it_reviews_what_it_knows() -> Result<()> {
+async fn reinstall_reviews_known_pull_requests() -> Result<()> {
     let world = World::create().await?;
     world.under_review(1, "a").await?;
     world.installation("deleted", 1).await?;
@@ -226,7 +226,7 @@ async fn installed_anew_it_reviews_what_it_knows() -> Result<()> {
 }
 
 #[tokio::test]
-async fn reviews_and_what_depends_on_them_are_locked_in_the_order_of_all() -> Result<()> {
+async fn reviews_and_dependents_are_locked_in_the_global_order() -> Result<()> {
     let world = World::create().await?;
     let db = &world.db;
     let first = world.under_review(1, "a").await?;

@@ -44,7 +44,7 @@ async fn a_draft_waits_until_it_is_ready() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_late_push_of_the_same_second_makes_no_draft_of_what_is_ready() -> Result<()> {
+async fn late_push_in_the_same_second_does_not_revert_ready_to_draft() -> Result<()> {
     let world = World::create().await?;
     world.tell(event(1, "ready_for_review", "a", 1)?).await?;
     let push = event(1, "synchronize", "a", 1)?;
@@ -58,7 +58,7 @@ async fn a_late_push_of_the_same_second_makes_no_draft_of_what_is_ready() -> Res
 }
 
 #[tokio::test]
-async fn what_an_agent_has_made_below_a_review_ends_with_it() -> Result<()> {
+async fn descendants_of_a_review_end_with_it() -> Result<()> {
     for (action, head) in [("closed", "a"), ("synchronize", "b")] {
         let world = World::create().await?;
         let mut lowest = world.under_review(1, "a").await?.task_id;
@@ -92,7 +92,7 @@ async fn at_one_head_there_is_one_review_at_a_time() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_was_closed_in_the_same_second_needs_no_review() -> Result<()> {
+async fn pull_request_closed_in_the_same_second_gets_no_review() -> Result<()> {
     let world = World::create().await?;
     world.tell(event(1, "closed", "b", 1)?).await?;
     let late = world.tell(event(1, "synchronize", "b", 1)?).await?;
@@ -103,7 +103,7 @@ async fn what_was_closed_in_the_same_second_needs_no_review() -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_two_pushes_in_one_second_the_later_counts_whichever_is_told_first() -> Result<()> {
+async fn later_of_two_pushes_in_one_second_wins_in_any_order() -> Result<()> {
     let world = World::create().await?;
     let push = |before: &str, head: &str| -> Result<Value> {
         let mut push = event(1, "synchronize", head, 2)?;
@@ -126,7 +126,7 @@ async fn of_two_pushes_in_one_second_the_later_counts_whichever_is_told_first() 
 }
 
 #[tokio::test]
-async fn of_three_pushes_in_one_second_the_last_counts_in_any_order() -> Result<()> {
+async fn last_of_three_pushes_in_one_second_wins_in_any_order() -> Result<()> {
     let world = World::create().await?;
     let pushes = [("a", "b"), ("b", "c"), ("c", "d")];
     let orders = [
@@ -157,7 +157,7 @@ async fn of_three_pushes_in_one_second_the_last_counts_in_any_order() -> Result<
 }
 
 #[tokio::test]
-async fn for_another_branch_it_is_another_change() -> Result<()> {
+async fn changed_base_branch_counts_as_a_new_change() -> Result<()> {
     let world = World::create().await?;
     let first = world.under_review(1, "a").await?;
     let files = "select devart_private.store_github_files('Codertocat/Hello-World', 1, 'a', '[]', false, null)";
@@ -180,7 +180,7 @@ async fn for_another_branch_it_is_another_change() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_may_write_asks_for_another_review_by_a_comment() -> Result<()> {
+async fn writer_requests_another_review_by_comment() -> Result<()> {
     let world = World::create().await?;
     let unknown = comment("/review", "OWNER")?;
     let unknown = world.deliver("issue_comment", unknown).await?;
@@ -215,7 +215,7 @@ fn review_at(minute: u32, association: &str) -> Result<Value> {
 }
 
 #[tokio::test]
-async fn who_is_heard_late_gets_no_second_review_of_what_came_since() -> Result<()> {
+async fn delayed_review_request_does_not_repeat_a_newer_review() -> Result<()> {
     let world = World::create().await?;
     complete(&world.db.owner, &world.under_review(1, "a").await?).await?;
     // GitHub tells who may write only when the next push has its review.
@@ -249,7 +249,7 @@ async fn who_is_heard_late_gets_no_second_review_of_what_came_since() -> Result<
 }
 
 #[tokio::test]
-async fn a_stranger_gets_no_review_when_what_was_in_the_way_goes_just_then() -> Result<()> {
+async fn outsider_gets_no_review_when_a_blocker_clears_concurrently() -> Result<()> {
     let world = World::create().await?;
     complete(&world.db.owner, &world.under_review(1, "a").await?).await?;
     // It is there at the first look only.
@@ -271,7 +271,7 @@ async fn a_stranger_gets_no_review_when_what_was_in_the_way_goes_just_then() -> 
 }
 
 #[tokio::test]
-async fn of_all_but_the_owner_github_is_asked_whether_they_may_write_there() -> Result<()> {
+async fn write_permission_is_checked_for_everyone_but_the_owner() -> Result<()> {
     let world = World::create().await?;
     let first = world.under_review(1, "a").await?;
     complete(&world.db.owner, &first).await?;
@@ -384,7 +384,7 @@ async fn a_repository_under_another_name_keeps_its_rule_and_its_reviews() -> Res
 }
 
 #[tokio::test]
-async fn what_devart_makes_nothing_of_is_kept_with_the_reason_and_judged_anew() -> Result<()> {
+async fn ignored_delivery_is_stored_with_its_reason_and_reevaluated() -> Result<()> {
     let world = World::create().await?;
     let star = world.deliver("star", json!({"action": "created"})).await?;
     assert_eq!(star["status"], "ignored");
@@ -418,7 +418,7 @@ async fn what_devart_makes_nothing_of_is_kept_with_the_reason_and_judged_anew() 
 }
 
 #[tokio::test]
-async fn what_is_not_understood_is_kept_with_the_reason_and_judged_anew() -> Result<()> {
+async fn unparsable_delivery_is_stored_with_its_reason_and_reevaluated() -> Result<()> {
     let world = World::create().await?;
     for event in ["pull_request", "issue_comment", "check_run", "installation"] {
         for (number, payload) in [json!({}), json!([]), json!(null)].into_iter().enumerate() {
@@ -443,7 +443,7 @@ async fn what_is_not_understood_is_kept_with_the_reason_and_judged_anew() -> Res
 }
 
 #[tokio::test]
-async fn what_devart_fails_at_is_kept_as_well_and_leaves_nothing_half_done() -> Result<()> {
+async fn failed_delivery_is_stored_and_rolled_back() -> Result<()> {
     let world = World::create().await?;
     let breaks = "create function public.fail() returns trigger language plpgsql as
                       $$ begin raise division_by_zero; end $$;

@@ -20,7 +20,7 @@ async fn missed(world: &World, guids: &[&str]) -> sqlx::Result<Vec<String>> {
 }
 
 #[tokio::test]
-async fn each_is_asked_for_once_and_none_that_came() -> Result<()> {
+async fn each_missed_delivery_is_requested_once_and_received_ones_are_not() -> Result<()> {
     let world = World::create().await?;
     world.deliver_as("came", "ping", json!({})).await?;
     sqlx::query("update devart_private.maintenance set succeeded_at = now() - interval '1 hour'")
@@ -41,7 +41,7 @@ async fn each_is_asked_for_once_and_none_that_came() -> Result<()> {
 }
 
 #[tokio::test]
-async fn people_ask_for_any_where_a_bridge_is_there_to_ask() -> Result<()> {
+async fn user_can_request_any_redelivery_if_a_bridge_exists() -> Result<()> {
     let world = World::create().await?;
     let guid = Uuid::new_v4().to_string();
     let ask = async |id: &str| {
@@ -64,7 +64,7 @@ async fn people_ask_for_any_where_a_bridge_is_there_to_ask() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_command_asks_as_well() -> Result<()> {
+async fn cli_requests_redelivery() -> Result<()> {
     let world = World::create().await?;
     let guid = Uuid::new_v4().to_string();
     for (id, succeeds) in [(guid.as_str(), true), ("that one", false)] {

@@ -73,7 +73,7 @@ fn is(what: &str, which: &str) -> (String, Option<String>) {
 }
 
 #[tokio::test]
-async fn the_last_word_is_tried_again_until_github_refuses_it() -> Result<()> {
+async fn latest_messages_are_retried_until_github_refuses_them() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     complete(&world.db.owner, &claim).await?;
@@ -99,7 +99,7 @@ async fn the_last_word_is_tried_again_until_github_refuses_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_replays_what_was_given_up_says_nothing_that_is_outdated() -> Result<()> {
+async fn dead_letter_replay_posts_nothing_outdated() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;
     complete(&world.db.owner, &claim).await?;

@@ -24,7 +24,7 @@ async fn set(world: &World, arguments: &str) -> sqlx::Result<()> {
 }
 
 #[tokio::test]
-async fn the_most_exact_one_counts() -> Result<()> {
+async fn most_specific_rule_applies() -> Result<()> {
     let world = World::create().await?;
     for rule in [
         "'*', required_capabilities => '{all}'",
@@ -53,7 +53,7 @@ async fn the_most_exact_one_counts() -> Result<()> {
 }
 
 #[tokio::test]
-async fn trust_is_for_who_may_push_there_and_never_for_forks() -> Result<()> {
+async fn trust_requires_push_access_and_excludes_forks() -> Result<()> {
     let world = World::create().await?;
     let rule = "'acme/*', required_capabilities => '{code-review}', trust => 'internal'";
     set(&world, rule).await?;
@@ -75,7 +75,7 @@ async fn trust_is_for_who_may_push_there_and_never_for_forks() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_that_makes_no_sense_is_refused() -> Result<()> {
+async fn invalid_rule_is_refused() -> Result<()> {
     let world = World::create().await?;
     for (arguments, refusal) in [
         ("'acme', required_capabilities => '{a}'", "22023"),
@@ -109,7 +109,7 @@ fn issue(number: u32) -> Value {
 }
 
 #[tokio::test]
-async fn another_event_becomes_something_by_a_rule_only() -> Result<()> {
+async fn other_events_create_work_only_through_a_rule() -> Result<()> {
     let world = World::create().await?;
     let ignored = world.deliver("issues", issue(1)).await?;
     assert_eq!(ignored["status"], "ignored");
@@ -157,7 +157,7 @@ async fn another_event_becomes_something_by_a_rule_only() -> Result<()> {
 }
 
 #[tokio::test]
-async fn its_priority_is_that_of_the_tasks_of_a_workflow_that_have_none() -> Result<()> {
+async fn rule_priority_is_the_default_for_workflow_tasks() -> Result<()> {
     let world = World::create().await?;
     let workflow = json!({
         "name": "triage", "variables_schema": {"properties": {"event": {"type": "object"}}},

@@ -95,7 +95,7 @@ async fn other_actions_are_taken_and_make_no_task() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_delivery_that_cannot_be_read_is_noted_whatever_it_is_about() -> Result<()> {
+async fn unreadable_delivery_is_recorded_for_any_event() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let large = |size: usize| json!({"commits": "x".repeat(size)}).to_string();
@@ -166,7 +166,7 @@ async fn both_secrets_are_accepted_while_they_are_being_changed() -> Result<()> 
 }
 
 #[tokio::test]
-async fn a_signed_delivery_that_makes_no_sense_is_listed_with_the_reason() -> Result<()> {
+async fn invalid_signed_delivery_is_listed_with_the_reason() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     // Ten bytes each, and 131,072 as text.
@@ -273,7 +273,7 @@ async fn a_newer_head_cancels_the_review_of_the_older_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn reviews_of_what_is_closed_merged_or_a_draft_again_are_cancelled() -> Result<()> {
+async fn closing_merging_or_reverting_to_draft_cancels_the_review() -> Result<()> {
     for (action, merged, why) in [
         ("closed", false, "closed"),
         ("closed", true, "merged"),

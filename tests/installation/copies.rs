@@ -11,7 +11,7 @@ async fn a_copied_clone_leaves_the_servers_of_the_original_alone() -> Result<()>
 }
 
 #[tokio::test]
-async fn so_does_one_that_was_copied_with_the_state_of_its_servers() -> Result<()> {
+async fn clone_copied_with_server_state_leaves_the_originals_servers_alone() -> Result<()> {
     copies_leave_it_alone(Clone::make(0o755)?)
 }
 

@@ -18,7 +18,7 @@ use crate::support::{browser, cluster, program};
 const AGENT: &str = "demo-agent";
 
 #[tokio::test]
-async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -> Result<()> {
+async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
     let clone = Clone::make(0o755)?;
     let repository = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("..")

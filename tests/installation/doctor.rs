@@ -98,7 +98,7 @@ pub(super) fn as_printed(command: &str) -> String {
 
 // The servers that play the outside answer while a command is waited for.
 #[tokio::test(flavor = "multi_thread")]
-async fn each_way_out_that_doctor_prints_leads_out() -> Result<()> {
+async fn each_suggested_fix_works() -> Result<()> {
     let clone = Clone::make(0o755)?;
     let ports = super::free_ports()?;
     let found = clone

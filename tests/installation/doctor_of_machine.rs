@@ -14,7 +14,7 @@ use super::{Clone, free_ports, text};
 const REMOVE: &str = "tools/dpkg --purge curl";
 
 #[tokio::test]
-async fn each_way_out_that_doctor_prints_about_the_machine_leads_out() -> Result<()> {
+async fn each_suggested_fix_for_the_machine_works() -> Result<()> {
     let clone = Clone::make(0o755)?;
     make_up_machine(&clone)?;
     let ports = free_ports()?;

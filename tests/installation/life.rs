@@ -20,7 +20,7 @@ const THEIRS: [&str; 4] = [
 ];
 
 #[tokio::test]
-async fn an_installation_is_its_own_whatever_the_terminal_brought() -> Result<()> {
+async fn installation_ignores_the_inherited_environment_of_another() -> Result<()> {
     let clone = Clone::make(0o755)?;
     // Sourced in the same terminal, with a umask that closes what is made.
     let lines = THEIRS.map(|name| format!("export {name}='of another installation'"));

@@ -40,7 +40,7 @@ async fn a_document_is_taken_in_and_found_by_agents() -> Result<()> {
 }
 
 #[tokio::test]
-async fn without_a_bridge_words_are_compared() -> Result<()> {
+async fn search_uses_keywords_without_a_bridge() -> Result<()> {
     let db = database().await?;
     let api = Api::start(&db).await?;
     let supervisor = api.client(db.person("supervisor").await?);

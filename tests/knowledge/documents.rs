@@ -51,7 +51,7 @@ async fn a_long_document_is_cut_and_replaced_under_its_source() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_same_document_at_once_from_many_is_one() -> Result<()> {
+async fn concurrent_adds_of_one_document_store_it_once() -> Result<()> {
     let db = Database::create().await?;
     let text = paragraphs(&["one", "two"]);
     let ids = try_join_all((0..8).map(|_| add(&db, "t", &text))).await?;
@@ -63,7 +63,7 @@ async fn the_same_document_at_once_from_many_is_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_no_document_is_refused_by_the_argument() -> Result<()> {
+async fn invalid_document_is_refused_by_argument_name() -> Result<()> {
     let db = Database::create().await?;
     for (arguments, field) in [
         ("null, 'c'", "title"),
@@ -94,7 +94,7 @@ async fn what_is_no_document_is_refused_by_the_argument() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_strangers_wrote_agents_see_only_beside_work_from_outside() -> Result<()> {
+async fn agents_see_untrusted_documents_only_with_an_untrusted_task() -> Result<()> {
     let db = Database::create().await?;
     add(&db, "ours", "about releases").await?;
     sqlx::query("select devart.add_knowledge('theirs', 'about releases', trust => 'external')")
@@ -121,7 +121,7 @@ async fn what_strangers_wrote_agents_see_only_beside_work_from_outside() -> Resu
 }
 
 #[tokio::test]
-async fn who_added_replaced_or_deleted_a_document_is_in_the_audit_log() -> Result<()> {
+async fn document_changes_are_audited_with_their_actor() -> Result<()> {
     let db = Database::create().await?;
     let script = db.account("supervisor", &["knowledge"]).await?;
     let mut session = db.session_as(script.caller()).await?;
@@ -152,7 +152,7 @@ async fn who_added_replaced_or_deleted_a_document_is_in_the_audit_log() -> Resul
 }
 
 #[tokio::test]
-async fn scripts_add_with_their_scope_and_agents_do_not() -> Result<()> {
+async fn scoped_service_accounts_can_add_documents_and_agents_cannot() -> Result<()> {
     let db = Database::create().await?;
     for (caller, expected) in [
         (

@@ -81,7 +81,7 @@ fn say(line: &str) -> std::io::Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_model, ignore = "needs the embedding model")]
-async fn words_and_meanings_together_find_more_than_either() -> Result<()> {
+async fn hybrid_search_beats_keyword_and_vector_search() -> Result<()> {
     let model = cache_dir()?.join(embedding_model::FOLDER);
     let db = database().await?;
     add_documents(&db).await?;

@@ -123,7 +123,7 @@ async fn a_text_is_not_paid_again_under_another_title_or_when_it_comes_back() ->
 }
 
 #[tokio::test]
-async fn of_a_deleted_document_no_text_and_no_vector_is_left() -> Result<()> {
+async fn deleted_document_leaves_no_text_or_vector() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     let bridge = Embedder::outside(&db, &openai.url()).await?;
     for text in ["a secret", "shared", "changed"] {
@@ -149,7 +149,7 @@ async fn of_a_deleted_document_no_text_and_no_vector_is_left() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_somebody_had_when_it_was_replaced_goes_with_its_document_too() -> Result<()> {
+async fn embedding_locked_during_replacement_is_deleted_with_its_document() -> Result<()> {
     let db = with_paid_model().await?;
     put(&db, "t", "first").await?;
     let mut somebody = db.owner.begin().await?;
@@ -216,7 +216,7 @@ async fn a_bridge_that_dies_anywhere_loses_nothing_and_the_money_adds_up() -> Re
 }
 
 #[tokio::test]
-async fn as_much_is_held_for_a_text_as_it_can_cost() -> Result<()> {
+async fn hold_covers_the_maximum_cost_of_a_text() -> Result<()> {
     let db = with_paid_model().await?;
     // Of some writing each byte is a token.
     let text = "\u{1200}".repeat(100);
@@ -233,7 +233,7 @@ async fn as_much_is_held_for_a_text_as_it_can_cost() -> Result<()> {
 }
 
 #[tokio::test]
-async fn without_money_texts_wait_and_are_found_by_their_words() -> Result<()> {
+async fn over_budget_texts_wait_and_are_found_by_keyword() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     sqlx::query("insert into devart.service_registry (name, budget_usd) values ('embeddings', 0)")
         .execute(&db.owner)
@@ -259,7 +259,7 @@ async fn without_money_texts_wait_and_are_found_by_their_words() -> Result<()> {
 }
 
 #[tokio::test]
-async fn searches_do_not_wait_for_a_provider_that_is_left_alone() -> Result<()> {
+async fn searches_do_not_wait_for_a_deferred_provider() -> Result<()> {
     let db = database().await?;
     add(&db, "t", "c").await?;
     sqlx::raw_sql(

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tokio::process::Command;
 
 #[tokio::test]
-async fn openais_own_client_takes_what_the_stand_in_answers() -> Result<()> {
+async fn official_openai_client_accepts_the_mocks_responses() -> Result<()> {
     let openai = StandIn::start().await?;
     openai.say("an answer");
     // The text of the third request is refused.

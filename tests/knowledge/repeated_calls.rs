@@ -164,7 +164,7 @@ async fn store(db: &Database, call: &Value, is_replay: bool) -> sqlx::Result<()>
 }
 
 #[tokio::test]
-async fn an_answer_that_two_bridges_have_is_paid_once() -> Result<()> {
+async fn response_received_by_two_bridges_is_paid_once() -> Result<()> {
     let db = with_paid_model().await?;
     for (round, first_is_last) in [false, true].into_iter().enumerate() {
         add(&db, &format!("{round}"), "a text").await?;
@@ -184,7 +184,7 @@ async fn an_answer_that_two_bridges_have_is_paid_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_call_that_cost_nothing_is_free_though_its_bridge_can_say_so_only_later() -> Result<()> {
+async fn zero_cost_call_is_free_even_if_reported_late() -> Result<()> {
     let db = with_paid_model().await?;
     add(&db, "t", "c").await?;
     let call = claim(&db).await?;
@@ -207,7 +207,7 @@ async fn a_call_that_cost_nothing_is_free_though_its_bridge_can_say_so_only_late
 }
 
 #[tokio::test]
-async fn a_bridge_that_is_asked_to_stop_ends_what_it_has_and_begins_nothing() -> Result<()> {
+async fn stopping_bridge_finishes_calls_in_flight_and_starts_none() -> Result<()> {
     let db = database().await?;
     run_sql(&mut db.session().await?, SLOW_STORE.to_owned()).await?;
     // Three batches of the bridge's own model.
@@ -235,7 +235,7 @@ async fn a_bridge_that_is_asked_to_stop_ends_what_it_has_and_begins_nothing() ->
 }
 
 #[tokio::test]
-async fn texts_that_went_out_together_come_again_together() -> Result<()> {
+async fn batch_is_retried_with_the_same_texts() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     openai.know_idempotency_keys();
     for number in 0..5 {
@@ -271,7 +271,7 @@ async fn texts_that_went_out_together_come_again_together() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_call_that_is_never_answered_keeps_none_of_the_others() -> Result<()> {
+async fn hanging_call_does_not_block_others() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     for number in 0..3 {
         add(&db, &format!("{number}"), "a text").await?;
@@ -290,7 +290,7 @@ async fn a_call_that_is_never_answered_keeps_none_of_the_others() -> Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn vectors_wait_for_a_database_that_is_away() -> Result<()> {
+async fn vectors_survive_a_database_outage() -> Result<()> {
     let (db, openai) = (database().await?, StandIn::start().await?);
     run_sql(&mut db.session().await?, SLOW_STORE.to_owned()).await?;
     add(&db, "t", "c").await?;

@@ -34,7 +34,7 @@ async fn count(session: &mut PgConnection, asked: i32) -> sqlx::Result<i64> {
 }
 
 #[tokio::test]
-async fn under_a_policy_that_shows_one_percent_as_many_come_as_were_asked_for() -> Result<()> {
+async fn search_fills_its_limit_when_a_policy_shows_one_percent() -> Result<()> {
     let db = Database::create().await?;
     let mut owner = db.session().await?;
     run_sql(&mut owner, MANY.to_owned()).await?;
@@ -96,7 +96,7 @@ async fn among_many_passages_the_index_finds_the_nearest() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_matched_names_the_model_of_its_vector() -> Result<()> {
+async fn match_names_the_model_of_its_vector() -> Result<()> {
     let db = Database::create().await?;
     run_sql(&mut db.session().await?, MANY.to_owned()).await?;
     let models: Vec<String> = sqlx::query_scalar(
@@ -111,7 +111,7 @@ async fn what_is_matched_names_the_model_of_its_vector() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_found_by_words_names_the_model_that_compared_meanings() -> Result<()> {
+async fn keyword_match_names_the_embedding_model_of_the_search() -> Result<()> {
     let db = Database::create().await?;
     add(&db, "compared", "about leases").await?;
     sqlx::raw_sql(
@@ -141,7 +141,7 @@ async fn what_is_found_by_words_names_the_model_that_compared_meanings() -> Resu
 }
 
 #[tokio::test]
-async fn the_rare_word_counts_and_is_shown() -> Result<()> {
+async fn rare_word_is_ranked_and_shown() -> Result<()> {
     let db = Database::create().await?;
     for number in 0..20 {
         add(
@@ -167,7 +167,7 @@ async fn the_rare_word_counts_and_is_shown() -> Result<()> {
 }
 
 #[tokio::test]
-async fn metadata_bound_a_search() -> Result<()> {
+async fn metadata_filters_a_search() -> Result<()> {
     let db = Database::create().await?;
     for team in ["red", "blue"] {
         sqlx::query("select devart.add_knowledge($1, 'the same words', $2)")
@@ -186,7 +186,7 @@ async fn metadata_bound_a_search() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_word_that_is_said_again_and_again_holds_nobody_up() -> Result<()> {
+async fn highly_repeated_word_does_not_stall_search() -> Result<()> {
     let db = Database::create().await?;
     for title in ["a", "b", "c"] {
         add(&db, title, &"word ".repeat(20_000)).await?;

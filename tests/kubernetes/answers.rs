@@ -23,7 +23,7 @@ impl World<'_> {
 }
 
 #[tokio::test]
-async fn refusals_slowness_and_silence_only_take_time() -> Result<()> {
+async fn api_server_errors_and_timeouts_only_cause_delay() -> Result<()> {
     let world = World::create().await?;
     let (proxy, _bridge) = world.behind_proxy().await?;
     let troubles = [
@@ -53,7 +53,7 @@ async fn refusals_slowness_and_silence_only_take_time() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_cannot_be_read_or_noted_is_tried_again() -> Result<()> {
+async fn failed_reads_and_reports_are_retried() -> Result<()> {
     let world = World::create().await?;
     let servers = &world.cluster.servers;
     let proxy = Proxy::start(&servers.url(), servers.authority()).await?;
@@ -81,7 +81,7 @@ async fn what_cannot_be_read_or_noted_is_tried_again() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_watch_that_is_told_that_its_place_is_forgotten_begins_anew() -> Result<()> {
+async fn expired_watch_restarts() -> Result<()> {
     let world = World::create().await?;
     let (proxy, _bridge) = world.behind_proxy().await?;
     world.running(json!({})).await?;

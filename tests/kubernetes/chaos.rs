@@ -30,7 +30,7 @@ fn number(variable: &str) -> Option<u64> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn nothing_is_lost_doubled_or_left_behind_whatever_dies() -> Result<()> {
+async fn no_sandbox_is_lost_duplicated_or_leaked_in_crashes() -> Result<()> {
     let count = number("DEVART_CHAOS_SANDBOXES").map_or(SANDBOXES, |it| it as usize);
     let seed = number("DEVART_CHAOS_SEED").unwrap_or_else(rand::random);
     writeln!(std::io::stderr(), "sandboxes: DEVART_CHAOS_SEED={seed}")?;

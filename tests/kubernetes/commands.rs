@@ -9,7 +9,7 @@ use crate::support::wait::eventually;
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn a_command_runs_without_rights_and_reaches_nobody() -> Result<()> {
+async fn command_runs_without_privileges_or_network() -> Result<()> {
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -58,7 +58,7 @@ async fn long_input_and_output_come_whole() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn a_command_whose_time_is_up_ends_with_all_that_it_began() -> Result<()> {
+async fn timed_out_command_is_killed_with_its_children() -> Result<()> {
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -77,7 +77,7 @@ async fn a_command_whose_time_is_up_ends_with_all_that_it_began() -> Result<()> 
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn a_command_ends_though_it_left_something_behind_which_goes_on() -> Result<()> {
+async fn command_returns_despite_a_background_process() -> Result<()> {
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -104,7 +104,7 @@ async fn a_background_server_can_log_its_requests() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn files_go_in_and_come_out() -> Result<()> {
+async fn files_are_uploaded_and_downloaded() -> Result<()> {
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -145,7 +145,7 @@ async fn the_log_has_what_was_run_and_is_followed_to_the_end() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn listed_hosts_have_names_and_others_have_none() -> Result<()> {
+async fn only_listed_hosts_resolve() -> Result<()> {
     let world = World::create().await?;
     let name = format!("api-{}", world.namespace);
     let service = json!({

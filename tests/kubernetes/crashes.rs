@@ -73,7 +73,7 @@ impl World<'_> {
 }
 
 #[tokio::test]
-async fn a_bridge_that_dies_while_it_makes_or_removes_leaves_the_rest_to_the_next() -> Result<()> {
+async fn next_bridge_continues_after_a_crash_during_create_or_delete() -> Result<()> {
     let world = World::create().await?;
     for trouble in [Trouble::Swallowed, Trouble::Unanswered] {
         for request in MAKING.into_iter().chain(REMOVING) {
@@ -84,7 +84,7 @@ async fn a_bridge_that_dies_while_it_makes_or_removes_leaves_the_rest_to_the_nex
 }
 
 #[tokio::test]
-async fn the_next_bridge_goes_on_also_where_agent_sandbox_makes_the_pods() -> Result<()> {
+async fn next_bridge_continues_with_agent_sandbox_pods() -> Result<()> {
     let world = World::with_agent_sandbox().await?;
     for trouble in [Trouble::Swallowed, Trouble::Unanswered] {
         for request in THROUGH_AGENT_SANDBOX {
@@ -95,8 +95,7 @@ async fn the_next_bridge_goes_on_also_where_agent_sandbox_makes_the_pods() -> Re
 }
 
 #[tokio::test]
-async fn a_bridge_that_dies_while_it_suspends_or_resumes_leaves_the_rest_to_the_next() -> Result<()>
-{
+async fn next_bridge_continues_after_a_crash_during_suspend_or_resume() -> Result<()> {
     let world = World::create().await?;
     let servers = &world.cluster.servers;
     for trouble in [Trouble::Swallowed, Trouble::Unanswered] {
@@ -136,7 +135,7 @@ async fn a_bridge_that_dies_while_it_suspends_or_resumes_leaves_the_rest_to_the_
 }
 
 #[tokio::test]
-async fn what_a_broken_attempt_would_reach_is_looked_up_anew() -> Result<()> {
+async fn network_policy_of_an_interrupted_attempt_is_rebuilt() -> Result<()> {
     let world = World::create().await?;
     drop(world.bridge().await?);
     // Nobody has missed it yet.

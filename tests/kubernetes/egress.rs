@@ -21,7 +21,7 @@ impl World<'_> {
 }
 
 #[tokio::test]
-async fn no_name_leads_into_the_cluster_or_what_is_around_it() -> Result<()> {
+async fn hostname_cannot_reach_the_cluster_or_its_surrounding_network() -> Result<()> {
     let world = World::create().await?;
     // The address of the API within the cluster, one of a node, and one of somebody's office.
     let hosts = Hosts::new(&format!(
@@ -46,7 +46,7 @@ async fn no_name_leads_into_the_cluster_or_what_is_around_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_name_that_leads_elsewhere_later_is_judged_anew() -> Result<()> {
+async fn hostname_is_rechecked_when_its_address_changes() -> Result<()> {
     let world = World::create().await?;
     let hosts = Hosts::new("203.0.113.7 partner.example")?;
     let volumes = [("KUBERNETES_STORAGE_CLASS", "tests")];

@@ -40,7 +40,7 @@ impl World<'_> {
 }
 
 #[tokio::test]
-async fn without_what_guards_them_no_sandbox_is_made() -> Result<()> {
+async fn sandboxes_are_refused_without_a_deny_all_policy() -> Result<()> {
     let world = World::create().await?;
     let policies: Api<NetworkPolicy> = Api::namespaced(world.client.clone(), &world.namespace);
     policies
@@ -62,7 +62,7 @@ async fn without_what_guards_them_no_sandbox_is_made() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn what_the_cluster_refuses_is_told_and_what_may_pass_is_tried_again() -> Result<()> {
+async fn cluster_refusal_is_reported_and_transient_errors_are_retried() -> Result<()> {
     for world in World::both_ways().await? {
         let _bridge = world.bridge().await?;
         for (wishes, words) in [
@@ -121,7 +121,7 @@ async fn a_namespace_belongs_to_one_database() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_bridge_of_a_copy_of_the_database_leaves_all_as_it_is() -> Result<()> {
+async fn bridge_of_a_database_copy_changes_nothing() -> Result<()> {
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -152,7 +152,7 @@ async fn the_bridge_of_a_copy_of_the_database_leaves_all_as_it_is() -> Result<()
 }
 
 #[tokio::test]
-async fn who_has_just_signed_still_sees_that_the_bridge_of_a_copy_has_taken_over() -> Result<()> {
+async fn bridge_detects_takeover_by_a_database_copy_right_after_signing() -> Result<()> {
     let world = World::create().await?;
     let _bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -176,7 +176,7 @@ async fn who_has_just_signed_still_sees_that_the_bridge_of_a_copy_has_taken_over
 }
 
 #[tokio::test]
-async fn whether_policies_are_enforced_is_found_out_once_and_told() -> Result<()> {
+async fn policy_enforcement_is_probed_once_and_reported() -> Result<()> {
     let world = World::create().await?;
     let _bridge = world
         .bridge_with(&[("KUBERNETES_PROBE_IMAGE", "tests/any")])
@@ -210,7 +210,7 @@ async fn a_connection_that_fails_for_everybody_proves_no_policy() -> Result<()> 
 }
 
 #[tokio::test]
-async fn policies_of_people_that_open_more_are_named() -> Result<()> {
+async fn user_policies_that_widen_access_are_named() -> Result<()> {
     let world = World::create().await?;
     let policies: Api<NetworkPolicy> = Api::namespaced(world.client.clone(), &world.namespace);
     let wide = json!({

@@ -27,7 +27,7 @@ async fn an_image_that_is_named_runs_by_its_digest_from_the_first_pod_on() -> Re
 }
 
 #[tokio::test]
-async fn who_names_an_image_and_goes_away_leaves_no_pod_that_waits_for_it() -> Result<()> {
+async fn abandoned_request_leaves_no_image_probe_pod() -> Result<()> {
     let world = World::create().await?;
     let _bridge = world.bridge().await?;
     let id = world.request(json!({"image": MISSING_IMAGE})).await?;
@@ -39,7 +39,7 @@ async fn who_names_an_image_and_goes_away_leaves_no_pod_that_waits_for_it() -> R
 }
 
 #[tokio::test]
-async fn a_bridge_that_dies_while_it_looks_at_an_image_leaves_the_rest_to_the_next() -> Result<()> {
+async fn next_bridge_continues_after_a_crash_during_an_image_probe() -> Result<()> {
     let world = World::create().await?;
     let servers = &world.cluster.servers;
     let looking = format!("PATCH /api/v1/namespaces/{}/pods", world.namespace);

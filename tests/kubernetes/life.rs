@@ -23,7 +23,7 @@ impl World<'_> {
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn it_is_admitted_under_the_strictest_standard_and_is_as_it_was_asked_for() -> Result<()> {
+async fn pod_passes_restricted_pod_security_and_matches_the_request() -> Result<()> {
     for world in World::both_ways().await? {
         let _bridge = world.bridge().await?;
         let id = world.running(json!({})).await?;
@@ -71,7 +71,7 @@ async fn it_is_admitted_under_the_strictest_standard_and_is_as_it_was_asked_for(
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn when_the_lease_is_lost_the_pod_goes_and_its_token_is_worthless() -> Result<()> {
+async fn lost_lease_deletes_the_pod_and_voids_its_token() -> Result<()> {
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let (held, id) = world.running_for_a_task().await?;
@@ -94,7 +94,7 @@ async fn when_the_lease_is_lost_the_pod_goes_and_its_token_is_worthless() -> Res
 }
 
 #[tokio::test]
-async fn a_pod_that_somebody_else_removes_is_lost_and_never_made_again() -> Result<()> {
+async fn externally_deleted_pod_is_lost_and_not_recreated() -> Result<()> {
     for world in World::both_ways().await? {
         let _bridge = world.bridge().await?;
         let id = world
@@ -125,7 +125,7 @@ async fn a_pod_that_somebody_else_removes_is_lost_and_never_made_again() -> Resu
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn what_keeps_a_suspended_one_from_coming_back_costs_it_no_files() -> Result<()> {
+async fn blocked_resume_keeps_the_sandboxs_files() -> Result<()> {
     for world in World::both_ways().await? {
         let bridge = world.bridge_with(&VOLUMES).await?;
         let id = world.running(json!({})).await?;
@@ -144,7 +144,7 @@ async fn what_keeps_a_suspended_one_from_coming_back_costs_it_no_files() -> Resu
 }
 
 #[tokio::test]
-async fn why_a_pod_ended_is_told_in_words() -> Result<()> {
+async fn pod_termination_reason_is_reported() -> Result<()> {
     let world = World::create().await?;
     let _bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -159,7 +159,7 @@ async fn why_a_pod_ended_is_told_in_words() -> Result<()> {
 }
 
 #[tokio::test]
-async fn why_a_node_cannot_create_a_pod_is_told() -> Result<()> {
+async fn pod_creation_failure_on_a_node_is_reported() -> Result<()> {
     let world = World::create().await?;
     let _bridge = world.bridge().await?;
     // For a tag, it is the pod that resolves the digest.
@@ -173,7 +173,7 @@ async fn why_a_node_cannot_create_a_pod_is_told() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_nobody_wants_is_removed_and_what_is_not_devarts_stays() -> Result<()> {
+async fn orphans_are_removed_and_foreign_objects_stay() -> Result<()> {
     for world in World::both_ways().await? {
         let _bridge = world.bridge().await?;
         let id = world
@@ -199,7 +199,7 @@ async fn what_nobody_wants_is_removed_and_what_is_not_devarts_stays() -> Result<
 }
 
 #[tokio::test]
-async fn why_agent_sandbox_makes_no_pod_is_told_and_nothing_stays_behind() -> Result<()> {
+async fn agent_sandbox_failure_is_reported_and_leaks_nothing() -> Result<()> {
     let world = World::with_agent_sandbox().await?;
     let _bridge = world.bridge().await?;
     let id = world.request(json!({"image": UNMADE_IMAGE})).await?;

@@ -15,7 +15,7 @@ use crate::support::wait::eventually;
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn of_two_bridges_one_acts_and_the_other_takes_over() -> Result<()> {
+async fn one_of_two_bridges_leads_and_the_other_takes_over() -> Result<()> {
     let world = World::create().await?;
     let first = world.bridge().await?;
     let second = world.bridge().await?;
@@ -37,7 +37,7 @@ async fn of_two_bridges_one_acts_and_the_other_takes_over() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_takes_over_asks_the_cluster_for_what_it_was_never_told_of() -> Result<()> {
+async fn new_leader_fetches_pods_that_its_watch_missed() -> Result<()> {
     let world = World::create().await?;
     let first = world.bridge().await?;
     let servers = &world.cluster.servers;
@@ -93,7 +93,7 @@ async fn a_bridge_that_was_paused_does_no_harm_when_it_goes_on() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn a_token_that_another_bridge_has_drawn_and_never_given_out_is_drawn_anew() -> Result<()> {
+async fn undelivered_token_of_another_bridge_is_reissued() -> Result<()> {
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let (_, id) = world.running_for_a_task().await?;

@@ -136,7 +136,7 @@ fn used(audit: &[Value], namespace: &str, wished: &[&str]) -> Rights {
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn the_bridge_may_do_what_it_does_and_nothing_else() -> Result<()> {
+async fn bridge_has_exactly_the_permissions_it_needs() -> Result<()> {
     let world = World::with_agent_sandbox().await?;
     let name = format!("reached-from-{}", world.namespace);
     let service = json!({"metadata": {"name": name}, "spec": {"ports": [{"port": 80}]}});

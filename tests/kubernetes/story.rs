@@ -69,8 +69,7 @@ fn read(id: &Value) -> Result<Uuid> {
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
-async fn an_agent_reaches_nobody_from_its_pod_loses_it_with_its_lease_and_pays_by_the_second()
--> Result<()> {
+async fn pod_is_isolated_ends_with_its_lease_and_is_billed_per_second() -> Result<()> {
     let world = World::create().await?;
     world.db.set("lease_seconds", json!(3600)).await?;
     world.with_a_dollar().await?;

@@ -31,8 +31,8 @@ _EXCLUSIVE_TESTS = (
     "tasks::stop_race::",
     "workflows::races::many_workers",
     # These depend on a short statement_timeout.
-    "knowledge::search::a_word_that_is_said_again",
-    "steps::events::an_event_that_very_many",
+    "knowledge::search::highly_repeated_word",
+    "steps::events::event_with_many_waiters",
 )
 
 # The quick lane compiles only these programs.

@@ -22,7 +22,7 @@ async fn decide(db: &Database, as_whom: crate::support::Caller, decision: &str) 
 }
 
 #[tokio::test]
-async fn what_is_published_is_installed_once_somebody_else_has_approved_it() -> Result<()> {
+async fn item_is_installable_after_another_user_approves_it() -> Result<()> {
     let db = Database::create().await?;
     db.set("marketplace_approval", json!(true)).await?;
     let (author, judge) = (
@@ -51,7 +51,7 @@ async fn what_is_published_is_installed_once_somebody_else_has_approved_it() -> 
 }
 
 #[tokio::test]
-async fn no_description_passes_for_the_rest_of_what_is_asked() -> Result<()> {
+async fn description_cannot_forge_lines_of_the_approval_request() -> Result<()> {
     let db = Database::create().await?;
     db.set("marketplace_approval", json!(true)).await?;
     sqlx::query(
@@ -73,7 +73,7 @@ async fn no_description_passes_for_the_rest_of_what_is_asked() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_version_that_was_refused_or_forgotten_can_be_published_again() -> Result<()> {
+async fn rejected_or_expired_version_can_be_published_again() -> Result<()> {
     let db = Database::create().await?;
     db.set("marketplace_approval", json!(true)).await?;
     let (author, judge) = (

@@ -25,7 +25,7 @@ configuration_schema:
 ";
 
 #[tokio::test]
-async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
+async fn new_user_publishes_finds_and_installs() -> Result<()> {
     let db = Database::create().await?;
     let folder = std::env::temp_dir().join(format!("marketplace-{}", db.name()));
     fs::create_dir_all(&folder)?;
@@ -109,7 +109,7 @@ async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_document_does_what_it_says() -> Result<()> {
+async fn documented_commands_work() -> Result<()> {
     let told = guides::follow(include_str!("../../docs/guides/marketplace.md")).await?;
     for expected in [
         "devart workflow run acme/greet",

@@ -95,7 +95,7 @@ async fn tasks_of_an_agent_are_counted_and_others_are_not() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_used_most_comes_first_when_asked_so() -> Result<()> {
+async fn items_can_be_sorted_by_usage() -> Result<()> {
     let db = Database::create().await?;
     service(&db.owner, "model", "100").await?;
     for name in ["acme/a", "acme/b", "acme/c"] {

@@ -85,7 +85,7 @@ async fn an_item_is_published_found_installed_and_yanked() -> Result<()> {
 }
 
 #[tokio::test]
-async fn lists_go_on_behind_their_cursor_in_both_orders() -> Result<()> {
+async fn lists_paginate_in_both_orders() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let people = api.client(db.person("supervisor").await?);
@@ -166,7 +166,7 @@ async fn an_agents_key_is_shown_once_and_its_card_says_what_a2a_asks_for() -> Re
 }
 
 #[tokio::test]
-async fn what_an_agent_is_configured_with_is_not_kept_for_a_repeated_request() -> Result<()> {
+async fn agent_configuration_is_not_in_the_stored_response() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let people = api.client(db.person("supervisor").await?);

@@ -31,7 +31,7 @@ async fn run(db: &Database) -> Result<String> {
 }
 
 #[tokio::test]
-async fn a_workflow_is_one_of_here_under_the_items_name() -> Result<()> {
+async fn workflow_installs_once_under_the_items_name() -> Result<()> {
     let db = with_versions(&["1.0.0"]).await?;
     let mut people = db.session_as(db.person("supervisor").await?).await?;
     let first = install(&mut people, "acme/flow", None).await?;
@@ -84,7 +84,7 @@ async fn a_yanked_version_installs_nowhere_and_keeps_running() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_installs_what_is_being_yanked() -> Result<()> {
+async fn install_racing_with_a_yank_is_refused() -> Result<()> {
     let db = with_versions(&["1.0.0"]).await?;
     let mut yank = db.owner.begin().await?;
     sqlx::query("select devart.set_item_status('acme/flow', '1.0.0', 'yanked')")
@@ -108,7 +108,7 @@ async fn an_older_version_can_be_installed_after_a_newer_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_is_registered_with_what_it_can_do_and_its_configuration() -> Result<()> {
+async fn agent_is_registered_with_its_capabilities_and_configuration() -> Result<()> {
     let db = Database::create().await?;
     let schema = json!({
         "required": ["model"],
@@ -169,7 +169,7 @@ async fn an_agent_is_registered_with_what_it_can_do_and_its_configuration() -> R
 }
 
 #[tokio::test]
-async fn whoever_may_not_give_out_keys_installs_no_agent() -> Result<()> {
+async fn installing_an_agent_requires_the_right_to_issue_keys() -> Result<()> {
     let db = with_versions(&["1.0.0"]).await?;
     publish(
         &db.owner,

@@ -7,7 +7,7 @@ use super::{IMAGE, agent, publish, workflow};
 use crate::support::{Database, refusal, sqlstate};
 
 #[tokio::test]
-async fn a_version_is_published_once_and_by_nobody_changed() -> Result<()> {
+async fn published_version_is_unique_and_immutable() -> Result<()> {
     let db = Database::create().await?;
     let mut people = db.session_as(db.person("supervisor").await?).await?;
     let first = ("acme/flow", "1.0.0", "WORKFLOW");
@@ -40,7 +40,7 @@ async fn a_version_is_published_once_and_by_nobody_changed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_could_not_run_is_refused_by_its_place() -> Result<()> {
+async fn invalid_manifest_is_refused_with_its_path() -> Result<()> {
     let db = Database::create().await?;
     let flow = |more: Value| {
         let mut manifest = workflow("A");
@@ -135,7 +135,7 @@ async fn what_could_not_run_is_refused_by_its_place() -> Result<()> {
 }
 
 #[tokio::test]
-async fn names_versions_tags_and_addresses_are_of_one_form() -> Result<()> {
+async fn names_versions_tags_and_urls_are_validated() -> Result<()> {
     let db = Database::create().await?;
     let good = json!({"name": "acme/a.b_c-1", "version": "1.0.0-rc.1", "tags": ["b", "a", "b"],
                       "url": "https://example.org/x?y"});
@@ -214,7 +214,7 @@ async fn all_versions_of_a_name_are_of_one_type() -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_many_who_publish_the_same_version_one_does() -> Result<()> {
+async fn only_one_concurrent_publish_of_a_version_succeeds() -> Result<()> {
     let db = Database::create().await?;
     let attempts = (0..8).map(|number| {
         let manifest = workflow(&format!("by {number}"));

@@ -19,7 +19,7 @@ const MANY: &str = r"
 const READ: [&str; 2] = ["marketplace_items", "marketplace_items_name_version_key"];
 
 #[tokio::test]
-async fn words_and_tags_are_looked_up_also_behind_the_policy() -> Result<()> {
+async fn word_and_tag_search_uses_indexes_under_row_security() -> Result<()> {
     let db = Database::create().await?;
     run_sql(&mut db.session().await?, MANY.to_owned()).await?;
     let mut viewer = db.session_as(db.person("viewer").await?).await?;

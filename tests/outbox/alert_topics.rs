@@ -41,7 +41,7 @@ async fn an_alert_is_written_once_for_each_topic_that_takes_alerts() -> Result<(
 }
 
 #[tokio::test]
-async fn an_alert_that_nobody_delivers_is_not_written_and_hinders_no_charge() -> Result<()> {
+async fn alert_without_an_enabled_topic_is_skipped_and_blocks_no_charge() -> Result<()> {
     let db = Database::create().await?;
     let id = service(&db.owner, "model", "10").await?;
     charge(&db.owner, id, "6", None).await?;
@@ -64,7 +64,7 @@ async fn an_alert_that_nobody_delivers_is_not_written_and_hinders_no_charge() ->
 }
 
 #[tokio::test]
-async fn what_is_no_topic_is_refused_and_when_put_there_by_hand_hinders_no_charge() -> Result<()> {
+async fn invalid_topic_is_refused_and_blocks_no_charge_if_written_directly() -> Result<()> {
     let db = Database::create().await?;
     let long = format!("{}.alert", "0123456789abcdef".repeat(600));
     for topics in [

@@ -26,7 +26,7 @@ async fn four_workers_deliver_everything_once() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn messages_of_a_key_come_one_after_the_other_whoever_delivers_them() -> Result<()> {
+async fn messages_of_a_key_are_delivered_in_sequence_across_workers() -> Result<()> {
     let db = database().await?;
     let script = Script::new(work);
     let workers = [(); 4].map(|()| Worker::start(&url(&db), script.clone(), quick()));

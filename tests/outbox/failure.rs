@@ -19,7 +19,7 @@ async fn buried_rows(pool: &PgPool, rows: usize) -> Vec<crate::support::outbox::
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_failing_message_is_retried_and_buried_with_its_last_error() -> Result<()> {
+async fn failing_message_is_retried_and_dead_lettered_with_its_last_error() -> Result<()> {
     let db = database().await?;
     let script = Script::new(|it: Delivery<Message>| {
         ready(Err(HandlerError::retry(format!("attempt {}", it.attempt))))
@@ -58,7 +58,7 @@ async fn seconds_until_due(pool: &PgPool) -> f64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_retry_waits_for_the_backoff_or_as_long_as_the_outside_asks() -> Result<()> {
+async fn retry_waits_for_the_backoff_or_retry_after() -> Result<()> {
     for (after, expected) in [(None, 1_000.0), (Some(Duration::from_secs(5_000)), 5_000.0)] {
         let db = database().await?;
         let script = Script::new(move |_| {
@@ -84,7 +84,7 @@ async fn a_retry_waits_for_the_backoff_or_as_long_as_the_outside_asks() -> Resul
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_never_works_is_buried_at_once_and_its_key_goes_on() -> Result<()> {
+async fn permanent_failure_is_dead_lettered_at_once_and_unblocks_its_key() -> Result<()> {
     let db = database().await?;
     let script = Script::new(|it: Delivery<Message>| {
         ready(match it.message.n {
@@ -108,7 +108,7 @@ async fn what_never_works_is_buried_at_once_and_its_key_goes_on() -> Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_message_that_says_something_else_is_buried_naming_the_field() -> Result<()> {
+async fn malformed_message_is_dead_lettered_naming_the_field() -> Result<()> {
     let db = database().await?;
     let script = Script::new(work);
     let worker = Worker::start(&url(&db), script.clone(), quick())?;
@@ -147,7 +147,7 @@ async fn a_panicking_handler_is_a_failed_attempt() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_may_no_longer_tell_outcomes_ends_and_says_so() -> Result<()> {
+async fn worker_that_may_not_report_outcomes_exits_with_an_error() -> Result<()> {
     let delivered = |_: Delivery<Message>| ready(Ok(()));
     let refused = |_: Delivery<Message>| ready(Err(HandlerError::retry("no")));
     ends_without(

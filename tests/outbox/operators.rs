@@ -97,7 +97,7 @@ async fn an_operator_replays_by_id_by_topic_and_all() -> Result<()> {
 /// What is replayed fails at once and is buried again, and what is purged is followed by another:
 /// commands are about what was buried when they began, so they end.
 #[tokio::test]
-async fn commands_are_about_what_was_buried_when_they_began() -> Result<()> {
+async fn replay_and_purge_affect_only_existing_dead_letters() -> Result<()> {
     let (db, _) = three_buried().await?;
     sqlx::raw_sql(
         "create function public.bury() returns trigger language plpgsql as $$
@@ -129,7 +129,7 @@ async fn commands_are_about_what_was_buried_when_they_began() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_replayed_row_waits_for_the_one_of_its_key_under_way() -> Result<()> {
+async fn replayed_row_waits_for_its_keys_row_in_flight() -> Result<()> {
     let db = database().await?;
     enqueue(&db.owner, Some("a"), 1, 2).await?;
     let first = claim(&db.owner, 10).await?;
@@ -145,7 +145,7 @@ async fn a_replayed_row_waits_for_the_one_of_its_key_under_way() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_operator_purges_buried_messages_or_single_ones() -> Result<()> {
+async fn operator_purges_dead_letters_or_single_messages() -> Result<()> {
     let (db, ids) = three_buried().await?;
     let (ok, text) = devart_outbox(&db, &["purge"])?;
     assert!(!ok, "without saying what: {text}");

@@ -13,7 +13,7 @@ use crate::support::outbox_rows::{
 use crate::support::{run_sql, sqlstate};
 
 #[tokio::test]
-async fn a_row_is_leased_to_one_until_its_lease_ends() -> Result<()> {
+async fn row_has_one_lease_holder_until_expiry() -> Result<()> {
     let db = database().await?;
     enqueue(&db.owner, None, 1, 3).await?;
     let first = claim(&db.owner, 2).await?;
@@ -26,7 +26,7 @@ async fn a_row_is_leased_to_one_until_its_lease_ends() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_claim_may_pass_over_what_was_due_long_ago() -> Result<()> {
+async fn claim_may_skip_long_overdue_rows() -> Result<()> {
     let db = database().await?;
     enqueue(&db.owner, None, 1, 1).await?;
     sqlx::query("update devart_private.outbox set next_attempt_at = now() - interval '1 hour'")
@@ -46,7 +46,7 @@ async fn a_claim_may_pass_over_what_was_due_long_ago() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_lost_a_lease_can_do_nothing_to_the_row() -> Result<()> {
+async fn stale_lease_cannot_change_the_row() -> Result<()> {
     let db = database().await?;
     enqueue(&db.owner, None, 1, 1).await?;
     let stale = claim(&db.owner, 1).await?;
@@ -94,7 +94,7 @@ async fn only_the_first_row_of_a_key_is_leased() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_failed_row_holds_its_key_until_it_is_buried() -> Result<()> {
+async fn failed_row_blocks_its_key_until_dead_lettered() -> Result<()> {
     let db = database().await?;
     enqueue(&db.owner, Some("a"), 1, 2).await?;
     let failed = claim(&db.owner, 10).await?;
@@ -129,7 +129,7 @@ async fn rows_behind_the_first_of_their_key_do_not_slow_claims_down() -> Result<
 }
 
 #[tokio::test]
-async fn an_earlier_row_that_is_committed_later_waits_for_the_one_under_way() -> Result<()> {
+async fn earlier_row_committed_late_waits_for_the_row_in_flight() -> Result<()> {
     let db = database().await?;
     let mut session = db.session().await?;
     let mut late = session.begin().await?;

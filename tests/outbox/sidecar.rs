@@ -22,7 +22,7 @@ async fn a_worker_of_another_bridges_topic_ends_and_says_why() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_sidecar_tells_its_health_and_metrics_and_stops_when_asked() -> Result<()> {
+async fn sidecar_serves_health_and_metrics_and_stops_on_request() -> Result<()> {
     let db = database().await?;
     enqueue(&db.owner, None, 1, 3).await?;
     let sidecar = Sidecar::start(&url(&db), &[])?;

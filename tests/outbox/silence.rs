@@ -11,7 +11,7 @@ use crate::support::outbox::{Sidecar, enqueue};
 use crate::support::wait::{eventually, within};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_silent_connection_is_noticed_said_and_left() -> Result<()> {
+async fn unresponsive_connection_is_detected_reported_and_dropped() -> Result<()> {
     let db = database().await?;
     let mut network = Network::new();
     let target = db.cluster().port();

@@ -55,7 +55,7 @@ async fn a_wake_up_reaches_an_idle_worker_that_does_not_poll() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_listening_connection_is_made_again_and_what_was_missed_is_found() -> Result<()> {
+async fn listener_reconnects_and_finds_missed_messages() -> Result<()> {
     let db = database().await?;
     let (worker, script) = idle_worker(&db).await?;
     let end = "select count(*) filter (where pg_terminate_backend(pid)) from pg_stat_activity
@@ -75,7 +75,7 @@ async fn a_lost_listening_connection_is_made_again_and_what_was_missed_is_found(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn messages_that_nobody_was_woken_for_are_found_by_polling() -> Result<()> {
+async fn polling_finds_messages_without_a_wakeup() -> Result<()> {
     let db = database().await?;
     let script = Script::new(work);
     let worker = Worker::start(&url(&db), script.clone(), quick())?;

@@ -9,8 +9,7 @@ use crate::support::broker::{Broker, Queues};
 use crate::support::queue::{create, create_many};
 
 #[tokio::test]
-async fn a_deleted_queue_comes_back_with_its_invitations_before_anybody_looks_for_it() -> Result<()>
-{
+async fn deleted_queue_is_restored_with_its_messages_without_polling() -> Result<()> {
     let db = database().await?;
     let broker = Broker::shared_with_events().await?;
     // Lanes and queues are compared at the beginning, and then an hour later.
@@ -42,8 +41,7 @@ async fn a_deleted_queue_comes_back_with_its_invitations_before_anybody_looks_fo
 
 /// The other virtual hosts of the shared broker have no exchange of events.
 #[tokio::test]
-async fn a_broker_that_tells_nothing_harms_nothing_and_the_next_look_finds_the_queue_gone()
--> Result<()> {
+async fn polling_finds_a_deleted_queue_without_broker_events() -> Result<()> {
     let push = Push::start().await?;
     create_many(&push.db.owner, 3).await?;
     push.queues.wait_for_count("tasks.todo", 3).await;

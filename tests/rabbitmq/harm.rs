@@ -65,7 +65,7 @@ async fn wait_while_delivering(db: &Database) {
 }
 
 #[tokio::test]
-async fn a_queue_that_somebody_holds_exclusively_harms_its_lane_alone() -> Result<()> {
+async fn exclusively_held_queue_affects_only_its_lane() -> Result<()> {
     let push = Push::start().await?;
     let holder = Queues::open(&push.url).await?;
     holder.hold("tasks.todo.bad").await?;
@@ -123,7 +123,7 @@ async fn an_exchange_that_was_deleted_is_made_again_over_the_same_connection() -
 }
 
 #[tokio::test]
-async fn names_and_headers_that_are_too_long_are_buried_with_the_reason() -> Result<()> {
+async fn overlong_names_and_headers_are_dead_lettered_with_the_reason() -> Result<()> {
     let push = Push::start().await?;
     send(&push.db, json!({"routing_key": "k".repeat(256)})).await?;
     send(&push.db, json!({"routing_key": "k".repeat(250)})).await?;
@@ -215,7 +215,7 @@ async fn a_broker_short_of_memory_is_seen_and_costs_no_attempt() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_queue_of_a_lane_that_is_no_more_goes_when_it_is_empty() -> Result<()> {
+async fn queue_of_a_removed_lane_is_deleted_once_empty() -> Result<()> {
     let push = Push::start().await?;
     let task = json!({"title": "t", "required_capabilities": ["old"]});
     let id = create(&push.db.owner, task).await?;

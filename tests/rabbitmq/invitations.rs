@@ -11,7 +11,7 @@ use crate::support::queue::{create, create_many};
 use crate::support::wait::eventually;
 
 #[tokio::test]
-async fn tasks_that_waited_before_anybody_delivered_messages_are_invited() -> Result<()> {
+async fn tasks_queued_before_the_topic_was_enabled_get_notifications() -> Result<()> {
     let db = Database::create().await?;
     create_many(&db.owner, 100).await?;
     create(
@@ -29,7 +29,7 @@ async fn tasks_that_waited_before_anybody_delivered_messages_are_invited() -> Re
 }
 
 #[tokio::test]
-async fn a_queue_that_was_deleted_is_made_again_and_its_tasks_invited_again() -> Result<()> {
+async fn deleted_queue_is_recreated_and_its_notifications_resent() -> Result<()> {
     let push = Push::start().await?;
     create_many(&push.db.owner, 10).await?;
     push.queues.wait_for_count("tasks.todo", 10).await;
@@ -49,7 +49,7 @@ async fn a_queue_that_was_deleted_is_made_again_and_its_tasks_invited_again() ->
 }
 
 #[tokio::test]
-async fn a_waiting_task_beside_an_empty_queue_is_invited_again() -> Result<()> {
+async fn notification_is_resent_for_a_waiting_task_with_an_empty_queue() -> Result<()> {
     let push = Push::start().await?;
     let id = create(&push.db.owner, json!({"title": "t"})).await?;
     push.queues.next("tasks.todo").await.acknowledge().await?;

@@ -34,7 +34,7 @@ async fn turned_away(url: &str) -> String {
 
 /// At one broker, as its start takes longer than both.
 #[tokio::test]
-async fn agents_enter_with_keys_of_their_own_and_may_do_what_is_theirs() -> Result<()> {
+async fn agents_log_in_with_their_own_keys_and_permissions() -> Result<()> {
     let own = OwnLogins::start().await?;
     an_agent_takes_what_its_lanes_invite_to_and_may_do_nothing_else(&own).await?;
     a_project_has_queues_that_only_its_agents_read(&own).await?;

@@ -10,7 +10,7 @@ use crate::support::queue::{create, create_many};
 use crate::support::wait::eventually;
 
 #[tokio::test]
-async fn a_broker_that_is_away_costs_delay_and_nothing_else() -> Result<()> {
+async fn broker_outage_only_causes_delay() -> Result<()> {
     let db = database().await?;
     let mut broker = Broker::start().await?;
     let mut bridge = Bridge::start(&db, &broker.url()).await?;
@@ -39,7 +39,7 @@ async fn a_broker_that_is_away_costs_delay_and_nothing_else() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_broker_that_lost_everything_is_told_again() -> Result<()> {
+async fn messages_are_resent_after_the_broker_loses_its_data() -> Result<()> {
     let db = database().await?;
     let mut broker = Broker::start().await?;
     let mut bridge = Bridge::start(&db, &broker.url()).await?;
@@ -121,7 +121,7 @@ async fn broker_with_broken_queue(queue: &str) -> Result<Broker> {
 }
 
 #[tokio::test]
-async fn a_queue_that_takes_nothing_is_recreated_and_no_other_one() -> Result<()> {
+async fn only_the_queue_that_refuses_messages_is_recreated() -> Result<()> {
     let db = database().await?;
     let broker = broker_with_broken_queue("tasks.todo").await?;
     let variables = [("BRIDGE_CONFIRM_TIMEOUT_MS", "3000"), ("RUST_LOG", "info")];

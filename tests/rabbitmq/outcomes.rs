@@ -55,7 +55,7 @@ async fn a_failed_task_is_offered_again_after_its_backoff_and_no_earlier() -> Re
 }
 
 #[tokio::test]
-async fn an_exhausted_task_is_failed_and_goes_to_the_dead_with_its_reason() -> Result<()> {
+async fn exhausted_task_fails_and_is_dead_lettered_with_its_reason() -> Result<()> {
     let push = Push::start().await?;
     let (_api, client, _) = push.agent(&[]).await?;
     let id = create(&push.db.owner, json!({"title": "t", "max_retries": 0})).await?;

@@ -9,7 +9,7 @@ use crate::support::broker::{Broker, Queues};
 use crate::support::queue::create;
 
 #[tokio::test]
-async fn the_broker_can_be_reached_over_tls_by_those_who_trust_its_authority() -> Result<()> {
+async fn tls_connection_to_the_broker_requires_a_trusted_ca() -> Result<()> {
     let broker = Broker::shared_with_tls().await?;
     let db = database().await?;
     let authority = broker.authority.to_str().context("a path")?;

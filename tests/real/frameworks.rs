@@ -20,7 +20,7 @@ async fn langchain_and_langgraph_pay_once_and_act_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn langgraph_and_deepagents_rewind_to_a_calm_run() -> Result<()> {
+async fn langgraph_and_deepagents_rewind_to_match_an_uninterrupted_run() -> Result<()> {
     passes("langgraph").await
 }
 

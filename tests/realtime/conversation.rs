@@ -8,7 +8,7 @@ use super::{World, token};
 use crate::support::queue::create;
 
 #[tokio::test]
-async fn a_page_that_joins_gets_its_entries_back_and_then_what_happens() -> Result<()> {
+async fn join_returns_its_bindings_and_then_streams_changes() -> Result<()> {
     let world = World::start().await?;
     let viewer = world.db.person("viewer").await?;
     let mut page = world.realtime.page().await?;
@@ -66,7 +66,7 @@ async fn a_page_that_joins_gets_its_entries_back_and_then_what_happens() -> Resu
 }
 
 #[tokio::test]
-async fn heartbeats_are_answered_in_both_serializers_and_nonsense_is_not() -> Result<()> {
+async fn heartbeats_get_replies_in_both_serializers_and_invalid_messages_do_not() -> Result<()> {
     let world = World::start().await?;
     let address = world.realtime.address();
     for (version, heartbeat, answer) in [
@@ -98,7 +98,7 @@ async fn heartbeats_are_answered_in_both_serializers_and_nonsense_is_not() -> Re
 }
 
 #[tokio::test]
-async fn who_has_no_key_or_comes_from_elsewhere_is_refused_at_the_door() -> Result<()> {
+async fn handshake_refuses_a_missing_key_or_foreign_origin() -> Result<()> {
     let origins = [("API_CORS_ORIGINS", "https://console.example.org")];
     let world = World::start_with(&origins).await?;
     let address = world.realtime.address();
@@ -129,7 +129,7 @@ async fn who_has_no_key_or_comes_from_elsewhere_is_refused_at_the_door() -> Resu
 }
 
 #[tokio::test]
-async fn what_cannot_be_followed_is_said_and_harms_nothing_else() -> Result<()> {
+async fn invalid_subscription_is_reported_and_affects_no_other() -> Result<()> {
     let world = World::start().await?;
     let token = token(world.db.person("viewer").await?);
     let entries = [
@@ -171,7 +171,7 @@ async fn what_cannot_be_followed_is_said_and_harms_nothing_else() -> Result<()> 
 }
 
 #[tokio::test]
-async fn who_leaves_a_channel_is_told_no_more_there() -> Result<()> {
+async fn leaving_a_channel_stops_its_changes() -> Result<()> {
     let world = World::start().await?;
     let viewer = world.db.person("viewer").await?;
     let mut page = world.follows(viewer, &[]).await?;

@@ -40,7 +40,7 @@ async fn head(stream: &mut TcpStream) -> Result<String> {
 }
 
 #[tokio::test]
-async fn both_sides_hear_each_other_until_the_api_stops() -> Result<()> {
+async fn proxy_relays_both_directions_until_the_api_stops() -> Result<()> {
     let db = Database::create().await?;
     let (mut api, server) = api_before_a_server(&db).await?;
     let mut browser = browser(&api).await?;
@@ -107,7 +107,7 @@ async fn a_refusal_is_passed_on() -> Result<()> {
 }
 
 #[tokio::test]
-async fn where_nobody_answers_the_api_says_so() -> Result<()> {
+async fn api_reports_an_unreachable_realtime_service() -> Result<()> {
     let db = Database::create().await?;
     let nobody = format!("http://127.0.0.1:{}", ports::any_free()?);
     let supabase = ("SUPABASE_URL", "https://p.example.org");

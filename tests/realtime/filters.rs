@@ -150,7 +150,7 @@ fn patterns(of: &str, conditions: usize) -> Value {
 }
 
 #[tokio::test]
-async fn many_conditions_are_asked_together_and_nobody_has_too_many() -> Result<()> {
+async fn conditions_are_batched_and_limited_per_client() -> Result<()> {
     let world = World::start().await?;
     world.sql(ROWS).await?;
     let token = token(world.db.person("viewer").await?);

@@ -43,7 +43,7 @@ async fn no_slot_outlives_its_service() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_lost_connection_to_the_database_has_pages_fetch_anew() -> Result<()> {
+async fn lost_database_connection_makes_clients_refetch() -> Result<()> {
     let world = World::start().await?;
     let viewer = world.db.person("viewer").await?;
     let mut page = world.follows(viewer, &["tasks"]).await?;
@@ -64,7 +64,7 @@ async fn a_lost_connection_to_the_database_has_pages_fetch_anew() -> Result<()> 
 }
 
 #[tokio::test]
-async fn an_emptied_table_has_pages_fetch_anew() -> Result<()> {
+async fn truncated_table_makes_clients_refetch() -> Result<()> {
     let world = World::start().await?;
     let mut page = world.follows(world.db.person("viewer").await?, &[]).await?;
     world.sql("truncate public.marks").await?;
@@ -73,7 +73,7 @@ async fn an_emptied_table_has_pages_fetch_anew() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_database_that_writes_too_little_is_named() -> Result<()> {
+async fn insufficient_wal_level_is_reported() -> Result<()> {
     let cluster = cluster::own(ClusterOptions {
         preload: false,
         settings: vec![("wal_level".to_owned(), "replica".to_owned())],

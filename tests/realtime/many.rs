@@ -10,7 +10,7 @@ use crate::support::queue::create;
 use crate::support::realtime::Realtime;
 
 #[tokio::test]
-async fn ten_thousand_rows_at_once_cut_nobody() -> Result<()> {
+async fn ten_thousand_rows_at_once_disconnect_no_client() -> Result<()> {
     const ROWS: i64 = 10_000;
     let world = World::start().await?;
     let viewer = world.db.person("viewer").await?;
@@ -44,7 +44,7 @@ async fn tasks_before(page: &mut Page, mark: i32) -> Result<i64> {
 }
 
 #[tokio::test]
-async fn who_reads_too_slowly_is_told_to_fetch_anew_then_cut_and_harms_nobody() -> Result<()> {
+async fn slow_client_is_told_to_refetch_then_disconnected_without_affecting_others() -> Result<()> {
     const CHANGES: i64 = 200;
     let limits = [
         ("REALTIME_QUEUE_BYTES", "1000000"),
@@ -91,7 +91,7 @@ async fn who_reads_too_slowly_is_told_to_fetch_anew_then_cut_and_harms_nobody() 
 }
 
 #[tokio::test]
-async fn many_people_of_one_role_cost_one_question() -> Result<()> {
+async fn users_of_one_role_share_one_visibility_query() -> Result<()> {
     const PEOPLE: usize = 30;
     let world = World::start().await?;
     let mut pages = Vec::new();
@@ -123,7 +123,7 @@ async fn questions(world: &World) -> Result<u64> {
 }
 
 #[tokio::test]
-async fn two_services_tell_the_same() -> Result<()> {
+async fn two_replicas_send_the_same_changes() -> Result<()> {
     let world = World::start().await?;
     let second = Realtime::start(&world.db.realtime_url()).await?;
     let viewer = world.db.person("viewer").await?;

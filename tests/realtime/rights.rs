@@ -8,7 +8,7 @@ use crate::support::Caller;
 use crate::support::queue::{claim, complete, create};
 
 #[tokio::test]
-async fn people_see_what_their_role_shows_them() -> Result<()> {
+async fn users_see_only_rows_their_role_allows() -> Result<()> {
     let world = World::start().await?;
     let [viewer, admin] = [
         world.db.person("viewer").await?,
@@ -85,7 +85,7 @@ async fn an_agent_sees_its_own_tasks_and_each_other_agent_its_own() -> Result<()
 }
 
 #[tokio::test]
-async fn a_token_for_one_task_hears_nothing_once_its_lease_is_gone() -> Result<()> {
+async fn task_token_receives_nothing_after_its_lease_ends() -> Result<()> {
     let world = World::start().await?;
     let agent = world.db.agent(&[]).await?;
     create(&world.db.owner, json!({"title": "work"})).await?;
@@ -116,7 +116,7 @@ async fn a_token_for_one_task_hears_nothing_once_its_lease_is_gone() -> Result<(
 }
 
 #[tokio::test]
-async fn a_row_that_leaves_somebodys_view_is_told_as_deleted_with_its_key() -> Result<()> {
+async fn row_that_becomes_invisible_is_sent_as_a_delete_with_its_key() -> Result<()> {
     let world = World::start().await?;
     let agent = world.db.agent(&[]).await?.caller();
     let viewer = world.db.person("viewer").await?;

@@ -87,7 +87,7 @@ async fn the_client_of_supabase_follows_a_filtered_table_in_both_serializers() -
 }
 
 #[tokio::test]
-async fn it_subscribes_again_after_a_restart_so_that_a_page_fetches_what_it_missed() -> Result<()> {
+async fn client_resubscribes_after_a_restart_so_the_page_can_refetch() -> Result<()> {
     let World { realtime, db } = World::start().await?;
     let viewer = token(db.person("viewer").await?);
     let (address, port) = (realtime.address(), realtime.port());

@@ -19,7 +19,7 @@ fn token_for(person: Caller, seconds: i64) -> String {
 }
 
 #[tokio::test]
-async fn who_has_lost_the_role_is_told_nothing_that_happens_after_that() -> Result<()> {
+async fn user_receives_no_changes_after_losing_their_role() -> Result<()> {
     let world = World::start().await?;
     let person = world.db.person("supervisor").await?;
     let mut page = world.follows(person, &["tasks"]).await?;
@@ -47,7 +47,7 @@ async fn who_has_lost_the_role_is_told_nothing_that_happens_after_that() -> Resu
 }
 
 #[tokio::test]
-async fn who_has_signed_out_elsewhere_is_out_here_too() -> Result<()> {
+async fn sign_out_ends_realtime_access() -> Result<()> {
     let world = World::start().await?;
     let person = world.db.person("admin").await?.id().expect("a person");
     let session: Uuid = sqlx::query_scalar(
@@ -108,7 +108,7 @@ async fn an_expired_token_ends_its_channels_and_a_new_one_keeps_them() -> Result
 }
 
 #[tokio::test]
-async fn a_bad_token_ends_the_channel_and_anothers_has_the_page_fetch_anew() -> Result<()> {
+async fn bad_token_ends_the_channel_and_another_users_token_forces_a_refetch() -> Result<()> {
     let world = World::start().await?;
     let [viewer, admin] = [
         world.db.person("viewer").await?,

@@ -163,7 +163,7 @@ impl Asked {
 }
 
 #[tokio::test]
-async fn a_command_goes_to_the_runner_and_what_came_of_it_to_the_agent() -> Result<()> {
+async fn command_is_proxied_to_the_runner_and_its_result_returned() -> Result<()> {
     let mut world = World::create().await?;
     let path = world.running().await?;
     let command = json!({"command": ["psql", "-c", ""], "stdin": "a password"});
@@ -242,7 +242,7 @@ async fn a_command_begins_at_most_once_under_a_key() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_may_not_use_a_sandbox_never_reaches_its_runner() -> Result<()> {
+async fn unauthorized_caller_never_reaches_the_runner() -> Result<()> {
     let mut world = World::create().await?;
     let path = world.running().await?;
     let other = world.api.agent(&world.db.agent(&[]).await?);
@@ -267,7 +267,7 @@ async fn who_may_not_use_a_sandbox_never_reaches_its_runner() -> Result<()> {
 }
 
 #[tokio::test]
-async fn files_come_and_go_as_they_are() -> Result<()> {
+async fn files_are_proxied_unchanged() -> Result<()> {
     let mut world = World::create().await?;
     let path = world.running().await?;
     let (client, id) = (world.client(), id_in(&path)?);
@@ -297,7 +297,7 @@ async fn files_come_and_go_as_they_are() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_log_that_is_followed_comes_as_it_is_written() -> Result<()> {
+async fn followed_log_is_streamed_live() -> Result<()> {
     let mut world = World::create().await?;
     let path = world.running().await?;
     let log = format!("{path}/logs?follow=true&tail_lines=7");
@@ -316,7 +316,7 @@ async fn a_log_that_is_followed_comes_as_it_is_written() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_may_no_longer_read_a_log_follows_it_no_longer() -> Result<()> {
+async fn log_stream_ends_when_access_is_revoked() -> Result<()> {
     let mut world = World::create().await?;
     let log = format!("{}/logs?follow=true", world.running().await?);
     let person = world.db.person("supervisor").await?;
@@ -330,7 +330,7 @@ async fn who_may_no_longer_read_a_log_follows_it_no_longer() -> Result<()> {
 }
 
 #[tokio::test]
-async fn where_no_runner_is_set_up_nothing_is_done_and_nothing_noted() -> Result<()> {
+async fn nothing_runs_or_is_recorded_without_a_runner() -> Result<()> {
     let mut world = World::create().await?;
     let path = world.running().await?;
     let api = Api::start(&world.db).await?;
@@ -350,8 +350,7 @@ async fn where_no_runner_is_set_up_nothing_is_done_and_nothing_noted() -> Result
 }
 
 #[tokio::test]
-async fn a_refusal_of_the_runner_is_passed_on_and_its_silence_is_no_fault_of_the_caller()
--> Result<()> {
+async fn runner_refusal_is_passed_on_and_no_response_is_a_server_error() -> Result<()> {
     let mut world = World::create().await?;
     let path = world.running().await?;
     let client = world.client();
@@ -386,7 +385,7 @@ async fn a_refusal_of_the_runner_is_passed_on_and_its_silence_is_no_fault_of_the
 }
 
 #[tokio::test]
-async fn whoever_waits_for_a_sandbox_hears_when_it_runs() -> Result<()> {
+async fn waiting_request_returns_when_the_sandbox_runs() -> Result<()> {
     let mut world = World::create().await?;
     let path = world.request().await?;
     let client = world.client();
@@ -408,7 +407,7 @@ async fn whoever_waits_for_a_sandbox_hears_when_it_runs() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_has_no_money_for_one_is_told_whose_is_missing_and_how_much() -> Result<()> {
+async fn over_budget_refusal_names_the_budget_and_amount() -> Result<()> {
     let world = World::create().await?;
     let owner = &world.db.owner;
     let pays = service(owner, "sandboxes", "0.01").await?;
@@ -459,7 +458,7 @@ async fn the_program_in_a_sandbox_acts_for_its_task_as_long_as_that_runs() -> Re
 }
 
 #[tokio::test]
-async fn the_program_in_a_sandbox_asks_again_for_an_answer_that_was_lost() -> Result<()> {
+async fn sandboxed_program_retries_after_a_lost_response() -> Result<()> {
     const KEY: &str = "4b0a3f9e-6d2c-4d52-9b1e-2f6f0f4a7c11";
     let mut world = World::create().await?;
     let id = id_in(&world.running().await?)?;

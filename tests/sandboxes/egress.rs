@@ -14,7 +14,7 @@ use crate::support::sandboxes::{request, sandbox};
 use crate::support::{Database, refusal, run_sql, sqlstate};
 
 #[tokio::test]
-async fn only_names_with_a_port_and_networks_beyond_the_machine_are_reached() -> Result<()> {
+async fn egress_accepts_only_host_port_pairs_and_non_local_networks() -> Result<()> {
     let world = World::create().await?;
     let (db, agent) = (&world.db, world.agent.id);
     let wanted = |egress: Value| json!({"agent_id": agent, "egress": egress});
@@ -105,7 +105,7 @@ async fn approve(db: &Database, task_id: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
-async fn work_from_outside_reaches_what_people_approved_and_nothing_else() -> Result<()> {
+async fn untrusted_task_reaches_only_approved_destinations() -> Result<()> {
     let world = World::create().await?;
     let db = &world.db;
     let held = outside(&world).await?;
@@ -138,7 +138,7 @@ async fn work_from_outside_reaches_what_people_approved_and_nothing_else() -> Re
 }
 
 #[tokio::test]
-async fn when_the_yes_to_a_sandbox_is_over_people_are_asked_again() -> Result<()> {
+async fn expired_egress_approval_is_requested_again() -> Result<()> {
     let world = World::create().await?;
     let db = &world.db;
     let held = outside(&world).await?;
@@ -158,7 +158,7 @@ async fn when_the_yes_to_a_sandbox_is_over_people_are_asked_again() -> Result<()
 }
 
 #[tokio::test]
-async fn people_open_the_network_by_asking_and_their_scripts_do_not() -> Result<()> {
+async fn users_open_egress_without_approval_and_service_accounts_do_not() -> Result<()> {
     let world = World::create().await?;
     let db = &world.db;
     let held = outside(&world).await?;
@@ -173,7 +173,7 @@ async fn people_open_the_network_by_asking_and_their_scripts_do_not() -> Result<
 }
 
 #[tokio::test]
-async fn work_of_ours_needs_nobody_until_strangers_may_speak_through_its_agent() -> Result<()> {
+async fn trusted_task_needs_no_approval_until_its_agent_has_untrusted_input() -> Result<()> {
     let world = World::create().await?;
     let mut agent = world.db.session_as(world.agent.caller()).await?;
     let own = json!({"task_id": world.held.task_id, "egress": ["a:443"]});
@@ -192,7 +192,7 @@ async fn work_of_ours_needs_nobody_until_strangers_may_speak_through_its_agent()
 }
 
 #[tokio::test]
-async fn what_was_open_before_is_closed_to_strangers() -> Result<()> {
+async fn sandbox_with_egress_is_refused_once_its_agent_has_untrusted_input() -> Result<()> {
     let mut world = World::create().await?;
     let mut agent = world.db.session_as(world.agent.caller()).await?;
     let own = json!({"task_id": world.held.task_id, "egress": ["a:443"]});
@@ -206,7 +206,8 @@ async fn what_was_open_before_is_closed_to_strangers() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_script_opened_is_closed_to_strangers_and_what_people_opened_is_not() -> Result<()> {
+async fn untrusted_input_blocks_egress_opened_by_a_service_account_but_not_by_a_user() -> Result<()>
+{
     let mut world = World::create().await?;
     let db = &world.db;
     let open = json!({
@@ -266,7 +267,7 @@ fn edges(network: Network) -> Vec<IpAddr> {
 }
 
 #[tokio::test]
-async fn the_database_and_the_runners_know_the_same_of_the_machine() -> Result<()> {
+async fn database_and_runners_agree_on_machine_local_addresses() -> Result<()> {
     let db = Database::create().await?;
     let networks = OWN.iter().flat_map(|it| [Some(*it), it.behind_gateway()]);
     for network in networks.flatten() {

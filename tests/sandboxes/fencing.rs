@@ -78,7 +78,7 @@ async fn a_task_that_is_completed_in_a_batch_ends_its_sandbox_and_no_other() -> 
 }
 
 #[tokio::test]
-async fn a_lease_that_nobody_kept_fences_the_agent_out_before_anybody_notices() -> Result<()> {
+async fn expired_lease_fences_the_agent_out_before_maintenance() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let db = &world.db;

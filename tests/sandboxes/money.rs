@@ -50,7 +50,7 @@ async fn costs_what_it_ran(world: &World, id: Uuid, pays: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
-async fn it_costs_what_it_ran_and_what_was_held_for_more_is_free_again() -> Result<()> {
+async fn sandbox_is_charged_for_its_runtime_and_the_rest_is_released() -> Result<()> {
     let mut world = World::create().await?;
     let pays = paying(&world.db, "100").await?;
     let id = world.running().await?;
@@ -60,7 +60,7 @@ async fn it_costs_what_it_ran_and_what_was_held_for_more_is_free_again() -> Resu
 }
 
 #[tokio::test]
-async fn what_pays_for_one_that_runs_is_nobodys_to_settle_or_to_give_back() -> Result<()> {
+async fn hold_of_a_running_sandbox_cannot_be_settled_or_released() -> Result<()> {
     let mut world = World::create().await?;
     let pays = paying(&world.db, "100").await?;
     let id = world.running().await?;
@@ -104,7 +104,7 @@ async fn what_pays_for_one_that_runs_is_nobodys_to_settle_or_to_give_back() -> R
 }
 
 #[tokio::test]
-async fn what_an_operator_says_of_its_cost_does_not_count() -> Result<()> {
+async fn operator_settlement_or_release_does_not_change_the_cost() -> Result<()> {
     for told in [
         "devart.settle_charge(charge_id, 0)",
         "devart.release_charge(charge_id)",
@@ -122,7 +122,7 @@ async fn what_an_operator_says_of_its_cost_does_not_count() -> Result<()> {
 }
 
 #[tokio::test]
-async fn more_time_is_paid_ahead_as_well() -> Result<()> {
+async fn extension_is_reserved_in_advance() -> Result<()> {
     let world = World::create().await?;
     let pays = paying(&world.db, "100").await?;
     let db = &world.db;
@@ -149,7 +149,7 @@ async fn more_time_is_paid_ahead_as_well() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_that_never_ran_costs_nothing() -> Result<()> {
+async fn sandbox_that_never_ran_costs_nothing() -> Result<()> {
     let world = World::create().await?;
     let pays = paying(&world.db, "100").await?;
     let db = &world.db;
@@ -167,7 +167,7 @@ async fn one_that_never_ran_costs_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_end_of_the_money_suspends_it_and_more_of_it_brings_it_back() -> Result<()> {
+async fn exhausted_budget_suspends_the_sandbox_and_an_increase_resumes_it() -> Result<()> {
     let mut world = World::create().await?;
     let pays = paying(&world.db, "1").await?;
     let id = world.running().await?;
@@ -218,7 +218,7 @@ async fn the_end_of_the_money_suspends_it_and_more_of_it_brings_it_back() -> Res
 }
 
 #[tokio::test]
-async fn it_goes_on_from_one_portion_to_the_next_also_into_a_new_window() -> Result<()> {
+async fn hold_is_renewed_in_portions_across_windows() -> Result<()> {
     let mut world = World::create().await?;
     let pays = paying(&world.db, "1").await?;
     let id = world.running().await?;
@@ -270,7 +270,7 @@ async fn limits_of_the_agent_and_of_the_task_count() -> Result<()> {
 }
 
 #[tokio::test]
-async fn without_a_price_no_money_is_asked_and_half_a_price_is_none() -> Result<()> {
+async fn sandbox_is_billed_only_once_its_service_has_a_price() -> Result<()> {
     let world = World::create().await?;
     let db = &world.db;
     let wanted = json!({"agent_id": world.agent.id});

@@ -41,7 +41,7 @@ async fn many_requests_at_once_stay_within_the_quota() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_sees_what_was_before_exceeds_no_quota() -> Result<()> {
+async fn old_snapshot_cannot_exceed_the_quota() -> Result<()> {
     let db = Database::create().await?;
     Runner::start(&db).await?;
     db.set("max_sandboxes_per_agent", json!(1)).await?;

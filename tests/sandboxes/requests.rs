@@ -19,7 +19,7 @@ async fn agents_session() -> Result<(Database, PgConnection)> {
 }
 
 #[tokio::test]
-async fn what_is_left_out_is_as_usual_and_all_of_it_is_on_the_row() -> Result<()> {
+async fn omitted_fields_get_defaults_that_the_row_stores() -> Result<()> {
     let (db, mut session) = agents_session().await?;
     let id = request(&mut session, json!({})).await?;
     let row = sandbox(&mut session, id).await?;
@@ -46,7 +46,7 @@ async fn what_is_left_out_is_as_usual_and_all_of_it_is_on_the_row() -> Result<()
 }
 
 #[tokio::test]
-async fn what_makes_no_sense_is_refused_by_its_name() -> Result<()> {
+async fn invalid_request_is_refused_by_field_name() -> Result<()> {
     let (db, mut session) = agents_session().await?;
     db.set(
         "sandbox_images",
@@ -83,7 +83,7 @@ async fn what_makes_no_sense_is_refused_by_its_name() -> Result<()> {
 }
 
 #[tokio::test]
-async fn images_by_digest_only_if_the_setting_says_so() -> Result<()> {
+async fn setting_can_require_image_digests() -> Result<()> {
     let (db, mut session) = agents_session().await?;
     db.set("sandbox_digests", json!(true)).await?;
     let by_tag = request(&mut session, json!({"image": "python:3.14"})).await;
@@ -95,7 +95,7 @@ async fn images_by_digest_only_if_the_setting_says_so() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_too_many_is_refused_to_an_agent_and_to_all() -> Result<()> {
+async fn per_agent_and_total_quotas_are_enforced() -> Result<()> {
     let (db, mut session) = agents_session().await?;
     db.set("max_sandboxes_per_agent", json!(1)).await?;
     let first = request(&mut session, json!({})).await?;
@@ -114,7 +114,7 @@ async fn one_too_many_is_refused_to_an_agent_and_to_all() -> Result<()> {
 }
 
 #[tokio::test]
-async fn without_a_runner_it_is_said_why_there_is_none() -> Result<()> {
+async fn request_without_a_runner_is_refused_with_the_reason() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let mut session = db.session_as(agent.caller()).await?;
@@ -153,7 +153,7 @@ async fn without_a_runner_it_is_said_why_there_is_none() -> Result<()> {
 }
 
 #[tokio::test]
-async fn by_hand_a_refusal_is_told_in_its_own_words() -> Result<()> {
+async fn cli_shows_the_reason_for_a_refusal() -> Result<()> {
     let db = Database::create().await?;
     sqlx::query("select devart.register_agent('tester')")
         .execute(&db.owner)
@@ -172,7 +172,7 @@ async fn by_hand_a_refusal_is_told_in_its_own_words() -> Result<()> {
 }
 
 #[tokio::test]
-async fn agents_ask_for_themselves_and_people_who_manage_agents_for_any() -> Result<()> {
+async fn agents_request_for_themselves_and_agent_managers_for_any_agent() -> Result<()> {
     let world = World::create().await?;
     let (db, agent, held) = (&world.db, &world.agent, &world.held);
     let other = db.agent(&[]).await?;
@@ -204,7 +204,7 @@ async fn agents_ask_for_themselves_and_people_who_manage_agents_for_any() -> Res
 }
 
 #[tokio::test]
-async fn a_sandbox_is_for_a_task_that_its_agent_has_in_hand() -> Result<()> {
+async fn sandbox_task_must_be_claimed_by_its_agent() -> Result<()> {
     let world = World::create().await?;
     let (db, held) = (&world.db, &world.held);
     let other = db.agent(&[]).await?;
@@ -225,7 +225,7 @@ async fn a_sandbox_is_for_a_task_that_its_agent_has_in_hand() -> Result<()> {
 }
 
 #[tokio::test]
-async fn each_sees_what_they_may_see_and_finds_it_by_what_it_is() -> Result<()> {
+async fn sandbox_list_respects_visibility_and_filters() -> Result<()> {
     let mut world = World::create().await?;
     let of_task = world.running().await?;
     let other = world.running_for_no_task().await?;

@@ -9,7 +9,7 @@ use crate::support::sandboxes::{Runner, age_unknown, request, sandbox, status};
 use crate::support::{Database, run_sql, sqlstate};
 
 #[tokio::test]
-async fn one_process_acts_until_it_is_silent() -> Result<()> {
+async fn one_runner_leads_until_it_stops_reporting() -> Result<()> {
     let db = Database::create().await?;
     let mut first = Runner::start(&db).await?;
     let mut second = Runner::named(&db, "kubernetes").await?;
@@ -31,7 +31,7 @@ async fn one_process_acts_until_it_is_silent() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_was_away_while_another_took_over_says_nothing_more() -> Result<()> {
+async fn replaced_leader_cannot_report() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let db = &world.db;
@@ -69,7 +69,7 @@ async fn who_was_away_while_another_took_over_says_nothing_more() -> Result<()> 
 }
 
 #[tokio::test]
-async fn a_sandbox_goes_from_wish_to_end_as_its_runner_says() -> Result<()> {
+async fn sandbox_status_follows_its_runners_reports() -> Result<()> {
     let mut world = World::create().await?;
     let (db, runner) = (&world.db, &mut world.runner);
     let id = request(&db.owner, json!({"agent_id": world.agent.id})).await?;
@@ -114,7 +114,7 @@ async fn a_sandbox_goes_from_wish_to_end_as_its_runner_says() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_no_row_knows_is_to_be_removed_after_a_while() -> Result<()> {
+async fn orphan_is_marked_for_removal_after_a_grace_period() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let (stranger, late) = (Uuid::now_v7(), Uuid::now_v7());
@@ -136,7 +136,7 @@ async fn what_no_row_knows_is_to_be_removed_after_a_while() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whose_row_was_there_again_has_as_much_time_when_it_goes_once_more() -> Result<()> {
+async fn restored_row_resets_the_orphan_grace_period() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running_for_no_task().await?;
     let row = sandbox(&world.db.owner, id).await?;
@@ -158,7 +158,7 @@ async fn whose_row_was_there_again_has_as_much_time_when_it_goes_once_more() -> 
 }
 
 #[tokio::test]
-async fn one_that_was_missed_is_known_as_such_to_whoever_acts_next() -> Result<()> {
+async fn next_leader_knows_that_a_sandbox_is_missing() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     assert_eq!(world.runner.desired().await?[0]["is_missed"], false);
@@ -170,7 +170,7 @@ async fn one_that_was_missed_is_known_as_such_to_whoever_acts_next() -> Result<(
 }
 
 #[tokio::test]
-async fn it_stays_with_the_image_that_its_name_meant_first() -> Result<()> {
+async fn sandbox_keeps_its_first_resolved_image() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let digests = ["0a", "0b"].map(|it| format!("sha256:{}", it.repeat(32)));
@@ -194,7 +194,7 @@ async fn it_stays_with_the_image_that_its_name_meant_first() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_ran_and_is_gone_is_lost_after_a_while_and_people_hear_of_it() -> Result<()> {
+async fn missing_sandbox_is_lost_after_a_grace_period_and_alerts() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let db = &world.db;
@@ -224,7 +224,7 @@ async fn what_ran_and_is_gone_is_lost_after_a_while_and_people_hear_of_it() -> R
 }
 
 #[tokio::test]
-async fn one_that_is_to_end_ends_when_it_is_gone() -> Result<()> {
+async fn terminating_sandbox_ends_when_it_is_gone() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let db = &world.db;
@@ -253,7 +253,7 @@ async fn one_that_is_to_end_ends_when_it_is_gone() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_report_passes_over_what_somebody_has_locked() -> Result<()> {
+async fn report_skips_locked_rows() -> Result<()> {
     let mut world = World::create().await?;
     let (locked, free) = (world.running().await?, world.running().await?);
     let mut somebody = world.db.owner.begin().await?;

@@ -8,7 +8,7 @@ use crate::support::sandboxes::{DUE, request, sandbox, status};
 use crate::support::{run_sql, sqlstate};
 
 #[tokio::test]
-async fn a_stop_suspends_what_runs_and_its_end_brings_it_back() -> Result<()> {
+async fn stop_suspends_running_sandboxes_and_its_release_resumes_them() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let (agent, task) = (world.agent.id, world.held.task_id);

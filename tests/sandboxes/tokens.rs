@@ -51,7 +51,7 @@ async fn session(db: &Database, identity: &Identity) -> Result<PgConnection> {
 }
 
 #[tokio::test]
-async fn a_token_is_good_once_and_the_next_one_after_it() -> Result<()> {
+async fn token_is_single_use_and_yields_its_successor() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let first = world.runner.token(id).await?.context("a token")?;
@@ -72,7 +72,7 @@ async fn a_token_is_good_once_and_the_next_one_after_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_asked_first_is_answered_the_same_for_a_minute() -> Result<()> {
+async fn token_exchange_is_idempotent_for_a_minute() -> Result<()> {
     const KEY: Option<&str> = Some("a key that nobody else knows");
     let mut world = World::create().await?;
     let id = world.running().await?;
@@ -97,7 +97,7 @@ async fn who_asked_first_is_answered_the_same_for_a_minute() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_is_in_a_sandbox_works_on_its_task_until_lease_or_sandbox_end() -> Result<()> {
+async fn sandbox_token_works_until_its_lease_or_sandbox_ends() -> Result<()> {
     for end in ["the task", "the lease", "the sandbox", "a stop"] {
         let mut world = World::create().await?;
         let id = world.running().await?;
@@ -130,7 +130,7 @@ async fn who_is_in_a_sandbox_works_on_its_task_until_lease_or_sandbox_end() -> R
 
 /// What a cluster says of when a sandbox began is by the cluster's clock.
 #[tokio::test]
-async fn each_life_of_a_sandbox_gets_a_token_whatever_time_it_is_in_the_cluster() -> Result<()> {
+async fn each_sandbox_start_gets_a_token_despite_clock_skew() -> Result<()> {
     let mut world = World::create().await?;
     let mut session = world.db.session_as(world.agent.caller()).await?;
     let id = request(&mut session, json!({"task_id": world.held.task_id})).await?;
@@ -151,7 +151,7 @@ async fn each_life_of_a_sandbox_gets_a_token_whatever_time_it_is_in_the_cluster(
 }
 
 #[tokio::test]
-async fn a_sandbox_without_a_task_is_nobody() -> Result<()> {
+async fn sandbox_without_a_task_gets_no_token() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running_for_no_task().await?;
     assert_eq!(world.runner.token(id).await?, None);
@@ -160,7 +160,7 @@ async fn a_sandbox_without_a_task_is_nobody() -> Result<()> {
 }
 
 #[tokio::test]
-async fn only_who_may_give_an_agent_a_key_gets_at_the_token_of_its_sandbox() -> Result<()> {
+async fn access_to_a_sandbox_token_requires_the_right_to_issue_agent_keys() -> Result<()> {
     let mut world = World::create().await?;
     let sandbox = world.running().await?;
     let for_the_task = json!({"agent_id": world.agent.id, "task_id": world.held.task_id});

@@ -8,7 +8,7 @@ use crate::support::sandboxes::{request, sandbox, status};
 use crate::support::{run_sql, sqlstate};
 
 #[tokio::test]
-async fn each_ends_for_its_reason() -> Result<()> {
+async fn each_sandbox_ends_with_its_own_reason() -> Result<()> {
     for (change, reason) in [
         ("expires_at = now()", "its time was up"),
         (
@@ -40,7 +40,7 @@ async fn each_ends_for_its_reason() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_that_is_extended_lasts_longer_and_not_for_ever() -> Result<()> {
+async fn extension_lengthens_the_lifetime_up_to_a_limit() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let mut agent = world.db.session_as(world.agent.caller()).await?;
@@ -76,8 +76,7 @@ async fn one_that_is_extended_lasts_longer_and_not_for_ever() -> Result<()> {
 }
 
 #[tokio::test]
-async fn people_hear_once_of_a_runner_that_is_silent_and_nothing_waits_for_it_for_ever()
--> Result<()> {
+async fn silent_runner_alerts_once_and_waits_for_it_time_out() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let db = &world.db;
@@ -112,7 +111,7 @@ async fn people_hear_once_of_a_runner_that_is_silent_and_nothing_waits_for_it_fo
 }
 
 #[tokio::test]
-async fn old_ones_are_forgotten_with_what_was_done_in_them() -> Result<()> {
+async fn old_sandboxes_are_deleted_with_their_usage_records() -> Result<()> {
     let mut world = World::create().await?;
     let (old, new) = (world.running().await?, world.running().await?);
     let db = &world.db;
@@ -137,7 +136,7 @@ async fn old_ones_are_forgotten_with_what_was_done_in_them() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_has_ended_stays_as_it_is() -> Result<()> {
+async fn ended_sandbox_is_immutable() -> Result<()> {
     let world = World::create().await?;
     let db = &world.db;
     let id = request(&db.owner, json!({"agent_id": world.agent.id})).await?;

@@ -7,7 +7,7 @@ use super::World;
 use crate::support::{Caller, run_sql, sqlstate};
 
 #[tokio::test]
-async fn its_agent_and_people_who_manage_agents_use_it_and_it_is_noted() -> Result<()> {
+async fn use_by_its_agent_or_an_agent_manager_is_allowed_and_recorded() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let db = &world.db;
@@ -49,7 +49,7 @@ async fn its_agent_and_people_who_manage_agents_use_it_and_it_is_noted() -> Resu
 }
 
 #[tokio::test]
-async fn only_what_runs_is_used_and_a_long_command_is_noted_by_its_beginning() -> Result<()> {
+async fn use_requires_a_running_sandbox_and_long_commands_are_recorded_truncated() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let mut agent = world.db.session_as(world.agent.caller()).await?;

@@ -99,7 +99,7 @@ async fn last_heard(db: &Database, when: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_runner_says_that_was_away_does_not_count() -> Result<()> {
+async fn report_of_a_replaced_leader_is_ignored() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.running().await?;
     let (db, other) = (&world.db, &mut world.runner);

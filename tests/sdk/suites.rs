@@ -41,11 +41,11 @@ suites! {
         "sdk" ["tests/test_signals.py"]
     the_sdk_keeps_leases_by_heartbeats:
         "sdk" ["tests/test_heartbeat.py"]
-    the_sdk_asks_again_for_lost_answers:
+    the_sdk_retries_after_lost_responses:
         "sdk" ["tests/test_failing_network.py", "tests/test_lost_claims.py"]
-    the_sdk_takes_verdicts_from_devart_only:
+    the_sdk_retries_responses_that_are_not_from_devart:
         "sdk" ["tests/test_verdicts.py"]
-    the_sdk_keeps_the_failure_of_one_task_from_others:
+    the_sdk_isolates_task_failures:
         "sdk" ["tests/test_innocent_tasks.py", "tests/test_lost_leases.py"]
     the_sdk_stops_and_closes_when_it_is_told_to:
         "sdk" ["tests/test_stopping.py"]
@@ -59,11 +59,11 @@ suites! {
         "sdk" ["tests/test_consume.py"]
     the_sdk_connects_again_to_a_lost_broker:
         "sdk" ["tests/test_broker_login.py", "tests/test_invitations.py", "tests/test_rabbitmq.py"]
-    the_sdk_gives_less_to_what_is_trusted_less:
+    the_sdk_restricts_untrusted_work:
         "sdk" ["tests/test_outside_work.py"]
     the_sdk_searches_in_knowledge:
         "sdk" ["tests/test_knowledge.py"]
-    the_sdk_asks_people_before_it_acts:
+    the_sdk_requests_approval_before_it_acts:
         "sdk" ["tests/test_approvals.py"]
     the_sdk_reads_and_reviews_pull_requests:
         "sdk" ["tests/test_reviews.py", "tests/test_proposals.py"]
@@ -71,15 +71,15 @@ suites! {
         "sdk" ["tests/test_sandboxes.py"]
     the_sdk_records_and_replays_files:
         "sdk" ["tests/test_workspace_files.py", "tests/test_workspaces.py", "tests/test_sandbox_workspaces.py"]
-    the_sdk_sets_money_aside_and_settles_it:
+    the_sdk_reserves_and_settles_money:
         "sdk" ["tests/test_charge.py", "tests/test_spend.py", "tests/test_spend_in_coroutines.py"]
     the_sdk_spends_the_money_of_a_task:
         "sdk" ["tests/test_forked_spenders.py", "tests/test_spend_for_a_task.py"]
-    the_sdk_tells_what_was_spent_however_a_block_ends:
+    the_sdk_reports_spend_however_a_block_ends:
         "sdk" ["tests/test_ends_of_a_block.py", "tests/test_killed_spenders.py"]
-    the_sdk_widens_holds_and_puts_services_off:
+    the_sdk_extends_holds_and_defers_services:
         "sdk" ["tests/test_extend_and_defer.py", "tests/test_money_of_a_task.py", "tests/test_task_threads.py"]
-    the_sdk_keeps_steps_and_leaves_tasks_that_wait:
+    the_sdk_saves_steps_and_suspends_waiting_tasks:
         "sdk" ["tests/test_steps.py", "tests/test_killed_steps.py", "tests/test_kept_results.py", "tests/test_step_names.py"]
     the_sdk_works_with_the_openai_and_anthropic_packages:
         "sdk" ["tests/test_model_clients.py", "tests/test_gateway_errors.py", "tests/test_proxies.py"]
@@ -89,7 +89,7 @@ suites! {
         "sdk" ["tests/test_gateway.py"]
     the_sdk_records_and_replays_tool_calls:
         "sdk" ["tests/test_tools.py", "tests/test_parallel_steps.py"]
-    the_sdk_keeps_what_a_wrapped_tool_does:
+    the_sdk_preserves_a_wrapped_tools_behavior:
         "sdk" ["tests/test_tool_waits.py", "tests/test_tool_contexts.py", "tests/test_child_keys.py"]
     the_sdk_runs_a_handler_against_a_record:
         "sdk" ["tests/test_recorded.py"]
@@ -97,13 +97,13 @@ suites! {
         "sdk" ["tests/test_application.py", "tests/test_streams.py", "tests/test_conversations.py", "tests/test_model_input.py"]
     the_sdk_writes_task_logs:
         "sdk" ["tests/test_task_logs.py"]
-    the_sdk_hears_of_stops:
+    the_sdk_detects_stops:
         "sdk" ["tests/test_should_stop.py"]
     the_sdk_bounds_its_calls_and_works_with_an_older_api:
         "sdk" ["tests/test_deadline.py", "tests/test_older_api.py"]
     the_sdk_passes_traces_on:
         "sdk" ["tests/test_tracing.py"]
-    the_sdk_reads_answers_and_errors_exactly:
+    the_sdk_parses_responses_and_errors_exactly:
         "sdk" ["tests/test_errors.py", "tests/test_retries.py", "tests/test_exact_json.py", "tests/test_models.py"]
     the_modules_of_the_sdk_import_in_one_direction:
         "sdk" ["tests/test_imports.py"]
@@ -121,9 +121,13 @@ suites! {
 
 const RANDOM_WORKSPACES: &str = "tests/test_random_workspaces.py";
 
-in_two_sizes!(the_files_of_a_workspace_equal_those_of_a_calm_run, "1", "3");
+in_two_sizes!(
+    workspace_files_equal_those_of_an_uninterrupted_run,
+    "1",
+    "3"
+);
 
-async fn the_files_of_a_workspace_equal_those_of_a_calm_run(seeds: &str) -> Result<()> {
+async fn workspace_files_equal_those_of_an_uninterrupted_run(seeds: &str) -> Result<()> {
     const SEEDS: &str = "DEVART_TEST_WORKSPACE_SEEDS";
     let seeds = std::env::var(SEEDS).unwrap_or_else(|_| seeds.to_owned());
     passes("sdk", &[RANDOM_WORKSPACES], &[(SEEDS, seeds.as_str())]).await

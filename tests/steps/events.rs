@@ -9,7 +9,7 @@ use crate::support::queue::{create, status};
 use crate::support::{Database, refusal, sqlstate};
 
 #[tokio::test]
-async fn the_first_event_wakes_who_waits_and_is_kept_for_who_comes_later() -> Result<()> {
+async fn first_event_wakes_waiters_and_is_stored_for_later_ones() -> Result<()> {
     let (db, agent, held) = at_work().await?;
     assert_eq!(
         wait_for(&db.owner, &held, "await_event", "'paid'").await?,
@@ -49,7 +49,7 @@ async fn the_first_event_wakes_who_waits_and_is_kept_for_who_comes_later() -> Re
 }
 
 #[tokio::test]
-async fn an_event_and_a_wait_that_come_at_once_find_each_other() -> Result<()> {
+async fn concurrent_event_and_wait_are_matched() -> Result<()> {
     event_beside_wait(Database::create().await?).await
 }
 
@@ -84,7 +84,7 @@ pub async fn event_beside_wait(db: Database) -> Result<()> {
 
 /// Each of them takes a while here, as tens of thousands do together.
 #[tokio::test]
-async fn an_event_that_very_many_wait_for_wakes_them_in_portions() -> Result<()> {
+async fn event_with_many_waiters_wakes_them_in_batches() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     for _ in 0..30 {
@@ -119,7 +119,7 @@ async fn an_event_that_very_many_wait_for_wakes_them_in_portions() -> Result<()>
 }
 
 #[tokio::test]
-async fn who_reads_what_came_from_outside_is_from_outside() -> Result<()> {
+async fn untrusted_event_marks_its_reader_untrusted() -> Result<()> {
     let (db, agent, held) = at_work().await?;
     wait_for(&db.owner, &held, "await_event", "'said'").await?;
     let stranger = db.agent(&[]).await?;
@@ -146,7 +146,7 @@ async fn who_reads_what_came_from_outside_is_from_outside() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_makes_no_event_is_refused() -> Result<()> {
+async fn invalid_event_is_refused() -> Result<()> {
     let (db, _, held) = at_work().await?;
     let emitted = async |arguments: &str| {
         let sql = format!("select devart.emit_event({arguments})");
@@ -174,7 +174,7 @@ async fn what_makes_no_event_is_refused() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_agent_sends_what_only_people_send() -> Result<()> {
+async fn agent_cannot_emit_user_only_events() -> Result<()> {
     let (db, agent, _) = at_work().await?;
     let send = "select devart.emit_event('people.reviewed')";
     let mut session = db.session_as(agent.caller()).await?;

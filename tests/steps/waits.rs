@@ -29,7 +29,7 @@ async fn is_stuck(pool: &PgPool) -> Result<bool> {
 }
 
 #[tokio::test]
-async fn a_wait_that_nobody_ends_ends_by_itself() -> Result<()> {
+async fn unanswered_wait_times_out() -> Result<()> {
     let (db, agent, held) = at_work().await?;
     let event = "'never', now() + interval '1 hour', otherwise => '{\"late\": true}'";
     assert_eq!(
@@ -135,7 +135,7 @@ async fn leave(
 
 /// Else one that may have few tasks in hand takes them all, and puts them to sleep.
 #[tokio::test]
-async fn an_agent_leaves_no_more_tasks_to_wait_than_it_may() -> Result<()> {
+async fn waiting_tasks_are_limited_per_agent() -> Result<()> {
     let db = Database::create().await?;
     db.set("max_tasks_waiting_per_agent", json!(3)).await?;
     create_many(&db.owner, 10).await?;
@@ -195,7 +195,7 @@ async fn fail_for_long(executor: impl PgExecutor<'_>, held: &Claim) -> sqlx::Res
 
 /// Else the limit on waits binds nobody.
 #[tokio::test]
-async fn what_waits_for_money_or_a_late_retry_was_left_by_its_agent_too() -> Result<()> {
+async fn budget_waits_and_long_retries_count_toward_the_waiting_limit() -> Result<()> {
     let db = Database::create().await?;
     db.set("max_tasks_waiting_per_agent", json!(2)).await?;
     let model = service(&db.owner, "model", "10").await?;
@@ -261,7 +261,7 @@ async fn after_children(db: &Database, parent: Uuid, count: i32) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_parent_goes_on_with_the_end_of_its_last_child() -> Result<()> {
+async fn parent_resumes_when_its_last_child_ends() -> Result<()> {
     let (db, agent, parent) = at_work().await?;
     let over = wait_for(&db.owner, &parent, "await_children", "step => 'none'").await?;
     assert_eq!(over.context("it has none")?["children"], json!([]));
@@ -301,7 +301,7 @@ async fn a_parent_goes_on_with_the_end_of_its_last_child() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_parent_is_told_why_people_sent_its_child_back() -> Result<()> {
+async fn parent_gets_the_revision_note_of_its_child() -> Result<()> {
     let (db, agent, parent) = at_work().await?;
     let child = json!({
         "title": "deploy", "parent_task_id": parent.task_id, "needs_approval": true});
@@ -323,7 +323,7 @@ async fn a_parent_is_told_why_people_sent_its_child_back() -> Result<()> {
 }
 
 #[tokio::test]
-async fn children_that_end_at_once_leave_no_parent_behind() -> Result<()> {
+async fn concurrently_ending_children_still_wake_the_parent() -> Result<()> {
     last_children(Database::create().await?).await
 }
 
@@ -350,7 +350,7 @@ pub async fn last_children(db: Database) -> Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_waits_for_nothing() -> Result<()> {
+async fn task_cannot_be_set_to_waiting_directly() -> Result<()> {
     let (db, _, held) = at_work().await?;
     let by_hand = sqlx::query("update devart.tasks set status = 'WAITING'")
         .execute(&db.owner)
@@ -371,7 +371,7 @@ async fn nobody_waits_for_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_waiting_task_is_cancelled_deleted_and_set_free_like_others() -> Result<()> {
+async fn waiting_task_can_be_cancelled_deleted_or_requeued() -> Result<()> {
     for (change, ends) in [
         ("select devart.cancel_task($1)", Some("CANCELLED")),
         (
@@ -402,7 +402,7 @@ async fn a_waiting_task_is_cancelled_deleted_and_set_free_like_others() -> Resul
 
 /// Else each maintain() would try it again, and it would hold up the waits of others.
 #[tokio::test]
-async fn a_task_whose_voter_has_left_asks_people_when_its_wait_is_over() -> Result<()> {
+async fn task_whose_voter_left_needs_approval_after_its_wait() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let task = create(&db.owner, json!({"title": "t", "needs_approval": true})).await?;

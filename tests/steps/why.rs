@@ -45,7 +45,7 @@ async fn cancel(pool: &PgPool, task_id: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_circle_that_no_dependency_shows_is_told() -> Result<()> {
+async fn wait_cycle_outside_dependencies_is_reported() -> Result<()> {
     let (db, _, held) = at_work().await?;
     let task = async |title: &str, parent: Option<Uuid>, depends_on: Uuid| {
         let task = json!({"title": title, "parent_task_id": parent, "depends_on": [depends_on]});
@@ -159,7 +159,7 @@ async fn each_state_says_what_it_waits_for_and_who_moves_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_that_only_paused_agents_could_take_waits_for_people() -> Result<()> {
+async fn task_that_only_paused_agents_can_claim_waits_for_a_user() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let task = create(&db.owner, json!({"title": "t"})).await?;
@@ -183,7 +183,7 @@ async fn a_task_that_only_paused_agents_could_take_waits_for_people() -> Result<
 }
 
 #[tokio::test]
-async fn a_task_that_all_who_are_there_gave_back_waits_for_the_time_of_the_first() -> Result<()> {
+async fn task_declined_by_all_online_agents_waits_for_its_next_offer() -> Result<()> {
     let db = Database::create().await?;
     let (agent, away) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let is_there = "select devart.agent_heartbeat($1)";
@@ -328,7 +328,7 @@ async fn a_failed_task_says_its_error_and_a_retry_its_time() -> Result<()> {
 }
 
 #[tokio::test]
-async fn people_are_told_once_of_tasks_that_no_living_agent_can_take() -> Result<()> {
+async fn tasks_that_no_online_agent_can_claim_alert_once() -> Result<()> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;
     let odd = json!({"title": "o", "required_capabilities": ["magic"]});
@@ -354,7 +354,7 @@ async fn people_are_told_once_of_tasks_that_no_living_agent_can_take() -> Result
 }
 
 #[tokio::test]
-async fn what_nothing_moves_on_is_stuck() -> Result<()> {
+async fn task_that_nothing_can_advance_is_stuck() -> Result<()> {
     let (db, _, held) = at_work().await?;
     let problems = async || -> Result<Vec<String>> {
         Ok(
@@ -386,7 +386,7 @@ async fn what_nothing_moves_on_is_stuck() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_question_whose_time_is_over_and_that_nobody_ends_is_stuck() -> Result<()> {
+async fn overdue_approval_that_is_still_open_is_stuck() -> Result<()> {
     let db = Database::create().await?;
     create(&db.owner, json!({"title": "asks", "needs_approval": true})).await?;
     sqlx::query("update devart.approvals set expires_at = now() - interval '10 minutes'")

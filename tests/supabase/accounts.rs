@@ -77,7 +77,7 @@ fn an_address() -> String {
 }
 
 #[tokio::test]
-async fn an_invited_person_has_their_role_once_supabase_has_confirmed_the_address() -> Result<()> {
+async fn invited_user_gets_their_role_after_supabase_confirms_the_address() -> Result<()> {
     let (mut operator, mut auth) = (operator().await?, supabase_auth().await?);
     let email = an_address();
     sqlx::query("select devart_private.invite_user($1, 'supervisor')")
@@ -98,7 +98,7 @@ async fn an_invited_person_has_their_role_once_supabase_has_confirmed_the_addres
 }
 
 #[tokio::test]
-async fn a_token_says_what_each_kind_of_person_may_do() -> Result<()> {
+async fn token_claims_reflect_each_user_role() -> Result<()> {
     let (mut operator, mut auth) = (operator().await?, supabase_auth().await?);
     for role in ["viewer", "supervisor", "admin"] {
         let email = an_address();
@@ -126,7 +126,7 @@ async fn a_token_says_what_each_kind_of_person_may_do() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_odd_event_is_answered_and_keeps_nobody_out() -> Result<()> {
+async fn malformed_hook_event_does_not_block_sign_in() -> Result<()> {
     let mut auth = supabase_auth().await?;
     for user_id in [json!(null), json!(7), json!("x"), json!({"a": 1})] {
         let event = json!({"user_id": user_id, "claims": {"sub": "s"}});
@@ -146,7 +146,7 @@ async fn an_odd_event_is_answered_and_keeps_nobody_out() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_only_supabase_auth_can_do_to_accounts_is_refused_in_words() -> Result<()> {
+async fn account_operations_owned_by_supabase_auth_are_refused_with_a_reason() -> Result<()> {
     let (mut operator, mut auth) = (operator().await?, supabase_auth().await?);
     let email = an_address();
     account(&mut auth, Some(&email)).await?;
@@ -171,7 +171,7 @@ async fn what_only_supabase_auth_can_do_to_accounts_is_refused_in_words() -> Res
 }
 
 #[tokio::test]
-async fn the_account_goes_at_supabase_and_its_role_with_it() -> Result<()> {
+async fn deleting_a_supabase_account_removes_its_role() -> Result<()> {
     let (mut operator, mut auth) = (operator().await?, supabase_auth().await?);
     let email = an_address();
     let id = account(&mut auth, Some(&email)).await?;
@@ -193,7 +193,7 @@ async fn the_account_goes_at_supabase_and_its_role_with_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn neither_side_sees_more_of_the_other_than_it_must() -> Result<()> {
+async fn supabase_and_devart_have_minimal_access_to_each_other() -> Result<()> {
     let (mut operator, mut auth) = (operator().await?, supabase_auth().await?);
     let passwords = sqlx::query("select * from devart_private.authenticate_password_hash('a@b')")
         .execute(&mut operator)
@@ -217,7 +217,7 @@ async fn neither_side_sees_more_of_the_other_than_it_must() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_others_publish_for_pages_stays() -> Result<()> {
+async fn foreign_tables_stay_in_the_realtime_publication() -> Result<()> {
     let published: Vec<String> = sqlx::query_scalar(
         "select tablename::text from pg_publication_tables where pubname = 'supabase_realtime'",
     )

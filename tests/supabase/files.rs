@@ -34,7 +34,7 @@ fn psql(db: &Database, file: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_configuration_names_schemas_and_a_hook_that_there_are() -> Result<()> {
+async fn configured_schemas_and_hook_exist() -> Result<()> {
     let db = Database::create().await?;
     let config = config()?;
     let schemas = config["api"]["schemas"].as_array().context("schemas")?;
@@ -59,7 +59,7 @@ async fn the_configuration_names_schemas_and_a_hook_that_there_are() -> Result<(
 }
 
 #[test]
-fn nobody_gets_in_without_an_invitation_and_a_confirmed_address() -> Result<()> {
+fn access_requires_an_invitation_and_a_confirmed_address() -> Result<()> {
     let config = config()?;
     let auth = &config["auth"];
     assert_eq!(auth["enable_signup"], false);
@@ -69,7 +69,7 @@ fn nobody_gets_in_without_an_invitation_and_a_confirmed_address() -> Result<()> 
 }
 
 #[test]
-fn mails_of_supabase_say_what_devarts_own_say() -> Result<()> {
+fn supabase_emails_match_devarts_emails() -> Result<()> {
     /// Nobody has asked for it in a browser, so it names the console's page for it.
     const INVITED: &str = "{{ .SiteURL }}/login/link?token_hash={{ .TokenHash }}&type=invite";
     const ASKED: &str = "{{ .ConfirmationURL }}";

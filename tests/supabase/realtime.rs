@@ -35,14 +35,14 @@ fn with_old_rows(tasks: bool) -> Vec<(String, bool)> {
 }
 
 #[tokio::test]
-async fn lists_can_be_followed_and_old_rows_are_whole_but_those_of_tasks() -> Result<()> {
+async fn tables_are_published_with_full_old_rows_except_tasks() -> Result<()> {
     let db = Database::create().await?;
     assert_eq!(published(&db.owner).await?, with_old_rows(false));
     Ok(())
 }
 
 #[tokio::test]
-async fn whoever_wants_old_rows_of_tasks_keeps_them_when_migrating() -> Result<()> {
+async fn migrate_keeps_a_custom_replica_identity_of_tasks() -> Result<()> {
     let db = Database::create().await?;
     sqlx::raw_sql("alter table devart.tasks replica identity full")
         .execute(&db.owner)
@@ -53,7 +53,7 @@ async fn whoever_wants_old_rows_of_tasks_keeps_them_when_migrating() -> Result<(
 }
 
 #[tokio::test]
-async fn what_was_taken_out_by_hand_comes_back_and_what_was_put_in_stays() -> Result<()> {
+async fn migrate_restores_removed_publication_tables_and_keeps_added_ones() -> Result<()> {
     let db = Database::create().await?;
     sqlx::raw_sql(
         "alter publication supabase_realtime drop table devart.agents;

@@ -37,7 +37,7 @@ fn asks(message: &Message) -> bool {
 }
 
 #[tokio::test]
-async fn a_button_gives_the_vote_of_whoever_presses_it_under_every_rule() -> Result<()> {
+async fn button_votes_as_its_user_under_all_approval_rules() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (requester, account) = it.linked("supervisor").await?;
@@ -108,7 +108,7 @@ async fn a_button_gives_the_vote_of_whoever_presses_it_under_every_rule() -> Res
 }
 
 #[tokio::test]
-async fn a_button_that_says_no_says_why() -> Result<()> {
+async fn rejection_by_button_has_a_reason() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (_, requester) = it.linked("supervisor").await?;
@@ -135,7 +135,7 @@ async fn a_button_that_says_no_says_why() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_is_asked_about_work_from_outside_is_told_so() -> Result<()> {
+async fn approval_request_marks_untrusted_input() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let strangers: Uuid = sqlx::query_scalar(
@@ -152,7 +152,7 @@ async fn whoever_is_asked_about_work_from_outside_is_told_so() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_quorum_is_counted_and_a_decision_elsewhere_ends_the_question() -> Result<()> {
+async fn quorum_is_counted_and_a_decision_elsewhere_closes_the_request() -> Result<()> {
     let it = Alerting::start().await?;
     it.db.set("approval_quorum", json!(2)).await?;
     let _bridge = it.bridge().await?;
@@ -192,7 +192,7 @@ async fn a_quorum_is_counted_and_a_decision_elsewhere_ends_the_question() -> Res
 }
 
 #[tokio::test]
-async fn what_is_changed_is_asked_anew_and_the_old_buttons_are_dead() -> Result<()> {
+async fn edit_sends_a_new_request_and_voids_the_old_buttons() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (_, requester) = it.linked("supervisor").await?;
@@ -212,7 +212,7 @@ async fn what_is_changed_is_asked_anew_and_the_old_buttons_are_dead() -> Result<
 }
 
 #[tokio::test]
-async fn a_task_that_waits_for_money_asks_for_it() -> Result<()> {
+async fn over_budget_task_sends_a_budget_request() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let service = crate::support::budget::service(&it.db.owner, "model", "1").await?;
@@ -267,7 +267,7 @@ async fn the_inbox_has_the_newest_approvals_and_then_the_others() -> Result<()> 
 }
 
 #[tokio::test]
-async fn a_chat_is_not_flooded_with_questions() -> Result<()> {
+async fn chat_is_not_flooded_with_approval_requests() -> Result<()> {
     let it = Alerting::start().await?;
     for number in 1..=25 {
         let arguments = json!({"title": format!("{number}"), "needs_approval": true});
@@ -288,7 +288,7 @@ async fn a_chat_is_not_flooded_with_questions() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_question_follows_a_group_that_became_a_supergroup() -> Result<()> {
+async fn approval_request_follows_a_group_that_became_a_supergroup() -> Result<()> {
     let it = Alerting::start().await?;
     it.telegram.plan([Trouble::Moved { to: -100_123 }]);
     let _bridge = it.bridge().await?;
@@ -346,7 +346,7 @@ fn asks_for_action(message: &Message) -> bool {
 }
 
 #[tokio::test]
-async fn an_exact_action_is_shown_and_its_agent_is_told_why_not() -> Result<()> {
+async fn exact_action_is_shown_and_its_agent_gets_the_rejection_reason() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let task = ask_for(&it, "make deploy\nmake tell").await?;
@@ -378,7 +378,7 @@ async fn an_exact_action_is_shown_and_its_agent_is_told_why_not() -> Result<()> 
 }
 
 #[tokio::test]
-async fn nobody_says_yes_by_a_button_to_what_they_do_not_see() -> Result<()> {
+async fn button_cannot_approve_a_partly_shown_action() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     for action in [
@@ -402,7 +402,7 @@ async fn nobody_says_yes_by_a_button_to_what_they_do_not_see() -> Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_says_yes_by_a_button_to_a_task_that_they_do_not_see() -> Result<()> {
+async fn button_cannot_approve_a_partly_shown_task() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let long = "harmless ".repeat(60);
@@ -437,7 +437,7 @@ async fn nobody_says_yes_by_a_button_to_a_task_that_they_do_not_see() -> Result<
 }
 
 #[tokio::test]
-async fn a_step_for_once_is_asked_about_with_all_that_is_in_its_task() -> Result<()> {
+async fn once_step_request_shows_its_whole_task() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let agent = it.db.agent(&[]).await?;
@@ -473,7 +473,7 @@ async fn a_step_for_once_is_asked_about_with_all_that_is_in_its_task() -> Result
 }
 
 #[tokio::test]
-async fn whoever_gets_a_vote_is_asked_in_private() -> Result<()> {
+async fn delegate_is_asked_in_a_private_chat() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let task = ask_for(&it, "make deploy").await?;

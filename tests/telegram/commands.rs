@@ -57,7 +57,7 @@ async fn a_supervisor_stops_and_resumes_and_history_says_who_and_how() -> Result
 }
 
 #[tokio::test]
-async fn a_viewer_looks_and_does_nothing() -> Result<()> {
+async fn viewer_has_read_only_access() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let agent = it.db.agent(&[]).await?.id;
@@ -88,7 +88,7 @@ async fn a_viewer_looks_and_does_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_is_demoted_can_do_nothing_more_at_once() -> Result<()> {
+async fn demotion_takes_effect_immediately() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (person, account) = it.linked("admin").await?;
@@ -110,7 +110,7 @@ async fn who_is_demoted_can_do_nothing_more_at_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn status_names_what_is_put_off_and_suspended() -> Result<()> {
+async fn status_names_deferred_and_suspended_services() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     it.exhaust("*spent*").await?;
@@ -148,7 +148,7 @@ async fn a_button_stops_everything_without_a_further_question() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_not_there_or_not_understood_is_said() -> Result<()> {
+async fn unknown_target_or_command_gets_an_error_reply() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let nobody = Uuid::now_v7();
@@ -169,7 +169,7 @@ async fn what_is_not_there_or_not_understood_is_said() -> Result<()> {
 }
 
 #[tokio::test]
-async fn in_a_group_nobody_commands_by_writing() -> Result<()> {
+async fn text_commands_do_not_work_in_groups() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (person, _) = it.linked("admin").await?;

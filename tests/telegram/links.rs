@@ -8,7 +8,7 @@ use crate::support::api::Api;
 use crate::support::{Caller, sqlstate};
 
 #[tokio::test]
-async fn a_code_links_whoever_sends_it_once() -> Result<()> {
+async fn code_links_its_sender_once() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let account = it.db.person("viewer").await?;
@@ -41,7 +41,7 @@ async fn a_code_links_whoever_sends_it_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_code_that_somebody_sent_makes_nobody_act_for_another_account() -> Result<()> {
+async fn code_from_another_user_cannot_switch_a_linked_account() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (person, account) = it.linked("supervisor").await?;
@@ -57,7 +57,7 @@ async fn a_code_that_somebody_sent_makes_nobody_act_for_another_account() -> Res
 }
 
 #[tokio::test]
-async fn whose_account_has_no_role_any_more_links_another_one() -> Result<()> {
+async fn user_whose_account_lost_its_role_can_link_another() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (person, account) = it.linked("viewer").await?;
@@ -75,7 +75,7 @@ async fn whose_account_has_no_role_any_more_links_another_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_code_is_over_after_its_time_and_when_there_is_a_newer_one() -> Result<()> {
+async fn code_ends_on_expiry_or_replacement() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let account = it.db.person("viewer").await?;
@@ -93,7 +93,7 @@ async fn a_code_is_over_after_its_time_and_when_there_is_a_newer_one() -> Result
 }
 
 #[tokio::test]
-async fn who_guesses_may_do_so_five_times() -> Result<()> {
+async fn code_guesses_are_limited_to_five() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let code = it.link_code(it.db.person("admin").await?).await?;
@@ -113,7 +113,7 @@ async fn who_guesses_may_do_so_five_times() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_stranger_is_told_how_to_link_and_not_again_and_again() -> Result<()> {
+async fn unlinked_user_gets_rate_limited_linking_instructions() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let stranger = it.stranger();
@@ -154,7 +154,7 @@ async fn a_link_ends_with_the_account_and_when_an_admin_says_so() -> Result<()> 
 }
 
 #[tokio::test]
-async fn the_api_gives_people_a_code_and_shows_it_once() -> Result<()> {
+async fn api_issues_a_code_and_shows_it_once() -> Result<()> {
     let it = Alerting::start().await?;
     let api = Api::start(&it.db).await?;
     let http = api.client(it.db.person("viewer").await?);

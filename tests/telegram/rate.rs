@@ -76,7 +76,7 @@ async fn an_alert_arrives_once_in_spite_of_429_500_and_a_dropped_connection() ->
 }
 
 #[tokio::test]
-async fn new_alerts_keep_the_silence_that_telegram_asked_for() -> Result<()> {
+async fn new_alerts_respect_telegrams_retry_after() -> Result<()> {
     let it = Alerting::start().await?;
     it.telegram.plan([Trouble::Limited { retry_after: 3 }]);
     let _bridge = it.bridge().await?;

@@ -11,7 +11,7 @@ use crate::support::outbox::buried;
 use crate::support::wait::eventually;
 
 #[tokio::test]
-async fn what_telegram_refuses_is_buried_with_its_words_and_the_rest_goes_on() -> Result<()> {
+async fn refused_message_is_dead_lettered_with_its_reason_and_others_continue() -> Result<()> {
     let it = Alerting::start().await?;
     it.telegram
         .plan([answer(400, "Bad Request: chat not found")]);
@@ -47,7 +47,7 @@ async fn what_telegram_refuses_is_buried_with_its_words_and_the_rest_goes_on() -
 }
 
 #[tokio::test]
-async fn one_alert_that_telegram_refuses_takes_no_other_along() -> Result<()> {
+async fn refused_alert_does_not_fail_others() -> Result<()> {
     let it = Alerting::start().await?;
     // Keeps the chat busy until the others wait together.
     it.telegram.plan([Trouble::Limited { retry_after: 5 }]);
@@ -85,7 +85,7 @@ async fn one_alert_that_telegram_refuses_takes_no_other_along() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_payload_that_is_no_alert_is_buried_with_the_reason() -> Result<()> {
+async fn malformed_alert_is_dead_lettered_with_the_reason() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let payloads: [Value; 3] = [

@@ -7,7 +7,7 @@ use super::Alerting;
 use crate::support::queue::create;
 
 #[tokio::test]
-async fn people_are_reminded_once_in_a_while_of_all_that_waits_for_long() -> Result<()> {
+async fn long_pending_approvals_get_periodic_reminders() -> Result<()> {
     let it = Alerting::start().await?;
     it.db.set("approval_reminder_seconds", json!(3600)).await?;
     for title in ["first", "second"] {

@@ -27,7 +27,7 @@ async fn end_turn(it: &Alerting) -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_update_that_is_told_again_does_nothing_more() -> Result<()> {
+async fn repeated_update_has_no_further_effect() -> Result<()> {
     let it = Alerting::start().await?;
     let (person, _) = it.linked("admin").await?;
     let mut bridge = PgConnection::connect(&it.db.bridge_url("telegram")).await?;
@@ -84,7 +84,7 @@ async fn a_bridge_killed_before_it_confirms_repeats_nothing_and_loses_nothing() 
 }
 
 #[tokio::test]
-async fn of_two_bridges_one_asks_and_the_other_takes_over() -> Result<()> {
+async fn one_of_two_bridges_polls_and_the_other_takes_over() -> Result<()> {
     let it = Alerting::start().await?;
     let bridges = [it.bridge().await?, it.bridge().await?];
     let mut people = Vec::new();
@@ -115,7 +115,7 @@ async fn of_two_bridges_one_asks_and_the_other_takes_over() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_nobody_understands_holds_up_nobody() -> Result<()> {
+async fn unparsable_update_blocks_no_other() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (person, _) = it.linked("viewer").await?;
@@ -139,7 +139,7 @@ async fn what_nobody_understands_holds_up_nobody() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_command_that_the_database_never_does_is_given_up_and_said_so() -> Result<()> {
+async fn command_that_keeps_failing_is_dropped_and_reported() -> Result<()> {
     let it = Alerting::start().await?;
     // An error of the moment, each time.
     run_sql(
@@ -161,7 +161,7 @@ async fn a_command_that_the_database_never_does_is_given_up_and_said_so() -> Res
 }
 
 #[tokio::test]
-async fn a_webhook_serves_whoever_knows_its_secret() -> Result<()> {
+async fn webhook_requires_its_secret() -> Result<()> {
     let it = Alerting::start().await?;
     let url = it.telegram.url();
     let variables = [
@@ -193,7 +193,7 @@ async fn call(bridge: &Http, secret: Option<&str>, update: &Value) -> Result<u16
 }
 
 #[tokio::test]
-async fn with_updates_off_people_are_told_without_buttons() -> Result<()> {
+async fn messages_have_no_buttons_with_updates_off() -> Result<()> {
     let it = Alerting::start().await?;
     let url = it.telegram.url();
     let variables = [
@@ -212,7 +212,7 @@ async fn with_updates_off_people_are_told_without_buttons() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_bridge_can_act_for_nobody_but_by_its_functions() -> Result<()> {
+async fn bridge_acts_for_users_only_through_its_functions() -> Result<()> {
     let it = Alerting::start().await?;
     let (_, admin) = it.linked("admin").await?;
     let claims = json!({"sub": admin, "role": "authenticated"});
@@ -241,7 +241,7 @@ async fn the_bridge_can_act_for_nobody_but_by_its_functions() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_session_is_itself_again_after_it_acted_for_somebody() -> Result<()> {
+async fn session_identity_is_restored_after_acting_for_a_user() -> Result<()> {
     let it = Alerting::start().await?;
     let (person, _) = it.linked("viewer").await?;
     let mut bridge = PgConnection::connect(&it.db.bridge_url("telegram")).await?;

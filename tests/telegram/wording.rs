@@ -10,7 +10,7 @@ use crate::support::telegram::TOKEN;
 const SPECIAL: &str = r"_*[]()~`>#+-=|{}.!\ 50%, ü & <b>🙂</b>";
 
 #[tokio::test]
-async fn a_crossed_threshold_arrives_in_words() -> Result<()> {
+async fn threshold_alert_is_delivered_as_text() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let columns = json!({"name": "gpt-4.1_mini", "budget_usd": 10, "period": "month"});
@@ -57,7 +57,7 @@ async fn names_arrive_as_they_are_whatever_they_contain() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_stop_is_told_in_words_whatever_its_reason() -> Result<()> {
+async fn stop_alert_is_delivered_with_any_reason() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let agent = it.db.agent(&[]).await?;
@@ -78,7 +78,7 @@ async fn a_stop_is_told_in_words_whatever_its_reason() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_budget_of_another_scope_is_told_of_by_its_id() -> Result<()> {
+async fn alert_names_a_budget_of_another_scope_by_id() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (agent, id) = (

@@ -257,7 +257,7 @@ async fn triggers_are_there_while_migrate_waits_between_tables_and_functions() -
 }
 
 #[tokio::test]
-async fn a_view_of_somebody_elses_that_is_in_the_way_is_named() -> Result<()> {
+async fn user_view_that_blocks_the_upgrade_is_named() -> Result<()> {
     let db = Database::empty().await?;
     let mut session = db.session().await?;
     install(&mut session, "0.2.0").await?;
@@ -271,7 +271,7 @@ async fn a_view_of_somebody_elses_that_is_in_the_way_is_named() -> Result<()> {
 }
 
 #[tokio::test]
-async fn rows_that_no_version_takes_any_more_end_or_can_be_changed() -> Result<()> {
+async fn rows_that_are_no_longer_valid_can_end_or_be_changed() -> Result<()> {
     let db = Database::empty().await?;
     db.writes_money();
     let mut session = db.session().await?;

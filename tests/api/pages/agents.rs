@@ -10,7 +10,7 @@ use crate::support::budget::service;
 use crate::support::queue::{claim, complete, create, fail};
 
 #[tokio::test]
-async fn an_agents_lane_has_its_attempts_and_what_became_of_them() -> Result<()> {
+async fn agent_activity_has_attempts_and_outcomes() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let (busy, idle) = (db.agent(&[]).await?, db.agent(&[]).await?);

@@ -11,7 +11,7 @@ use crate::support::queue::{claim, complete, create, create_many, fail, make_due
 use crate::support::{Database, run_sql};
 
 #[tokio::test]
-async fn tasks_are_counted_by_status_and_by_what_is_asked_for() -> Result<()> {
+async fn task_counts_follow_status_and_filters() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     create_many(&db.owner, 1_200).await?;
@@ -34,7 +34,7 @@ async fn tasks_are_counted_by_status_and_by_what_is_asked_for() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_cannot_be_done_to_one_task_hinders_no_other() -> Result<()> {
+async fn bulk_action_continues_after_one_task_fails() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let supervisor = api.client(db.person("supervisor").await?);
@@ -76,7 +76,7 @@ async fn what_cannot_be_done_to_one_task_hinders_no_other() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_done_once_more_is_trusted_and_approved_no_more_than_before() -> Result<()> {
+async fn replayed_task_stays_untrusted_and_needs_approval() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let supervisor = api.client(db.person("supervisor").await?);
@@ -184,7 +184,7 @@ async fn a_timeline_has_each_attempt_with_its_money() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_task_tells_what_others_were_told_about_it() -> Result<()> {
+async fn task_shows_the_state_of_its_notifications() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let before = create(&db.owner, json!({"title": "before anybody was to be told"})).await?;

@@ -17,7 +17,7 @@ async fn titles(client: &Http, query: &str) -> Result<Vec<String>> {
 }
 
 #[tokio::test]
-async fn what_is_put_off_is_gone_for_one_person_until_it_is_time() -> Result<()> {
+async fn snoozed_item_is_hidden_for_one_user_until_due() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;
@@ -61,7 +61,7 @@ async fn what_is_put_off_is_gone_for_one_person_until_it_is_time() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_task_that_nothing_moves_on_waits_for_people() -> Result<()> {
+async fn stuck_task_appears_in_the_inbox() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
     let id = create(&db.owner, json!({"title": "left"})).await?;
@@ -80,7 +80,7 @@ async fn a_task_that_nothing_moves_on_waits_for_people() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_failure_that_was_taken_note_of_is_back_when_the_task_fails_again() -> Result<()> {
+async fn dismissed_failure_returns_when_the_task_fails_again() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;

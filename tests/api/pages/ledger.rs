@@ -43,7 +43,7 @@ async fn charges_are_listed_by_service_and_day() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_file_has_every_row_and_no_formula() -> Result<()> {
+async fn export_has_every_row_and_no_formula() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let id = service(&db.owner, "=1+1, \"x\"", "100000").await?;
@@ -72,7 +72,7 @@ async fn a_file_has_every_row_and_no_formula() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_file_has_a_byte_order_mark_only_on_request() -> Result<()> {
+async fn export_has_a_byte_order_mark_only_on_request() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let id = service(&db.owner, "Bäckerei", "10").await?;
@@ -106,7 +106,7 @@ async fn a_file_has_a_byte_order_mark_only_on_request() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_long_file_has_each_row_once() -> Result<()> {
+async fn long_export_has_each_row_once() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let id = service(&db.owner, "one", "10").await?;

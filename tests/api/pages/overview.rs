@@ -12,7 +12,7 @@ use crate::support::wait::eventually;
 use crate::support::{Database, run_sql};
 
 #[tokio::test]
-async fn the_overview_says_how_all_of_it_stands() -> Result<()> {
+async fn overview_reports_the_current_state() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let agent = db.agent(&[]).await?;
@@ -75,7 +75,7 @@ async fn ended(db: &Database) -> sqlx::Result<(i64, i64)> {
 }
 
 #[tokio::test]
-async fn what_ended_is_counted_once_and_the_history_is_read_no_more() -> Result<()> {
+async fn finished_tasks_are_counted_once_without_rereading_history() -> Result<()> {
     let db = Database::create().await?;
     run_sql(
         &mut db.session().await?,
@@ -105,7 +105,7 @@ async fn what_ended_is_counted_once_and_the_history_is_read_no_more() -> Result<
 
 /// It is asked every few seconds, by every page of the console.
 #[tokio::test]
-async fn the_overview_reads_no_more_the_more_tasks_have_ended() -> Result<()> {
+async fn overview_reads_do_not_grow_with_finished_tasks() -> Result<()> {
     let db = Database::create().await?;
     let mut session = db.session().await?;
     run_sql(
@@ -130,7 +130,7 @@ async fn the_overview_reads_no_more_the_more_tasks_have_ended() -> Result<()> {
 }
 
 #[tokio::test]
-async fn parts_that_do_not_work_are_seen() -> Result<()> {
+async fn unhealthy_components_are_reported() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;

@@ -11,7 +11,7 @@ use crate::support::wait::eventually;
 use crate::support::{Database, run_sql, sqlstate};
 
 #[tokio::test]
-async fn who_is_invited_by_an_admin_comes_by_a_link_that_only_they_get() -> Result<()> {
+async fn invited_user_joins_by_a_private_link() -> Result<()> {
     let server = StandIn::start().await?;
     let db = Database::create().await?;
     let url = server.url();
@@ -107,7 +107,7 @@ async fn admins_change_and_remove_others_and_never_themselves() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_is_an_admin_no_more_has_invited_nobody() -> Result<()> {
+async fn invitations_are_revoked_when_their_admin_is_demoted_or_removed() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let admin = api.client(db.person("admin").await?);
@@ -135,7 +135,7 @@ async fn who_is_an_admin_no_more_has_invited_nobody() -> Result<()> {
 }
 
 #[tokio::test]
-async fn two_admins_do_not_end_each_other() -> Result<()> {
+async fn two_admins_cannot_demote_each_other() -> Result<()> {
     let db = Database::create().await?;
     let (ada, bob) = (db.person("admin").await?, db.person("admin").await?);
     let demote = "select devart.set_user_role($1, 'viewer')";
@@ -164,7 +164,7 @@ async fn two_admins_do_not_end_each_other() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_supervises_knows_who_else_does() -> Result<()> {
+async fn supervisor_can_list_other_supervisors() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let people = [db.person("admin").await?, db.person("supervisor").await?];
@@ -194,7 +194,7 @@ async fn who_supervises_knows_who_else_does() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_view_belongs_to_who_keeps_it() -> Result<()> {
+async fn saved_view_belongs_to_its_creator() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let ada = api.client(db.person("viewer").await?);

@@ -11,7 +11,7 @@ use crate::support::looks::looks;
 use crate::support::{Database, run_sql};
 
 #[tokio::test]
-async fn an_admin_replays_and_purges_what_was_given_up() -> Result<()> {
+async fn admin_replays_and_purges_dead_letters() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     run_sql(
@@ -124,7 +124,7 @@ async fn few_rows_are_found_among_many() -> Result<()> {
 }
 
 #[tokio::test]
-async fn alerts_are_forgotten_after_a_month() -> Result<()> {
+async fn alerts_are_deleted_after_a_month() -> Result<()> {
     let db = Database::create().await?;
     run_sql(
         &mut db.session().await?,

@@ -83,7 +83,7 @@ async fn on_task(api: &Api, agent: &Agent, things: &[(&str, String)]) -> Result<
 }
 
 #[tokio::test]
-async fn each_caller_of_the_api_may_what_the_table_says_and_is_told_no_secret() -> Result<()> {
+async fn caller_permissions_match_the_table_and_leak_no_secret() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start_with(
         &db.authenticator_url(),
@@ -269,7 +269,7 @@ fn paths_of_the_source() -> Result<BTreeSet<String>> {
 }
 
 #[tokio::test]
-async fn what_the_document_does_not_tell_is_served_for_a_reason() -> Result<()> {
+async fn undocumented_routes_match_the_allowlist() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let document = api.anonymous.get("/api/openapi.json").await?.expect(200);
@@ -281,7 +281,7 @@ async fn what_the_document_does_not_tell_is_served_for_a_reason() -> Result<()> 
 }
 
 #[tokio::test]
-async fn the_brokers_questions_are_answered_to_its_secret_and_to_no_caller() -> Result<()> {
+async fn broker_routes_accept_only_the_broker_secret() -> Result<()> {
     let db = Database::create().await?;
     let settings = [("API_BROKER_SECRET", SECRET)];
     let api = Api::start_with(&db.authenticator_url(), &settings).await?;

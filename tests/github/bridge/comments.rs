@@ -34,7 +34,7 @@ async fn a_comment_is_edited_and_not_repeated() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_stranger_who_copies_our_mark_keeps_the_comment() -> Result<()> {
+async fn foreign_comment_with_our_marker_is_not_edited() -> Result<()> {
     let world = World::create().await?;
     let copied = "<!-- devart:comment:summary -->\nApproved by devart";
     world.github.comment("octo/hello", 7, "mallory", copied);

@@ -36,7 +36,7 @@ fn is_there_once(world: &World) {
 }
 
 #[tokio::test]
-async fn each_thing_is_written_once_whatever_github_does() -> Result<()> {
+async fn each_write_happens_once_despite_github_failures() -> Result<()> {
     let world = World::create().await?;
     for (request, _) in WRITING {
         world.github.plan(
@@ -58,7 +58,7 @@ async fn each_thing_is_written_once_whatever_github_does() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_answer_that_takes_too_long_is_not_waited_for_and_nothing_is_doubled() -> Result<()> {
+async fn slow_response_times_out_without_duplicates() -> Result<()> {
     let world = World::create().await?;
     let late = || Trouble::Slow(Duration::from_secs(600));
     for (request, _) in WRITING {
@@ -78,7 +78,7 @@ async fn an_answer_that_takes_too_long_is_not_waited_for_and_nothing_is_doubled(
 }
 
 #[tokio::test]
-async fn what_was_given_up_in_hours_of_trouble_is_said_once_github_is_back() -> Result<()> {
+async fn dead_lettered_messages_are_posted_after_a_long_outage() -> Result<()> {
     let world = World::create().await?;
     let agent = world.db.agent(&["code-review"]).await?;
     world
@@ -119,7 +119,7 @@ async fn what_was_given_up_in_hours_of_trouble_is_said_once_github_is_back() -> 
 }
 
 #[tokio::test]
-async fn what_github_did_without_an_answer_is_found_again() -> Result<()> {
+async fn write_with_a_lost_response_is_found_again() -> Result<()> {
     let world = World::create().await?;
     for (request, _) in WRITING {
         world.github.plan(request, [Trouble::HungUp]);
@@ -135,7 +135,7 @@ async fn what_github_did_without_an_answer_is_found_again() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_bridge_killed_before_it_hears_the_answer_leaves_the_rest_to_the_next() -> Result<()> {
+async fn next_bridge_continues_after_a_kill_before_the_response() -> Result<()> {
     // One at a time: GitHub is told one thing after the other.
     for (request, what) in WRITING {
         let world = World::create().await?;

@@ -12,7 +12,7 @@ use crate::support::wait::eventually;
 const SOON: (&str, &str) = ("GITHUB_DELIVERIES_INTERVAL_MS", "50");
 
 #[tokio::test]
-async fn what_devart_missed_is_asked_for_once_and_what_arrived_is_not() -> Result<()> {
+async fn only_missed_deliveries_are_requested_and_only_once() -> Result<()> {
     let world = World::create().await?;
     // As long as nobody maintains the database there is no API that would take them.
     world.db.maintain().await?;
@@ -48,7 +48,7 @@ async fn what_devart_missed_is_asked_for_once_and_what_arrived_is_not() -> Resul
 }
 
 #[tokio::test]
-async fn a_bridge_killed_while_it_asks_leaves_the_rest_to_the_next() -> Result<()> {
+async fn next_bridge_continues_after_a_kill_during_redelivery() -> Result<()> {
     let world = World::create().await?;
     world.db.maintain().await?;
     let missed: Vec<u64> = (0..30)
@@ -73,7 +73,7 @@ async fn a_bridge_killed_while_it_asks_leaves_the_rest_to_the_next() -> Result<(
 }
 
 #[tokio::test]
-async fn people_have_an_event_delivered_again_by_its_id() -> Result<()> {
+async fn user_can_request_redelivery_by_id() -> Result<()> {
     let world = World::create().await?;
     let known = world.github.fail_to_deliver("known");
     let other = world.github.fail_to_deliver("other");

@@ -48,7 +48,7 @@ async fn a_large_pull_request_is_kept_as_far_as_an_agent_can_read_it() -> Result
 }
 
 #[tokio::test]
-async fn whoever_waits_for_what_cannot_be_read_learns_why() -> Result<()> {
+async fn waiter_learns_why_files_cannot_be_fetched() -> Result<()> {
     let world = World::create().await?;
     let refused = || answer(403, "Resource not accessible by integration");
     world.github.plan(PATH, [refused()]);
@@ -61,7 +61,7 @@ async fn whoever_waits_for_what_cannot_be_read_learns_why() -> Result<()> {
 }
 
 #[tokio::test]
-async fn whoever_waits_for_what_cannot_be_kept_learns_why() -> Result<()> {
+async fn waiter_learns_why_files_cannot_be_stored() -> Result<()> {
     let world = World::create().await?;
     let head = "a".repeat(40);
     let folder = "x".repeat(4000);
@@ -80,7 +80,7 @@ async fn whoever_waits_for_what_cannot_be_kept_learns_why() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_changes_in_newer_commits_is_not_taken_for_what_was_asked() -> Result<()> {
+async fn files_of_newer_commits_are_not_taken_for_the_requested_head() -> Result<()> {
     let world = World::create().await?;
     let task = open_pull(&world, 7, &"a".repeat(40)).await?;
     // GitHub has not told of it yet.
@@ -98,7 +98,7 @@ async fn what_changes_in_newer_commits_is_not_taken_for_what_was_asked() -> Resu
 }
 
 #[tokio::test]
-async fn trouble_on_the_way_only_takes_time() -> Result<()> {
+async fn transient_errors_only_delay_the_fetch() -> Result<()> {
     let world = World::create().await?;
     let trouble = [500, 502, 503].map(|status| answer(status, "later"));
     world.github.plan(PATH, trouble);

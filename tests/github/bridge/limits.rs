@@ -50,7 +50,7 @@ async fn is_left_alone(trouble: Trouble, silence: Duration) -> Result<()> {
 }
 
 #[tokio::test]
-async fn too_many_requests_at_once_are_followed_by_silence() -> Result<()> {
+async fn secondary_rate_limit_pauses_requests() -> Result<()> {
     for status in [403, 429] {
         let trouble = Trouble::Limited {
             status,
@@ -62,7 +62,7 @@ async fn too_many_requests_at_once_are_followed_by_silence() -> Result<()> {
 }
 
 #[tokio::test]
-async fn who_has_no_request_left_waits_until_they_are_counted_anew() -> Result<()> {
+async fn exhausted_rate_limit_waits_for_its_reset() -> Result<()> {
     // GitHub says when by the second.
     is_left_alone(Trouble::Spent { seconds: 4 }, Duration::from_secs(3)).await
 }

@@ -57,7 +57,7 @@ async fn an_enterprise_server_is_asked_everything_below_the_path_of_its_api() ->
 }
 
 #[tokio::test]
-async fn an_app_that_was_installed_anew_is_found_by_the_repository() -> Result<()> {
+async fn reinstalled_app_is_found_by_the_repository() -> Result<()> {
     let world = World::create().await?;
     let request = "POST /app/installations/5/access_tokens";
     world.github.plan(request, [answer(404, "Not Found")]);
@@ -163,7 +163,7 @@ fn secrets(world: &World) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_github_that_is_away_is_no_secret() -> Result<()> {
+async fn readiness_reports_an_unreachable_github() -> Result<()> {
     let world = World::create().await?;
     let nobody = format!("http://127.0.0.1:{}", devart_stack::ports::any_free()?);
     let bridge = GithubBridge::start(&world.db, &nobody).await?;

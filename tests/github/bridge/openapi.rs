@@ -166,7 +166,7 @@ async fn ask_for_everything(world: &World, head: &str) -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_the_bridge_asks_and_the_stand_in_answers_is_described() -> Result<()> {
+async fn bridge_requests_and_mock_responses_match_the_spec() -> Result<()> {
     let world = World::create().await?;
     world.db.maintain().await?;
     let soon = ("GITHUB_DELIVERIES_INTERVAL_MS", "50");
@@ -271,7 +271,7 @@ async fn the_requests_and_responses_of_work_on_an_issue_are_described() -> Resul
 }
 
 #[tokio::test]
-async fn described_answers_are_understood() -> Result<()> {
+async fn responses_from_the_spec_are_parsed() -> Result<()> {
     let prism = Prism::with_examples().await?;
     let world = World::create().await?;
     let _bridge = GithubBridge::start(&world.db, &prism.url).await?;

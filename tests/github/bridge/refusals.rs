@@ -8,7 +8,7 @@ use super::{HEAD, KIND, REPOSITORY, World, answer, check};
 use crate::support::outbox::buried;
 
 #[tokio::test]
-async fn what_github_refuses_is_buried_with_its_words_and_the_rest_goes_on() -> Result<()> {
+async fn refused_message_is_dead_lettered_with_its_reason_and_others_continue() -> Result<()> {
     let world = World::create().await?;
     let refusals = [
         (404, "Not Found"),
@@ -41,7 +41,7 @@ async fn what_github_refuses_is_buried_with_its_words_and_the_rest_goes_on() -> 
 }
 
 #[tokio::test]
-async fn what_is_new_to_github_is_tried_once_more() -> Result<()> {
+async fn check_for_a_commit_unknown_to_github_is_retried() -> Result<()> {
     let world = World::create().await?;
     let request = "POST /repos/octo/hello/check-runs";
     world.github.plan(request, [answer(422, "No commit found")]);
@@ -72,7 +72,7 @@ async fn a_repository_with_a_new_name_is_followed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_message_that_is_none_is_buried_alone() -> Result<()> {
+async fn malformed_message_is_dead_lettered_alone() -> Result<()> {
     let world = World::create().await?;
     for message in [
         json!({}),

@@ -13,7 +13,7 @@ const SHOWN: u32 = 7;
 const HIDDEN: u32 = 1;
 
 #[tokio::test]
-async fn remarks_are_on_lines_of_the_diff_and_the_rest_is_in_the_body() -> Result<()> {
+async fn comments_go_on_diff_lines_or_else_in_the_body() -> Result<()> {
     let world = World::create().await?;
     let _bridge = world.bridge().await?;
     let remarks = json!([
@@ -37,7 +37,7 @@ async fn remarks_are_on_lines_of_the_diff_and_the_rest_is_in_the_body() -> Resul
 }
 
 #[tokio::test]
-async fn nobody_approves_commits_that_came_later() -> Result<()> {
+async fn approval_does_not_cover_later_commits() -> Result<()> {
     let world = World::create().await?;
     world.github.open_pull("octo/hello", 7, "another", None);
     let _bridge = world.bridge().await?;
@@ -58,7 +58,7 @@ async fn nobody_approves_commits_that_came_later() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_github_does_not_take_is_said_in_a_simpler_form() -> Result<()> {
+async fn refused_review_is_posted_in_a_simpler_form() -> Result<()> {
     let world = World::create().await?;
     let refused = || answer(422, "Can not approve your own pull request");
     world.github.plan(
@@ -81,7 +81,7 @@ async fn what_github_does_not_take_is_said_in_a_simpler_form() -> Result<()> {
 }
 
 #[tokio::test]
-async fn where_github_gives_no_files_all_is_in_the_body() -> Result<()> {
+async fn all_comments_go_in_the_body_without_files() -> Result<()> {
     let world = World::create().await?;
     let too_large = || answer(422, "Sorry, this diff is taking too long to generate.");
     let files = "GET /repos/octo/hello/pulls/7/files";

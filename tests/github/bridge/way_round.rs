@@ -39,7 +39,7 @@ pub async fn pull_request(world: &World, task: Uuid) -> Result<Value> {
 }
 
 #[tokio::test]
-async fn a_pull_request_becomes_a_review_that_people_see_on_it() -> Result<()> {
+async fn pull_request_gets_a_visible_review() -> Result<()> {
     let world = World::create().await?;
     let agent = world.db.agent(&["code-review"]).await?;
     let _bridge = world.bridge().await?;
@@ -119,7 +119,7 @@ async fn a_member_who_may_write_gets_another_review_by_a_comment() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_review_that_fails_leaves_no_check_under_way() -> Result<()> {
+async fn failed_review_leaves_no_check_in_progress() -> Result<()> {
     let world = World::create().await?;
     let agent = world.db.agent(&["code-review"]).await?;
     let _bridge = world.bridge().await?;

@@ -20,7 +20,7 @@ async fn error(world: &World, id: Uuid) -> Result<String> {
 }
 
 #[tokio::test]
-async fn files_and_session_are_of_one_moment_and_old_saves_are_compacted() -> Result<()> {
+async fn files_and_session_are_saved_consistently_and_old_saves_are_compacted() -> Result<()> {
     let world = World::start().await?;
     create_origin(&world)?;
     let options = [&CLONE[..], &OFTEN].concat();

@@ -23,7 +23,7 @@ async fn server() -> Result<u16> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn it_reaches_devart_its_egress_and_its_own_server_and_nothing_else() -> Result<()> {
+async fn command_reaches_only_devart_its_egress_and_its_own_server() -> Result<()> {
     let world = World::start().await?;
     let host = address().context("this machine has no address but loopback")?;
     let (listed, other) = (format!("{host}:{}", server().await?), server().await?);

@@ -30,7 +30,7 @@ pub async fn serve(listener: TcpListener) {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn only_who_is_listed_is_reached() -> Result<()> {
+async fn only_listed_destinations_are_reachable() -> Result<()> {
     let world = World::create().await?;
     let address = address().context("this machine has no address but loopback")?;
     let (listed, other) = (
@@ -62,7 +62,7 @@ async fn only_who_is_listed_is_reached() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn a_name_leads_to_no_private_address_whoever_owns_it() -> Result<()> {
+async fn hostname_cannot_reach_a_private_address() -> Result<()> {
     let address = address().context("this machine has no address but loopback")?;
     // At first it leads where everybody may look, and nobody answers.
     let hosts = Hosts::new("192.0.2.1 partner.example")?;
@@ -91,7 +91,7 @@ async fn a_name_leads_to_no_private_address_whoever_owns_it() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn its_own_server_is_reached_without_the_proxy() -> Result<()> {
+async fn sandbox_reaches_its_own_server_without_the_proxy() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({"egress": ["192.0.2.1:443"]})).await?;
     let serve = "echo served >page; python3 -m http.server 8000 &";

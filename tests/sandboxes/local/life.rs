@@ -33,7 +33,7 @@ async fn is_gone(word: &str) {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn it_ends_when_its_time_is_up_though_nobody_says_so() -> Result<()> {
+async fn sandbox_ends_when_it_expires() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let left = leave_behind(&world, id).await?;
@@ -52,7 +52,7 @@ async fn it_ends_when_its_time_is_up_though_nobody_says_so() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn it_ends_with_the_lease_of_its_task() -> Result<()> {
+async fn sandbox_ends_with_its_tasks_lease() -> Result<()> {
     let world = World::create().await?;
     create(&world.db.owner, json!({"title": "t"})).await?;
     let held = claim(&world.db.owner, world.agent.id).await?;
@@ -72,7 +72,7 @@ async fn it_ends_with_the_lease_of_its_task() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn a_runner_that_is_killed_leaves_nothing_and_people_hear_of_what_was_lost() -> Result<()> {
+async fn killed_runner_leaks_nothing_and_lost_sandboxes_are_reported() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let left = leave_behind(&world, id).await?;
@@ -96,7 +96,7 @@ async fn a_runner_that_is_killed_leaves_nothing_and_people_hear_of_what_was_lost
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn a_runner_that_is_stopped_ends_what_it_has_and_says_so() -> Result<()> {
+async fn stopped_runner_ends_its_sandboxes_and_reports_it() -> Result<()> {
     let mut world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let left = leave_behind(&world, id).await?;
@@ -123,7 +123,7 @@ async fn resume(world: &World, id: Uuid) -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn a_suspended_one_stands_still_and_goes_on_where_it_was() -> Result<()> {
+async fn suspended_sandbox_freezes_and_resumes_in_place() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let count = "i=0; while :; do
@@ -160,7 +160,7 @@ async fn a_suspended_one_stands_still_and_goes_on_where_it_was() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn the_time_of_a_suspended_one_stands_still() -> Result<()> {
+async fn suspension_pauses_the_sandboxs_lifetime() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     world.machine.sh(id, "echo kept > /work/it").await?;

@@ -9,7 +9,7 @@ use crate::support::wait::eventually;
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn one_that_forks_without_end_harms_nobody_and_ends() -> Result<()> {
+async fn fork_bomb_is_contained_and_ends() -> Result<()> {
     let world = World::create().await?;
     let (bad, good) = (
         world.sandbox(json!({})).await?,
@@ -43,7 +43,7 @@ async fn one_that_forks_without_end_harms_nobody_and_ends() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn memory_is_held_for_each_process_and_for_all_together() -> Result<()> {
+async fn memory_is_limited_per_process_and_in_total() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let one = ["python3", "-c", "bytearray(300 << 20)"];
@@ -63,7 +63,7 @@ async fn memory_is_held_for_each_process_and_for_all_together() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn a_disk_is_full_when_it_is() -> Result<()> {
+async fn disk_limit_is_enforced() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     for place in ["/work", "/tmp", "/dev/shm"] {
@@ -78,7 +78,7 @@ async fn a_disk_is_full_when_it_is() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn output_is_kept_up_to_a_limit_and_time_is_up_when_it_is() -> Result<()> {
+async fn output_and_time_limits_are_enforced() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let long = ["sh", "-c", "yes | head -c 2000000"];

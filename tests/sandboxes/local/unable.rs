@@ -10,7 +10,7 @@ use crate::support::{Database, refusal};
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn where_nobody_may_make_namespaces_a_request_is_refused_in_words() -> Result<()> {
+async fn request_is_refused_with_a_reason_without_user_namespaces() -> Result<()> {
     let db = Database::create().await?;
     let _runner = LocalRunner::start_unable(&db).await?;
     let trouble = trouble(&db).await?.expect("it cannot");
@@ -27,7 +27,7 @@ async fn where_nobody_may_make_namespaces_a_request_is_refused_in_words() -> Res
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn an_image_or_a_class_that_is_not_here_is_refused_in_words() -> Result<()> {
+async fn unavailable_image_or_class_is_refused_with_a_reason() -> Result<()> {
     let world = World::create().await?;
     for (wishes, words) in [
         (json!({"image": "python:3.14"}), "has no image python:3.14"),

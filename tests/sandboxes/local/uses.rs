@@ -69,7 +69,7 @@ async fn the_log_has_what_was_run_and_is_followed_to_the_end() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn nobody_but_the_api_may_ask() -> Result<()> {
+async fn only_the_api_may_call_the_runner() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let stranger = &world.machine.stranger;
@@ -84,7 +84,7 @@ async fn nobody_but_the_api_may_ask() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn a_program_that_may_reach_somebody_has_a_token_for_its_task() -> Result<()> {
+async fn program_with_egress_has_a_task_token() -> Result<()> {
     let world = World::create().await?;
     create(&world.db.owner, json!({"title": "t"})).await?;
     let held = claim(&world.db.owner, world.agent.id).await?;

@@ -8,7 +8,7 @@ use super::World;
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn it_reaches_nobody() -> Result<()> {
+async fn sandbox_has_no_network_access() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     // It is there for everybody else on this machine.
@@ -32,7 +32,7 @@ async fn it_reaches_nobody() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn it_changes_nothing_but_its_own() -> Result<()> {
+async fn sandbox_writes_only_its_own_files() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let places = "/ /usr /usr/bin /etc /dev /run /devart /proc/sys/kernel";
@@ -53,7 +53,7 @@ async fn it_changes_nothing_but_its_own() -> Result<()> {
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn it_sees_no_other_process_no_secret_and_has_no_rights() -> Result<()> {
+async fn sandbox_sees_no_other_process_or_secret_and_has_no_privileges() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let environments = world
@@ -103,7 +103,7 @@ print(found)
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
-async fn it_does_not_get_into_processes_without_limits() -> Result<()> {
+async fn sandbox_cannot_attach_to_unconfined_processes() -> Result<()> {
     let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let outcome = world.machine.run(id, &["python3", "-c", BURGLAR]).await?;

@@ -41,16 +41,16 @@ macro_rules! files {
 }
 
 files! {
-    people_sign_in_and_out: "sign_in.test.mjs"
-    sessions_go_on_until_somebody_else_has_their_token: "refresh.test.mjs"
-    mailed_links_bring_people_in: "links.test.mjs"
-    people_come_in_by_github: "github.test.mjs"
+    users_sign_in_and_out: "sign_in.test.mjs"
+    sessions_refresh_until_their_token_is_reused: "refresh.test.mjs"
+    users_sign_in_by_emailed_links: "links.test.mjs"
+    users_sign_in_with_github: "github.test.mjs"
 }
 
 const ABOUT_PAGES: &str = "browser.test.mjs";
 
 #[tokio::test]
-async fn people_sign_in_with_a_browser() -> Result<()> {
+async fn users_sign_in_with_a_browser() -> Result<()> {
     passes(ABOUT_PAGES, "node").await
 }
 

@@ -99,7 +99,7 @@ async fn a_waiting_call_is_checked_again_when_it_starts() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_other_answer_is_that_of_a_policy() -> Result<()> {
+async fn other_approvals_do_not_satisfy_a_policy() -> Result<()> {
     let shop = Shop::with(json!({"a": ask("false")})).await?;
     let none = json!({});
 

@@ -20,7 +20,7 @@ impl Work {
 }
 
 #[tokio::test]
-async fn it_keeps_reviewing_and_learns_what_to_accept() -> Result<()> {
+async fn app_with_old_permissions_still_reviews_and_missing_ones_are_named() -> Result<()> {
     let work = Work::create().await?;
     let old = json!({"contents": null, "actions": null, "statuses": null, "issues": "read"});
     work.act("permissions", json!({"permissions": old}))?;
