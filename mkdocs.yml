@@ -85,6 +85,12 @@ nav:
       - reference/tool-calls.md
       - reference/policies.md
       - reference/replay-rules.md
+      - reference/workspaces.md
+      - reference/budgets.md
+      - reference/sandboxes.md
+      - reference/runner.md
+      - reference/issue-turns.md
+      - reference/langgraph.md
       - reference/application-api.md
       - reference/workflow-files.md
       - reference/knowledge-search.md
@@ -102,6 +108,7 @@ nav:
       - operations/helm.md
       - operations/packages.md
       - operations/images.md
+      - operations/runners.md
       - operations/local.md
       - operations/database.md
       - operations/secrets.md
