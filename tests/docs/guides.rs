@@ -59,6 +59,46 @@ async fn tools() -> Result<()> {
 }
 
 #[tokio::test]
+async fn replay() -> Result<()> {
+    let guide = include_str!("../../docs/guides/replay.md");
+    let (printed, calls) = follow_with_gateway(guide).await?;
+    let tickets = Vec::from_iter(printed.lines().filter(|it| it.starts_with("working on")));
+    assert!(tickets.len() == 2 && tickets[0] == tickets[1], "{printed}");
+    assert_eq!(printed.matches("emailing").count(), 1, "{printed}");
+    assert_eq!(calls, 2, "the first call is replayed: {printed}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn workspaces() -> Result<()> {
+    let guide = include_str!("../../docs/guides/workspaces.md");
+    let (printed, _) = follow_with_gateway(guide).await?;
+    assert_eq!(printed.matches("writing the").count(), 1, "{printed}");
+    assert_printed(&printed, &["publishing: Sales are up."]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn budgets() -> Result<()> {
+    let guide = include_str!("../../docs/guides/budgets.md");
+    let (printed, calls) = follow_with_gateway(guide).await?;
+    assert_printed(&printed, &["AWAITING_APPROVAL", "DONE"]);
+    assert_eq!(calls, 1, "the refused call is not sent: {printed}");
+    Ok(())
+}
+
+#[test]
+fn issues_guide_quotes_the_sample_repository_files() -> Result<()> {
+    let guide = include_str!("../../docs/guides/issues.md");
+    let samples = concat!(env!("CARGO_MANIFEST_DIR"), "/real/repositories");
+    for name in ["go", "maven", "node", "python", "rust"] {
+        let file = std::fs::read_to_string(format!("{samples}/{name}/.github/devart.yml"))?;
+        assert!(guide.contains(&format!("```yaml\n{file}```")), "{name}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn keys() -> Result<()> {
     let guide = include_str!("../../docs/guides/keys.md").replace("smart", "mock");
     let login =
