@@ -38,6 +38,7 @@ enum Scenario {
     Gateway,
     Streams,
     Conversations,
+    LargeCalls,
     Tools,
     Policies,
     Keys,
@@ -144,6 +145,9 @@ async fn run(
         Scenario::Throughput => scenarios::gateway::throughput::run(cluster, seconds, report).await,
         Scenario::Gateway => scenarios::gateway::run(cluster, seconds, litellm, report).await,
         Scenario::Streams => scenarios::gateway::streams::run(cluster, seconds, report).await,
+        Scenario::LargeCalls => {
+            scenarios::gateway::large_calls::run(cluster, seconds, report).await
+        }
         Scenario::Conversations => {
             scenarios::gateway::conversations::run(cluster, seconds, litellm, report).await
         }

@@ -28,9 +28,13 @@ pub struct Target {
 
 impl Target {
     pub fn new(server: &Server, key: &str) -> Result<Self> {
+        Self::at(&server.url, key)
+    }
+
+    pub fn at(url: &str, key: &str) -> Result<Self> {
         Ok(Self {
             client: http_client::local().build()?,
-            url: server.url.clone(),
+            url: url.to_owned(),
             key: key.to_owned(),
         })
     }

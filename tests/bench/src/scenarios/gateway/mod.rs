@@ -6,6 +6,7 @@ mod contender;
 pub mod conversations;
 pub mod customers;
 pub mod keys;
+pub mod large_calls;
 pub mod servers;
 pub mod streams;
 pub mod throughput;

@@ -14,7 +14,8 @@ use super::{PREPARE, REAL_BUDGETS, audit, task_tokens};
 use crate::cluster::BenchCluster;
 use crate::cpu;
 use crate::report::Report;
-use provider::{Provider, Words};
+use provider::Provider;
+pub use provider::Words;
 
 const EMPTY: &str = "truncate devart_private.model_messages, devart_private.model_bodies";
 const SIZE: &str = "select pg_database_size(current_database())";
