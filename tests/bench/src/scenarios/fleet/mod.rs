@@ -4,6 +4,7 @@ mod agent;
 pub mod idle;
 pub mod working;
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -27,7 +28,8 @@ struct Seen {
     /// Of the calls of other tasks, and of customers' tasks.
     first_bytes: [Vec<u64>; 2],
     model_calls: u64,
-    failed_model_calls: u64,
+    /// The number of failed model calls for each cause.
+    failed_model_calls: BTreeMap<String, u64>,
     failed_requests: u64,
 }
 

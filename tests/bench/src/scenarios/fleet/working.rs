@@ -95,15 +95,23 @@ async fn measure(
     let lost = cluster.sql(
         "select count(*) from devart.tasks where status <> 'IN_PROGRESS' or lease_expires_at < now()",
     )?;
+    let failed: u64 = seen.failed_model_calls.values().sum();
     let measured = format!(
-        "{lost} leases lost; {cores}; {}; {} model calls, {} failed; API {:.0} MB, gateway {:.0} MB",
+        "{lost} leases lost; {cores}; {}; {} model calls, {failed} failed; API {:.0} MB, gateway {:.0} MB",
         seen.text(),
         seen.model_calls,
-        seen.failed_model_calls,
         api.megabytes()?,
         resident_megabytes(&gateway.child)?
     );
     report.judge(&what, measured, "no lease lost", lost == "0");
+    for (cause, count) in &seen.failed_model_calls {
+        report.judge(
+            &format!("model calls that failed with: {cause}"),
+            count.to_string(),
+            "none",
+            false,
+        );
+    }
     let [others, customers] = seen.first_bytes.map(Latencies::of);
     report.judge(
         "the first byte of a call for a customer, and of the others",
@@ -114,10 +122,7 @@ async fn measure(
     fleet.shutdown().await;
     // Asked to stop, it would wait for the calls in flight.
     gateway.child.kill()?;
-    ensure!(
-        seen.model_calls > seen.failed_model_calls,
-        "no model call succeeded"
-    );
+    ensure!(seen.model_calls > failed, "no model call succeeded");
     Ok(())
 }
 
@@ -127,18 +132,23 @@ async fn call_model(target: Target, is_customers: bool, delay: Duration, tally: 
     loop {
         ticks.tick().await;
         let started = Instant::now();
-        let texts = async {
+        let call = async {
             // The gateway sends the head with the first event.
             let response = target.send(CHAT, streamed_request(CHAT)).await?;
             let first_byte = started.elapsed().as_micros() as u64;
             tally.seen().first_bytes[usize::from(is_customers)].push(first_byte);
-            delays(response).await
+            let texts = delays(response).await?.texts;
+            ensure!(texts.len() == EVENTS as usize, "the stream ended early");
+            Ok(())
         };
-        let is_whole = texts
-            .await
-            .is_ok_and(|it| it.texts.len() == EVENTS as usize);
+        let outcome: Result<()> = call.await;
         let mut seen = tally.seen();
         seen.model_calls += 1;
-        seen.failed_model_calls += u64::from(!is_whole);
+        if let Err(error) = outcome {
+            *seen
+                .failed_model_calls
+                .entry(format!("{error:#}"))
+                .or_default() += 1;
+        }
     }
 }
