@@ -2,10 +2,9 @@
 
 use serde::Serialize;
 use serde_json::Value;
-use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use crate::digest;
+use crate::digest::{self, Sha256};
 use crate::request::ModelRequest;
 
 /// Digests that identify a request's conversation.

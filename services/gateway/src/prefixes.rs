@@ -1,10 +1,9 @@
 //! Digests of the beginnings of a prompt, by which the database finds a conversation's earlier turn
 //! even if it stores no prompts.
 
-use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use crate::digest;
+use crate::digest::{self, Sha256};
 use crate::request::ModelRequest;
 
 /// The shortest prefix, in bytes. Providers cache no prompt below 1,024 tokens.
@@ -15,19 +14,25 @@ const SHORTEST: usize = 4096;
 pub fn of(request: &ModelRequest) -> Vec<Uuid> {
     let (mut hash, mut digests) = (Sha256::new(), Vec::new());
     let (mut read, mut next) = (0, SHORTEST);
-    for member in [
+    let conversation = request.route.conversation_member();
+    let texts = [
         "tools",
         "system",
         "instructions",
         "systemInstruction",
-        request.route.conversation_member(),
-    ] {
-        let mut text = request.raw(member).unwrap_or_default().as_bytes();
+        conversation,
+    ]
+    .map(|member| request.raw(member).unwrap_or_default().as_bytes());
+    let length: usize = texts.iter().map(|it| it.len()).sum();
+    for mut text in texts {
         while read + text.len() > next {
             let (head, tail) = text.split_at(next - read);
             hash.update(head);
             digests.push(digest::short(hash.clone()));
             (text, read, next) = (tail, next, next + next / 4);
+        }
+        if length <= next {
+            break;
         }
         hash.update(text);
         read += text.len();

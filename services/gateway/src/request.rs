@@ -10,10 +10,9 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_json::value::RawValue;
-use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use crate::digest;
+use crate::digest::{self, Sha256};
 use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::turn::Turn;

@@ -17,10 +17,10 @@ use crate::incoming::Call;
 use crate::media::{audio, images};
 use crate::request::ModelRequest;
 use crate::state::Gateway;
-use crate::store::Admission;
+use crate::store::{Admission, Prepared};
 use crate::turn::Reply;
 use crate::usage::{self, INPUT, OUTPUT, Usage};
-use crate::{conversation, gemini, observe, prefixes, provider_objects, wire};
+use crate::{conversation, gemini, observe, provider_objects, wire};
 
 /// How long a settlement that the database refuses is retried. After that the hold is presumed
 /// spent. The time of an outage counts only once the gateway is stopping.
@@ -40,6 +40,7 @@ pub struct Held {
     pub dropped_thinking: bool,
     /// The call was sent without the cap of its admission.
     pub dropped_cap: bool,
+    prepared: Arc<Prepared>,
     task_id: Option<Uuid>,
     /// The input tokens, if the provider has counted them in advance.
     counted_input: Option<u32>,
@@ -55,6 +56,7 @@ impl Held {
             flight: gateway.in_flight.add(admission.call_id),
             gateway: Arc::clone(gateway),
             request: Arc::clone(&call.request),
+            prepared: gateway.store.prepare(admission.call_id, &call.request),
             task_id: call.caller.task_id,
             counted_input: call.named_input.as_ref().and_then(|it| it.counted),
             admission,
@@ -84,9 +86,9 @@ impl Held {
         let is_stored = request.route == Endpoint::Responses || request.has_thread();
         let estimated = reported.is_none() || outcome != SUCCEEDED;
         let (prompt_prefix, prefixes) = match reported {
-            Some(_) => (prefixes::of(request).pop(), Vec::new()),
+            Some(_) => (self.prepared.prefixes().last().copied(), Vec::new()),
             None if self.counted_input.is_some() => (None, Vec::new()),
-            None => (None, prefixes::of(request)),
+            None => (None, self.prepared.prefixes().to_vec()),
         };
         let continues = conversation::digest(&request.previous_response())
             .filter(|_| reported.is_none() && self.counted_input.is_none());
@@ -189,8 +191,8 @@ impl Held {
         ending: &Arc<Ending>,
         is_repeated: bool,
     ) -> Result<Option<Decimal>, SharedError> {
-        let (store, call_id) = (&self.gateway.store, self.admission.call_id);
-        let finished = store.finish(call_id, &self.request, ending, is_repeated, self.is_urgent);
+        let store = &self.gateway.store;
+        let finished = store.finish(&self.prepared, ending, is_repeated, self.is_urgent);
         let cost = finished.await?;
         observe::sent(&self.admission.model, self.request.route, ending, cost);
         Ok(cost)

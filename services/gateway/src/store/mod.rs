@@ -2,6 +2,7 @@
 
 mod batched;
 mod parts;
+mod prepared;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +17,7 @@ use tokio::sync::Semaphore;
 use uuid::Uuid;
 
 use self::batched::{Begin, Ended, Finish};
-use self::parts::Parts;
+pub use self::prepared::Prepared;
 use crate::batches::{Batches, LONGEST_PAUSE, SharedError};
 use crate::conversation::Conversation;
 use crate::credential::Credential;
@@ -30,7 +31,6 @@ use crate::request::{Identity, ModelRequest};
 
 const BEGIN: &str = "select devart_private.begin_model_call(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)";
-const MISSING: &str = "select devart_private.missing_request_parts($1, $2, $3)";
 const RENEW: &str = "select devart_private.renew_model_calls($1, $2)";
 const RELEASE_UNSENT: &str = "select devart_private.release_unsent_calls($1, $2)";
 const MODELS: &str = "select devart_private.gateway_models($1, $2, $3, $4)";
@@ -44,10 +44,6 @@ const FINISH_TEST: &str = "select devart_private.finish_model_test($1, $2, $3)";
 
 /// The largest call that is batched, in bytes. Storing a larger one would delay its batch.
 const LARGEST_BATCHED_CALL: usize = 1 << 20;
-
-/// The largest request that is sent whole, in bytes. Sending this much is cheaper than asking which
-/// parts are missing.
-const LARGEST_SENT_WHOLE: usize = 32 << 10;
 
 /// How many connections may look up tasks at once. The batches need the others.
 const MOST_LOOKUPS: usize = 2;
@@ -262,25 +258,28 @@ impl Store {
             .await
     }
 
+    /// Begins to prepare the settlement of an admitted call.
+    pub fn prepare(&self, call_id: Uuid, request: &Arc<ModelRequest>) -> Arc<Prepared> {
+        Prepared::start(&self.pool, call_id, request)
+    }
+
     /// Settles and records a call. Returns its cost. Safe to repeat. A repetition runs alone, since
     /// it could fail each batch again.
     pub async fn finish(
         &self,
-        call_id: Uuid,
-        request: &ModelRequest,
+        prepared: &Prepared,
         ending: &Arc<Ending>,
         is_repeated: bool,
         is_urgent: bool,
     ) -> Result<Option<Decimal>, SharedError> {
-        let parts = Parts::of(request);
-        let mut missing = match request.size() > LARGEST_SENT_WHOLE && !is_repeated {
-            true => Some(self.missing(call_id, &parts).await?),
-            false => None,
+        let mut missing = match is_repeated {
+            true => None,
+            false => prepared.missing(&self.pool).await?,
         };
         loop {
             let ended = Ended {
-                call_id,
-                lists: parts.to_send(missing.as_deref()),
+                call_id: prepared.call_id,
+                lists: prepared.parts().to_send(missing),
                 ending: Arc::clone(ending),
             };
             let cost = match is_repeated || ended.size() > LARGEST_BATCHED_CALL {
@@ -293,15 +292,6 @@ impl Store {
                 return cost;
             }
         }
-    }
-
-    async fn missing(&self, call_id: Uuid, parts: &Parts<'_>) -> sqlx::Result<Vec<i32>> {
-        let (digests, spans) = parts.outline();
-        let query = sqlx::query_scalar(MISSING)
-            .bind(call_id)
-            .bind(digests)
-            .bind(spans);
-        query.fetch_one(OneTrip::Alone(&self.pool)).await
     }
 
     /// Suspends the task of a call that its budget's cap has cut. `None`: the client gets the reply.

@@ -1,12 +1,12 @@
 //! A request as it is stored: parts that are named by their content, and groups of them
 //! (docs/design/stored-messages.md).
 
-use std::borrow::Cow;
+use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
+use bytes::Bytes;
 use uuid::Uuid;
 
-use crate::digest;
+use crate::digest::{self, Sha256};
 use crate::request::ModelRequest;
 
 /// A longer list is divided into groups.
@@ -14,12 +14,12 @@ const LONGEST_LIST: usize = 4;
 const LARGEST_GROUP: usize = 8;
 
 /// A request's members other than its conversation, and its messages.
-pub struct Parts<'a>([Vec<Part<'a>>; 2]);
+pub struct Parts([Vec<Part>; 2]);
 
 /// A text, or a group with an empty text.
-struct Part<'a> {
+struct Part {
     digest: Uuid,
-    text: Cow<'a, str>,
+    text: Bytes,
     children: Vec<Self>,
     /// The number of parts that it has at any depth, including itself.
     span: i32,
@@ -37,11 +37,23 @@ pub struct Sent {
     pub count: i32,
 }
 
-impl<'a> Parts<'a> {
-    pub fn of(request: &'a ModelRequest) -> Self {
+/// Lets parts refer to a request's body without copying it.
+struct SharedBody(Arc<ModelRequest>);
+
+impl AsRef<[u8]> for SharedBody {
+    fn as_ref(&self) -> &[u8] {
+        self.0.text().as_bytes()
+    }
+}
+
+impl Parts {
+    pub fn of(request: &Arc<ModelRequest>) -> Self {
         let messages = request.messages();
         let members = request.stored_members(!messages.is_empty());
-        let messages = messages.into_iter().map(|it| it.get());
+        let body = Bytes::from_owner(SharedBody(Arc::clone(request)));
+        let messages = messages
+            .into_iter()
+            .map(|it| body.slice_ref(it.get().as_bytes()));
         Self([texts(members), conversation(texts(messages))])
     }
 
@@ -70,7 +82,7 @@ impl<'a> Parts<'a> {
                 place += if is_missing { 1 } else { part.span };
                 Some(Sent {
                     digest: part.digest,
-                    text: is_missing.then(|| part.text.as_ref().to_owned()),
+                    text: is_missing.then(|| String::from_utf8_lossy(&part.text).into_owned()),
                     group: array_literal(children),
                     is_nested,
                     count: part.count,
@@ -86,13 +98,17 @@ fn array_literal(parts: &[Part]) -> Option<String> {
     (!digests.is_empty()).then(|| format!("{{{}}}", digests.join(",")))
 }
 
-fn texts<'a>(texts: impl IntoIterator<Item: Into<Cow<'a, str>>>) -> Vec<Part<'a>> {
-    let part = |(text, count): (Cow<'a, str>, i32)| Part {
-        digest: digest::short(Sha256::new_with_prefix("text").chain_update(text.as_bytes())),
-        text,
-        children: Vec::new(),
-        span: 1,
-        count,
+fn texts(texts: impl IntoIterator<Item: Into<Bytes>>) -> Vec<Part> {
+    let part = |(text, count): (Bytes, i32)| {
+        let mut hash = Sha256::new_with_prefix("text");
+        hash.update(&text);
+        Part {
+            digest: digest::short(hash),
+            text,
+            children: Vec::new(),
+            span: 1,
+            count,
+        }
     };
     texts
         .into_iter()
@@ -107,7 +123,7 @@ fn group(children: Vec<Part>) -> Part {
     children.iter().for_each(|it| hash.update(it.digest));
     Part {
         digest: digest::short(hash),
-        text: "".into(),
+        text: Bytes::new(),
         span: 1 + children.iter().map(|it| it.span).sum::<i32>(),
         count: children.last().map_or(0, |it| it.count),
         children,

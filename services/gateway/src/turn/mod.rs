@@ -6,9 +6,9 @@ mod items;
 
 use serde::Serialize;
 use serde_json::Value;
-use sha2::{Digest, Sha256};
 
 use self::items::Item;
+use crate::digest::Sha256;
 use crate::endpoint::Endpoint;
 
 /// The maximum length of a tool's name in characters, as for a function tool.
@@ -251,7 +251,7 @@ fn key(value: &impl Serialize) -> String {
 
 /// A 64-bit digest. That is enough, since digests are compared only within one task.
 fn digest(bytes: &[u8]) -> String {
-    hex::encode(&Sha256::digest(bytes)[..8])
+    hex::encode(&Sha256::new_with_prefix(bytes).finalize().as_ref()[..8])
 }
 
 fn storable(name: &str) -> String {
