@@ -8,6 +8,7 @@ mod billing;
 mod budgets;
 mod catalog;
 mod clients;
+mod compression;
 mod crashes;
 mod crowds;
 mod cut_replies;

@@ -1,15 +1,12 @@
 //! The HTTP routes.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::Router;
-use axum::body::Body;
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use axum::response::Response;
 use axum::routing::{get, post};
-use http_body_util::BodyExt;
 use tokio::sync::oneshot;
 
 use crate::credential::Credential;
@@ -20,15 +17,7 @@ use crate::incoming::Call;
 use crate::named_input::NamedInput;
 use crate::request::{self, ModelRequest};
 use crate::state::Gateway;
-use crate::{model_list, other_models, provider_objects, tags, unmetered};
-
-pub const LARGEST_BODY: usize = 32 * 1024 * 1024;
-
-/// A larger body is read this far and discarded: most clients read no response until they have sent
-/// everything, and would see a broken connection instead of the error.
-const MOST_DISCARDED: usize = 8 * LARGEST_BODY;
-
-pub const BODY_TIMEOUT: Duration = Duration::from_secs(120);
+use crate::{body, model_list, other_models, provider_objects, tags, unmetered};
 
 /// Anthropic's clients append `/v1` to the base URL and OpenAI's do not. With all of these, either
 /// form of the base URL works for both. Azure's clients append `/openai`.
@@ -92,14 +81,8 @@ async fn serve(
 ) -> Result<Response, GatewayError> {
     let (head, body) = request.into_parts();
     let caller = Credential::of_request(&head.uri, &head.headers)?;
-    let body = tokio::time::timeout(BODY_TIMEOUT, read_body(body)).await;
-    let timed_out = |_| {
-        Err(GatewayError::invalid_request(
-            "Timed out reading the request body.",
-        ))
-    };
-    let request = body
-        .unwrap_or_else(timed_out)
+    let request = body::read(&head.headers, body)
+        .await
         .map(|body| match &model_in_path {
             Some(model) => request::with_model(body, model),
             None => body,
@@ -155,33 +138,6 @@ async fn serve(
         let message = "Internal error. See the gateway's log.";
         GatewayError::new(StatusCode::INTERNAL_SERVER_ERROR, "internal_error", message)
     })
-}
-
-pub async fn read_body(mut body: Body) -> Result<Vec<u8>, GatewayError> {
-    let too_large = || {
-        let message = "The request is larger than 32 MiB.";
-        GatewayError::new(StatusCode::PAYLOAD_TOO_LARGE, "request_too_large", message)
-    };
-    if axum::body::HttpBody::size_hint(&body).lower() > MOST_DISCARDED as u64 {
-        return Err(too_large());
-    }
-    let expected = axum::body::HttpBody::size_hint(&body).lower().min(1 << 20);
-    let (mut bytes, mut length) = (Vec::with_capacity(expected as usize), 0);
-    while length <= MOST_DISCARDED
-        && let Some(frame) = body.frame().await
-    {
-        let frame =
-            frame.map_err(|_| GatewayError::invalid_request("The request body is incomplete."))?;
-        let data = frame.into_data().unwrap_or_default();
-        length += data.len();
-        match length <= LARGEST_BODY {
-            true => bytes.extend_from_slice(&data),
-            false => bytes = Vec::new(),
-        }
-    }
-    (length <= LARGEST_BODY)
-        .then_some(bytes)
-        .ok_or_else(too_large)
 }
 
 /// The client's headers that reach the provider.

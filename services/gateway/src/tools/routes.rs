@@ -22,10 +22,10 @@ use super::config_file;
 use super::handler::Handler;
 use super::server::Server;
 use super::store::Store;
+use crate::body::{self, LARGEST_BODY};
 use crate::config::Config;
 use crate::credential::Credential;
 use crate::error::GatewayError;
-use crate::routes::{BODY_TIMEOUT, LARGEST_BODY, read_body};
 use crate::state::Gateway;
 use crate::tags;
 
@@ -103,10 +103,7 @@ async fn serve(
     request: Request,
 ) -> Response {
     let (head, body) = request.into_parts();
-    let body = tokio::time::timeout(BODY_TIMEOUT, read_body(body)).await;
-    let body = match body
-        .unwrap_or_else(|_| Err(GatewayError::invalid_request("The body did not arrive.")))
-    {
+    let body = match body::read(&head.headers, body).await {
         Ok(body) => body,
         Err(error) => return refuse(&Value::Null, &error),
     };
