@@ -169,3 +169,21 @@ async fn bodies_are_kept_for_30_days_and_calls_as_long_as_tasks() -> Result<()> 
     assert_eq!(stored_rows(&world).await?, [2, 1, 1]);
     Ok(())
 }
+
+#[tokio::test]
+async fn vectors_are_stored_only_for_a_task() -> Result<()> {
+    let world = World::start().await?;
+    let (route, body) = ("/v1/embeddings", json!({"model": "smart", "input": "Hi"}));
+    let mut served = world.client.post(route, body.clone()).await?.expect(200);
+    assert!(served["data"][0]["embedding"][0].is_number(), "{served}");
+    served["data"][0]["embedding"] = json!([]);
+    assert_eq!(stored(&world).await?, (body.clone(), served));
+
+    let (claim, client) = world.task().await?;
+    let first = client.post(route, body.clone()).await?;
+    let (_, client) = world.after_crash(&claim).await?;
+    let replayed = client.post(route, body).await?;
+    assert_eq!(replayed.header("x-devart-replayed"), "true");
+    assert_eq!(replayed.text, first.text);
+    Ok(())
+}

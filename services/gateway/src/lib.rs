@@ -50,6 +50,7 @@ mod turn;
 mod unmetered;
 mod unsent;
 mod usage;
+mod vectors;
 mod wire;
 
 use std::sync::Arc;

@@ -20,7 +20,7 @@ use crate::state::Gateway;
 use crate::store::{Admission, Prepared};
 use crate::turn::Reply;
 use crate::usage::{self, INPUT, OUTPUT, Usage};
-use crate::{conversation, gemini, observe, provider_objects, wire};
+use crate::{conversation, gemini, observe, provider_objects, vectors, wire};
 
 /// How long a settlement that the database refuses is retried. After that the hold is presumed
 /// spent. The time of an outage counts only once the gateway is stopping.
@@ -137,6 +137,15 @@ impl Held {
             cut_by_cap: sent_cap != request.cap && !self.dropped_cap && wire::reached_cap(response),
             ..Ending::default()
         }
+    }
+
+    /// A successful response as it is stored. Only a task's keeps its vectors, for replay.
+    pub fn stored_response(&self, text: &str, mut parsed: Value) -> String {
+        if self.request.route.has_output() || self.task_id.is_some() {
+            return text.to_owned();
+        }
+        vectors::remove(&mut parsed);
+        parsed.to_string()
     }
 
     /// Like [`Held::finish`]. Also returns the error that replaces a reply which a budget has cut.

@@ -266,10 +266,11 @@ impl Whole {
         // Some providers report an error with status 200.
         let is_error = !parsed["error"].is_null() && parsed["usage"].is_null();
         if self.status.is_success() && parsed.is_object() && !is_error {
+            let billed = held.billed(SUCCEEDED, &parsed, wire::output_tokens(&parsed));
             let ending = Ending {
                 status_code,
-                response: Some(self.body.clone()),
-                ..held.billed(SUCCEEDED, &parsed, wire::output_tokens(&parsed))
+                response: Some(held.stored_response(&self.body, parsed)),
+                ..billed
             };
             return (ending, self.into_response(), false);
         }
