@@ -59,7 +59,7 @@ async fn named_input_is_held_by_its_record_its_count_or_a_margin() -> Result<()>
         (
             MESSAGES,
             document(json!({"type": "url", "url": URL})),
-            sized,
+            margin,
         ),
         (
             MESSAGES,
@@ -192,5 +192,28 @@ async fn model_and_tool_calls_wait_behind_a_margin_that_fills_their_agents_share
     let verdicts = sqlx::query_scalar(impatient).bind(server);
     let verdicts: Vec<String> = verdicts.fetch_one(&world.db.owner).await?;
     assert_eq!(verdicts, ["wait_for_response", "wait_for_limit"]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn margin_covers_the_context_window_of_the_model() -> Result<()> {
+    let world = World::strict().await?;
+    let document = json!({"type": "document", "source": {"type": "url", "url": URL}});
+    for (upstream, window_usd) in [
+        ("claude-haiku-4-5", "0.2"),
+        ("claude-haiku-4-5-20251001", "0.2"),
+        ("claude-haiku-4-5-long", "1.05"),
+        ("unlisted", "1.05"),
+    ] {
+        let model = json!({"provider": "anthropic", "upstream": upstream, "budget_usd": 100});
+        world.model(upstream, model).await?;
+        let body = with_part(MESSAGES, "Hi", document.clone());
+        held(&world, MESSAGES, &with(body, json!({"model": upstream}))).await?;
+        let latest = "select margin_usd::numeric from devart.holds order by created_at desc";
+        let margin: Decimal = sqlx::query_scalar(latest)
+            .fetch_one(&world.db.owner)
+            .await?;
+        assert_eq!(margin, usd(window_usd), "{upstream}");
+    }
     Ok(())
 }

@@ -83,6 +83,20 @@ begin
 end
 $$;
 
+-- The most input tokens of a call to this deployment. The default covers the models of OpenAI,
+-- Anthropic and Google. A variant of a listed name gets it too, since its window may be larger.
+create or replace function devart_private.context_window(
+    p_model devart.models, p_deployment_id uuid
+)
+returns bigint language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select (l.entry).max_input_tokens
+        from devart.model_deployments d, devart_private.catalog_lookup(d.provider,
+            case when strpos(d.upstream, '*') > 0 then p_model.upstream else d.upstream end) l
+        where d.id = p_deployment_id and not l.is_guess), 1050000)
+$$;
+
 -- Adds a margin to the hold that this transaction has made for a call with input of unknown size:
 -- the cost of a full context window, or what the limits have left.
 -- Errors: DV429 earlier calls of this kind may already exceed one of the limits.
@@ -93,8 +107,7 @@ create or replace function devart_private.hold_margin(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    -- The catalog has no context windows. This covers those of OpenAI, Anthropic and Google.
-    v_window constant bigint := 1050000;
+    v_window constant bigint := devart_private.context_window(p_model, p_call.deployment_id);
     v_prices constant jsonb := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex',
         devart_private.model_call_prices(p_model.id, p_model.upstream))).prices;
     v_most_usd constant numeric := devart.round_up_usd(

@@ -28,7 +28,8 @@ pub fn tokens(part: &Value) -> u64 {
     }
 }
 
-/// The response of OpenAI's or Anthropic's route for counting. Anthropic's reads no stored files.
+/// The response of OpenAI's or Anthropic's route for counting. Anthropic's reads no stored files
+/// and no URLs.
 pub fn count(request: &Value, input_tokens: u64) -> Response {
     let extra = NOT_COUNTED.iter().find(|it| request.get(it).is_some());
     let message = match extra.filter(|_| tokens(request) > 0) {
@@ -36,8 +37,16 @@ pub fn count(request: &Value, input_tokens: u64) -> Response {
         None if request["messages"].to_string().contains("\"file_id\"") => {
             "File sources are not supported in the token counting endpoint.".to_owned()
         }
+        None if has_url_source(&request["messages"]) => {
+            "URL sources are not supported in the token counting endpoint.".to_owned()
+        }
         None => return Json(json!({"input_tokens": input_tokens})).into_response(),
     };
     let error = json!({"error": {"type": "invalid_request_error", "message": message}});
     (StatusCode::BAD_REQUEST, Json(error)).into_response()
+}
+
+fn has_url_source(parts: &Value) -> bool {
+    let mut parts = parts.as_array().into_iter().flatten();
+    parts.any(|it| it["source"]["type"] == "url" || has_url_source(&it["content"]))
 }
