@@ -22,6 +22,7 @@ mod media;
 mod models;
 mod named_input;
 mod other_models;
+mod presumed;
 mod prices;
 mod provider_objects;
 mod provider_quirks;

@@ -99,7 +99,7 @@ enum Command {
     /// Models that the gateway can call: add, list, test, remove
     #[command(subcommand)]
     Model(model::Model),
-    /// List and show model calls
+    /// List and show model calls, and correct the cost of a lost one
     #[command(subcommand)]
     Call(call::Call),
     /// Run untrusted code in sandboxes

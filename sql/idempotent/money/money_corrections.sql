@@ -137,11 +137,25 @@ begin
 end
 $$;
 
+-- Copies a hold's cost from the ledger to the gateway's call, if any, which has the hold's id.
+create or replace function devart_private.correct_call_cost(p_hold_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_cost_usd constant numeric := (
+        select sum(c.amount_usd) from devart.charges c
+        where c.hold_id = p_hold_id and c.kind in ('settle', 'overage', 'adjustment'));
+begin
+    update devart.model_calls c set cost_usd = v_cost_usd where c.id = p_hold_id;
+    update devart.tool_calls c set cost_usd = v_cost_usd where c.id = p_hold_id;
+end
+$$;
+
 -- Sets the real amount of a charge (a row of devart.charges of kind settle or overage). The
 -- difference is recorded as an adjustment in the windows of the charge, and a service that the
 -- wrong amount suspended becomes active again. reason has 1 to 1000 characters. The correction of a
 -- presumed cost is final, even if the agent settles the hold later. Repeating a call changes
--- nothing.
+-- nothing. The model call or tool call of the charge gets the corrected cost.
 -- Returns charge_id, before_usd, amount_usd, adjustment_id (null if nothing changed), service_id,
 -- suspended and remaining_usd (of the service; null without a hard limit).
 -- Errors: P0002 no such charge, 55000 the row does not record spending, 22023 invalid argument,
@@ -176,6 +190,7 @@ begin
     set presumed = false, settlement = jsonb_build_object('corrected_usd', v_amount)
     where h.id = v_charge.hold_id and h.status = 'SETTLED'
       and (h.presumed or h.settlement ? 'corrected_usd');
+    perform devart_private.correct_call_cost(v_charge.hold_id);
     return (
         select jsonb_build_object(
             'charge_id', v_charge.id, 'before_usd', v_before, 'amount_usd', v_amount,

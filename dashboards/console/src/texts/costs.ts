@@ -110,6 +110,10 @@ export const texts = {
   noCharges: "No charges yet",
   noChargesBody:
     "The ledger permanently records every hold, charge, release and correction.",
+  presumed: "Presumed",
+  presumedTitle: (usd: string) => `The cost of ${usd} is presumed`,
+  presumedBody:
+    "The call's cost was never reported, so its whole hold was charged. An admin can enter the amount that the provider billed.",
   correctTitle: "Correct a charge",
   correctHint: "The difference is added to the ledger as a new entry. The original entry is kept.",
   charged: "Charged",

@@ -57,6 +57,7 @@ export const texts = {
   image: "Image",
   ends: "Expires",
   cost: "Cost",
+  presumed: "presumed",
   exactly: (usd: string) => `Exactly ${usd}`,
   totalBudget: "Total budget",
   projectBudget: "Project budget",

@@ -24,7 +24,7 @@ export { JsonInput } from "./json-input";
 export { Keys } from "./keys";
 export { Mark, type State, taskMark, taskWord } from "./mark";
 export { Menu, type MenuItem, Popover } from "./menu";
-export { Money, MoneyBar } from "./money";
+export { Cost, Money, MoneyBar } from "./money";
 export { News } from "./news";
 export { PeriodPicker } from "./period-picker";
 export { Parts } from "./parts";

@@ -26,6 +26,17 @@ export function Money({ usd, of, className }: MoneyProps) {
   return <Tooltip text={texts.exactly(formatExactMoney(usd))}>{text}</Tooltip>;
 }
 
+/** A cost that may be presumed: in full, or in part if `presumed` is an amount. */
+export function Cost({ usd, presumed }: Pick<MoneyProps, "usd"> & { presumed: boolean | number }) {
+  if (!presumed) return <Money usd={usd} />;
+  const part = presumed === true || presumed === usd ? "" : `${formatMoney(presumed)} `;
+  return (
+    <span className="inline-flex flex-wrap items-baseline justify-end gap-x-1 leading-none">
+      <Money usd={usd} /> <span className="text-xs text-person">({part + texts.presumed})</span>
+    </span>
+  );
+}
+
 interface MoneyBarProps {
   spent: number;
   held: number;

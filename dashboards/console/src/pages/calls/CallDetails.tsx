@@ -6,15 +6,16 @@ import {
   Badge,
   Button,
   Callout,
+  Cost,
   ErrorText,
   formatCount,
   formatDuration,
   Json,
   KeyValues,
   Mark,
-  Money,
   Time,
 } from "@/ui";
+import { PresumedCharge } from "@/ui/correct-charge";
 import { CustomerLink } from "@/ui/customer-link";
 import { EraseLink } from "@/ui/erase-link";
 import { ForkButton } from "@/ui/fork-task";
@@ -100,7 +101,12 @@ function Notes({ call }: { call: Call }) {
         </Callout>
       )}
       {call.dropped_thinking && <Callout tone="info" title={texts.droppedThinkingTitle} />}
-      {call.estimated && <Callout tone="person" title={texts.estimatedTitle} />}
+      {call.presumed && call.charge_id && (
+        <PresumedCharge
+          entry={{ id: call.charge_id, amount_usd: call.cost_usd ?? 0, created_at: call.created_at }}
+        />
+      )}
+      {call.estimated && call.outcome !== "lost" && <Callout tone="person" title={texts.estimatedTitle} />}
       {call.partly_priced && <Callout tone="person" title={texts.partlyPricedTitle} />}
       {call.cut_by_cap && <Callout tone="person" title={texts.cutTitle(call.output_cap)} />}
     </>
@@ -113,7 +119,7 @@ function Facts({ call }: { call: Call }) {
   return (
     <KeyValues
       items={[
-        [texts.cost, <Money key="" usd={call.cost_usd} />],
+        [texts.cost, <Cost key="" usd={call.cost_usd} presumed={call.presumed} />],
         usage.length > 0 && [texts.usage, usage.join(", ") + reasoning],
         call.service_id && [
           texts.model,

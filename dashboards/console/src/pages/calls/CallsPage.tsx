@@ -7,12 +7,12 @@ import { texts as searchTexts } from "@/texts/search";
 import {
   Badge,
   type Column,
+  Cost,
   Count,
   DataTable,
   EmptyState,
   formatDuration,
   Mark,
-  Money,
   Time,
 } from "@/ui";
 import { withCustomer } from "@/ui/customer-link";
@@ -168,7 +168,7 @@ const columns: Column<ModelCall>[] = [
     width: "92px",
     align: "right",
     phone: "detail",
-    cell: ({ cost_usd }) => <Money usd={cost_usd} />,
+    cell: ({ cost_usd, presumed }) => <Cost usd={cost_usd} presumed={presumed} />,
   },
   {
     id: "time",

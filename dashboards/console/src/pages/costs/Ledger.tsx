@@ -17,8 +17,8 @@ import {
   Tooltip,
 } from "@/ui";
 import { chargeWord } from "@/ui/charge-word";
+import { CorrectCharge } from "@/ui/correct-charge";
 import { findTasks } from "@/ui/find-tasks";
-import { CorrectCharge } from "./CorrectCharge";
 import { usageText } from "./spending";
 import type { LedgerEntry } from "./types";
 
@@ -72,7 +72,12 @@ const columns: Column<LedgerEntry>[] = [
     header: texts.what,
     width: "116px",
     phone: "detail",
-    cell: ({ kind }) => <Badge tone={tones[kind] ?? "neutral"}>{chargeWord(kind)}</Badge>,
+    cell: ({ kind, presumed }) =>
+      presumed ? (
+        <Badge tone="amber">{texts.presumed}</Badge>
+      ) : (
+        <Badge tone={tones[kind] ?? "neutral"}>{chargeWord(kind)}</Badge>
+      ),
   },
   {
     id: "amount",

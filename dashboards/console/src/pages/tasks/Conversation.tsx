@@ -3,7 +3,7 @@ import { apiQuery, type Schemas, useQuery } from "@/api";
 import { EntityLink, useSearch } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/tasks";
-import { Badge, Button, cx, ErrorState, Json, Mark, Money, Skeleton, Time } from "@/ui";
+import { Badge, Button, Cost, cx, ErrorState, Json, Mark, Skeleton, Time } from "@/ui";
 import { LongText } from "@/ui/message-list";
 import { waitWord } from "@/ui/waits";
 import { type Task, taskMark, taskWord } from "./task";
@@ -99,7 +99,7 @@ function Turn({ turn, isCurrent, outcome }: { turn: Task; isCurrent: boolean; ou
         <Mark state={taskMark(turn.status)} label={outcome ?? waitWord(turn) ?? taskWord(turn.status)} />
         {turn.is_replaced && <Badge>{words.replaced}</Badge>}
         <Time at={turn.created_at} className="mr-auto" />
-        {!!costs?.total_usd && <Money usd={costs.total_usd} />}
+        {!!costs?.total_usd && <Cost usd={costs.total_usd} presumed={costs.presumed_usd} />}
         <Button kind="quiet" size="sm" pressed={showsCalls} onClick={() => setShowsCalls(!showsCalls)}>
           {words.calls}
         </Button>

@@ -1,8 +1,9 @@
 import { apiQuery, type Schemas, useQuery } from "@/api";
 import { EntityLink, Section } from "@/app";
 import { texts } from "@/texts/tasks";
-import { Async, type Column, KeyValues, Money, MoneyBar, Table, Time } from "@/ui";
+import { Async, type Column, Cost, KeyValues, Money, MoneyBar, Table, Time } from "@/ui";
 import { chargeWord } from "@/ui/charge-word";
+import { PresumedCharge } from "@/ui/correct-charge";
 
 type Charge = Schemas["Charge"];
 
@@ -31,7 +32,7 @@ const chargeColumns: readonly Column<Charge>[] = [
     width: "",
     align: "right",
     phone: "detail",
-    cell: (charge) => <Money usd={charge.amount_usd} />,
+    cell: (charge) => <Cost usd={charge.amount_usd} presumed={charge.presumed} />,
   },
   {
     id: "when",
@@ -59,7 +60,7 @@ export function Costs({ taskId }: { taskId: string }) {
         {(found) => (
           <KeyValues
             items={[
-              [texts.total, <Money key="" usd={found.total_usd} />],
+              [texts.total, <Cost key="" usd={found.total_usd} presumed={found.presumed_usd} />],
               [texts.own, <Money key="" usd={found.own_usd} />],
               [texts.children, <Money key="" usd={found.children_usd} />],
               found.wasted_usd > 0 && [texts.wasted, <Money key="" usd={found.wasted_usd} />],
@@ -67,6 +68,7 @@ export function Costs({ taskId }: { taskId: string }) {
           />
         )}
       </Async>
+      {history.data?.charges.map((charge) => charge.presumed && <PresumedCharge key={charge.id} entry={charge} />)}
       <Async query={history}>
         {({ charges }) =>
           charges.length === 0 ? (

@@ -3,7 +3,7 @@ import { Details, type DetailsProps, EntityLink, EntityName, Section } from "@/a
 import { texts as issues } from "@/texts/issues";
 import { texts as proposals } from "@/texts/proposals";
 import { texts } from "@/texts/tasks";
-import { Badge, Callout, Code, Json, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
+import { Badge, Callout, Code, Cost, Json, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
 import { CustomerLink } from "@/ui/customer-link";
 import { Activity } from "./Activity";
 import { Conversation } from "./Conversation";
@@ -200,7 +200,7 @@ function Facts({ task }: { task: Task }) {
             <TaskName id={task.replay_of} />
           </EntityLink>,
         ],
-        !!costs?.total_usd && [texts.cost, <Money key="" usd={costs.total_usd} />],
+        !!costs?.total_usd && [texts.cost, <Cost key="" usd={costs.total_usd} presumed={costs.presumed_usd} />],
         task.attempt > 0 && [texts.attempts, texts.attemptsOf(task.attempt, resumptions(timeline?.phases ?? []))],
         task.attempt > 0 && [texts.retriesUsed, texts.retriesOf(task.retry_count, task.max_retries)],
         task.estimated_cost_usd !== null && [

@@ -7,7 +7,7 @@ import { resultText } from "@/lib/tool-text";
 import { texts as callTexts } from "@/texts/calls";
 import { texts } from "@/texts/tasks";
 import { texts as toolTexts } from "@/texts/tools";
-import { Badge, Button, cx, formatDuration, Mark, Money } from "@/ui";
+import { Badge, Button, Cost, cx, formatDuration, Mark, Money } from "@/ui";
 import { LongText, PartView } from "@/ui/message-list";
 import { callMark, callTitle, callWord, tokensOf } from "@/ui/model-call";
 import { toolName } from "./spans";
@@ -50,7 +50,7 @@ export function ThreadTurn({ call, turn: { sent, reply, isRepeat }, isFocus }: T
           {input !== null && <span>{words.tokens(input, tokensOf(call, "output"))}</span>}
           {!!call.duration_ms && <span>{formatDuration(call.duration_ms)}</span>}
           <span className="text-ink">
-            <Money usd={call.cost_usd} />
+            <Cost usd={call.cost_usd} presumed={call.presumed} />
           </span>
         </div>
         {reply.map((line, at) => (

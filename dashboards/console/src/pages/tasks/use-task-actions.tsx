@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { api, newKey } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/tasks";
-import { Money, toast, useAction, useConfirm } from "@/ui";
+import { Cost, toast, useAction, useConfirm } from "@/ui";
 import type { Task } from "./task";
 
 const touches = ["tasks", "inbox", "overview", "workflow-runs"];
@@ -13,7 +13,7 @@ async function withCost(body: string, id: string): Promise<ReactNode> {
   if (!costs) return body;
   return (
     <>
-      {body} {texts.hasCost} <Money usd={costs.total_usd} />.
+      {body} {texts.hasCost} <Cost usd={costs.total_usd} presumed={costs.presumed_usd} />.
     </>
   );
 }

@@ -17,14 +17,19 @@ macro_rules! call_columns {
          (select k.name from devart.gateway_keys k where k.id = c.key_id) as key,
          devart.gateway_key_owner(key_id) as owner,
          nullif(tags - 'devart:customer', '{}') as tags, customer, finish_reason,
-         deployment_id, provider, request_changes, dropped_thinking, erased_at, number"
+         deployment_id, provider, request_changes, dropped_thinking, erased_at, number,
+         case when c.outcome = 'lost' then (
+             select h.presumed from devart.holds h where h.id = c.id) end is true as presumed"
     };
 }
 
 const GET: &str = concat!(
     "select ",
     call_columns!(),
-    ", b.request, b.response, coalesce(b.known_messages, 0) as known_messages
+    ", b.request, b.response, coalesce(b.known_messages, 0) as known_messages,
+         case when c.outcome = 'lost' then (
+             select e.id from devart.charges e where e.hold_id = c.id and e.kind = 'settle')
+         end as charge_id
      from devart.model_calls c left join lateral devart.model_call_bodies(c.id) b on true
      left join lateral devart.call_numbers(c.task_id) n on n.call_id = c.id
      where c.id = $1"

@@ -81,6 +81,8 @@ pub struct ModelCall {
     pub reasoning_tokens: Option<i64>,
     /// Null while it runs.
     pub cost_usd: Option<Usd>,
+    /// The call was lost, and its cost is its whole hold until an admin corrects the charge.
+    pub presumed: bool,
     /// The provider did not report its usage.
     pub estimated: bool,
     /// Some of the usage has no price.
@@ -116,6 +118,8 @@ pub struct ModelCallDetail {
     pub response: Option<Json<Box<RawValue>>>,
     /// The number of leading messages in the request that were already part of an earlier call.
     pub known_messages: i32,
+    /// The charge of a lost call, for `POST /api/charges/{charge_id}/correct`. Otherwise null.
+    pub charge_id: Option<Uuid>,
 }
 
 /// Which model calls to list, newest first.

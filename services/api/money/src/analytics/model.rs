@@ -250,6 +250,8 @@ pub struct TaskCosts {
     pub total_usd: Usd,
     /// Spend wasted on failed and recovered attempts of the task and its descendants.
     pub wasted_usd: Usd,
+    /// The part of the total that expired holds were charged, and that is not corrected yet.
+    pub presumed_usd: Usd,
     /// The task's own attempts.
     #[sqlx(json)]
     pub attempts: Vec<AttemptCosts>,

@@ -10,7 +10,9 @@ const LIST: &str = "
     select id, created_at, kind::text as kind, amount_usd, service_id,
            (select s.name from devart.service_status s where s.id = service_id) as service,
            task_id, agent_id, attempt, devart.readable_json(usage) as usage, delegated_from,
-           corrects, reason
+           corrects, reason,
+           case when kind = 'settle' and reason = 'presumed' then (
+               select h.presumed from devart.holds h where h.id = hold_id) end is true as presumed
     from devart.charges where true";
 
 impl Listed for LedgerEntry {

@@ -32,6 +32,8 @@ pub struct LedgerEntry {
     pub corrects: Option<Uuid>,
     /// The reason for the correction.
     pub reason: Option<String>,
+    /// Its hold expired and was charged in full, and the real cost is still unknown.
+    pub presumed: bool,
 }
 
 /// Which rows to list, newest first.

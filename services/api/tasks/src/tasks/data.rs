@@ -113,7 +113,9 @@ const EVENTS: &str = "
 
 const CHARGES: &str = "
     select id, service_id, task_id, agent_id, attempt, amount_usd,
-           devart.readable_json(usage) as usage, kind::text as kind, delegated_from, created_at
+           devart.readable_json(usage) as usage, kind::text as kind, delegated_from, created_at,
+           case when kind = 'settle' and reason = 'presumed' then (
+               select h.presumed from devart.holds h where h.id = hold_id) end is true as presumed
     from devart.charges
     where task_id = $1
     order by id desc

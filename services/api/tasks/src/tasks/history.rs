@@ -37,6 +37,8 @@ pub struct Charge {
     /// The requested service, if its fallback was charged.
     pub delegated_from: Option<Uuid>,
     pub created_at: Timestamp,
+    /// Its hold expired and was charged in full, and the real cost is still unknown.
+    pub presumed: bool,
 }
 
 /// A task's history, oldest first, and its charges.

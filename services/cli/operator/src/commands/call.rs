@@ -2,13 +2,14 @@
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
-use serde_json::json;
+use rust_decimal::Decimal;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::ids::GivenId;
 use crate::remote::Remote;
 use crate::search::TextSearch;
-use crate::table::{Column, Format, plain, print_json};
+use crate::table::{Column, Format, decimal, number, plain, print_json};
 
 /// How many of the latest calls are searched for a short id.
 const SEARCHED: u32 = 2000;
@@ -77,6 +78,17 @@ pub enum Call {
         #[command(flatten)]
         format: Format,
     },
+    /// Replace the presumed cost of a lost call with its real cost
+    Correct {
+        /// The call's id; a short id finds one of the latest 2,000 calls
+        id: GivenId,
+        /// The amount that the provider billed
+        #[arg(allow_negative_numbers = true)]
+        usd: Decimal,
+        /// The reason, for the ledger and the audit log
+        #[arg(long)]
+        reason: String,
+    },
 }
 
 /// The arguments of `devart call list`.
@@ -117,10 +129,14 @@ pub struct List {
 
 /// Runs the command through the API.
 pub async fn run(command: Call) -> Result<()> {
-    let remote = Remote::to_read().await?;
+    let remote = match command {
+        Call::Correct { .. } => Remote::to_change().await?,
+        _ => Remote::to_read().await?,
+    };
     match command {
         Call::List(options) => list(&remote, *options).await,
         Call::Show { id, format } => show(&remote, &id, format).await,
+        Call::Correct { id, usd, reason } => correct(&remote, &id, usd, &reason).await,
     }
 }
 
@@ -148,6 +164,7 @@ async fn list(remote: &Remote, options: List) -> Result<()> {
         if call["replayed"] == true && !options.format.json {
             call["outcome"] = "replayed".into();
         }
+        mark_presumed(call, options.format, "");
     }
     let mut columns = COLUMNS.to_vec();
     if options.task.is_some() {
@@ -180,7 +197,9 @@ async fn find_key(remote: &Remote, given: &str) -> Result<String> {
 
 async fn show(remote: &Remote, id: &GivenId, format: Format) -> Result<()> {
     let id = resolve(remote, id).await?;
-    let call = remote.get(&format!("/api/model-calls/{id}")).await?;
+    let mut call = remote.get(&format!("/api/model-calls/{id}")).await?;
+    let advice = format!("; correct it with `devart call correct {id} USD --reason WHY`");
+    mark_presumed(&mut call, format, &advice);
     format.fields(&call, FIELDS);
     for body in ["request", "response"] {
         if !format.json && !call[body].is_null() {
@@ -188,6 +207,28 @@ async fn show(remote: &Remote, id: &GivenId, format: Format) -> Result<()> {
             print_json(&call[body]);
         }
     }
+    Ok(())
+}
+
+fn mark_presumed(call: &mut Value, format: Format, advice: &str) {
+    if call["presumed"] == true && !format.json {
+        let usd = decimal(&call["cost_usd"]).unwrap_or_default().normalize();
+        call["cost_usd"] = format!("${usd} (presumed{advice})").into();
+    }
+}
+
+async fn correct(remote: &Remote, id: &GivenId, usd: Decimal, reason: &str) -> Result<()> {
+    let id = resolve(remote, id).await?;
+    let call = remote.get(&format!("/api/model-calls/{id}")).await?;
+    let Some(charge_id) = call["charge_id"].as_str() else {
+        bail!("the call {id} is not lost; correct its charge in the console, under Costs > Ledger");
+    };
+    let path = format!("/api/charges/{charge_id}/correct");
+    let body = json!({"amount_usd": number(usd), "reason": reason});
+    let correction = remote.post(&path, &body).await?;
+    let amount = |member: &str| decimal(&correction[member]).unwrap_or_default().normalize();
+    let (before, after) = (amount("before_usd"), amount("amount_usd"));
+    say!("Corrected the cost of the call {id} from ${before} to ${after}.");
     Ok(())
 }
 

@@ -6,6 +6,7 @@ mod through_api;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use devart_common::{database, output};
+use rust_decimal::Decimal;
 use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
@@ -97,7 +98,7 @@ const TABLES: [Table; 4] = [
 
 const OF_TASK: &str = "
     select coalesce(t.title::text, ''), c.kind, c.own_usd::text, c.children_usd::text,
-           c.wasted_usd::text, c.attempts
+           c.wasted_usd::text, c.presumed_usd, c.attempts
     from devart.task_costs($1) c left join devart.tasks t on t.id = $1";
 const FLAG: &str = "
     select format(
@@ -212,20 +213,29 @@ fn amount(text: &str) -> String {
 }
 
 async fn tell_of(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
-    type Row = (String, String, String, String, String, Json<Vec<Attempt>>);
+    type Row = (
+        String,
+        String,
+        String,
+        String,
+        String,
+        Decimal,
+        Json<Vec<Attempt>>,
+    );
     let row: Option<Row> = sqlx::query_as(OF_TASK)
         .bind(task_id)
         .fetch_optional(&mut *connection)
         .await
         .map_err(database::explain)
         .context("reading the task's cost")?;
-    let (title, kind, own, children, wasted, Json(attempts)) =
+    let (title, kind, own, children, wasted, presumed, Json(attempts)) =
         row.with_context(|| format!("there is no task {task_id}"))?;
     say!("{title:?} ({kind:?}) has cost {own} USD, and its descendants {children}");
     for attempt in attempts {
         say!("  {}", attempt.line());
     }
     say!("  wasted on failed and recovered attempts: {wasted}");
+    print_presumed(presumed);
     let flag: Option<(String, bool, Option<String>)> = sqlx::query_as(FLAG)
         .bind(task_id)
         .fetch_optional(connection)
@@ -237,6 +247,13 @@ async fn tell_of(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
         _ => say!("It is not flagged"),
     }
     Ok(())
+}
+
+fn print_presumed(usd: Decimal) {
+    if !usd.is_zero() {
+        say!("  presumed, because a hold expired before its cost was reported: {usd}");
+        say!("  an admin can correct that with `devart call correct`, or in the console's ledger");
+    }
 }
 
 impl Attempt {

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
-use super::{Attempt, Costs, TABLES, print_overview};
+use super::{Attempt, Costs, TABLES, print_overview, print_presumed};
 use crate::remote::Remote;
 use crate::table::{self, decimal, plain};
 
@@ -92,6 +92,7 @@ async fn tell_of(remote: &Remote, id: Uuid) -> Result<()> {
     attempts.iter().for_each(|it| say!("  {}", it.line()));
     let (wasted, flag) = (&costs["wasted_usd"], &costs["flag"]);
     say!("  wasted on failed and recovered attempts: {wasted}");
+    print_presumed(decimal(&costs["presumed_usd"]).unwrap_or_default());
     let usd = |member: &str| decimal(&flag[member]).unwrap_or_default().round_dp(6);
     let (cost, most, usual) = (usd("cost_usd"), usd("most_usd"), usd("usual_usd"));
     let why = format!("{cost} USD is more than {most}; the usual cost is {usual}");

@@ -1,10 +1,44 @@
+import { useState } from "react";
 import { api } from "@/api";
+import { formatMoney } from "@/lib/format";
 import { texts } from "@/texts/costs";
-import { Field, FormDialog, KeyValues, Money, MoneyInput, Textarea, Time, useForm } from "@/ui";
-import type { LedgerEntry } from "./types";
+import { Button } from "./button";
+import { Callout } from "./callout";
+import { KeyValues } from "./card";
+import { FormDialog } from "./dialog";
+import { Field } from "./field";
+import { useForm } from "./form";
+import { MoneyInput, Textarea } from "./input";
+import { Money } from "./money";
+import { Time } from "./time";
+
+interface Charge {
+  id: string;
+  amount_usd: number;
+  created_at: string;
+  service?: string | null;
+}
+
+/** Explains a presumed charge, and lets an admin correct it. */
+export function PresumedCharge({ entry }: { entry: Charge }) {
+  const [isOpen, setOpen] = useState(false);
+  const action = (
+    <Button size="sm" needs="admin" onClick={() => setOpen(true)}>
+      {texts.correctAction}
+    </Button>
+  );
+  return (
+    <>
+      <Callout tone="person" title={texts.presumedTitle(formatMoney(entry.amount_usd))} action={action}>
+        {texts.presumedBody}
+      </Callout>
+      {isOpen && <CorrectCharge entry={entry} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
 
 /** Says what a charge really came to. */
-export function CorrectCharge({ entry, onClose }: { entry: LedgerEntry; onClose: () => void }) {
+export function CorrectCharge({ entry, onClose }: { entry: Charge; onClose: () => void }) {
   const form = useForm({
     initial: { amount_usd: null as number | null, reason: "" },
     check: ({ amount_usd, reason }) => ({
@@ -17,7 +51,7 @@ export function CorrectCharge({ entry, onClose }: { entry: LedgerEntry; onClose:
         body: { amount_usd: amount_usd ?? 0, reason: reason.trim() },
         key,
       }),
-    touches: ["charges", "analytics", "services", "overview"],
+    touches: ["charges", "analytics", "services", "overview", "budgets", "tasks", "model-calls", "tool-calls"],
     done: texts.corrected,
     onDone: onClose,
   });
@@ -32,7 +66,7 @@ export function CorrectCharge({ entry, onClose }: { entry: LedgerEntry; onClose:
     >
       <KeyValues
         items={[
-          [texts.service, entry.service || "–"],
+          !!entry.service && [texts.service, entry.service],
           [texts.time, <Time key="time" at={entry.created_at} />],
           [texts.charged, <Money key="money" usd={entry.amount_usd} />],
         ]}
