@@ -24,6 +24,7 @@ mod named_input;
 mod other_models;
 mod presumed;
 mod prices;
+mod provider_fetch;
 mod provider_objects;
 mod provider_quirks;
 mod rate_limits;

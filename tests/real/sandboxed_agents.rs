@@ -71,6 +71,7 @@ impl Trial {
 
     fn sandboxed(&self, name: &str) -> Result<Child> {
         let mut runner = self.runner(&["--sandbox", "--workspace", "--mount", "gate"])?;
+        runner.arg("--no-provider-fetch");
         runner.args(["--egress", &self.origin, "--env", &format!("RUNNER={name}")]);
         Ok(runner.args(["--save-interval", "1"]).spawn()?)
     }

@@ -6,6 +6,7 @@ mod interruptions;
 pub mod issues;
 mod outages;
 mod outcomes;
+mod provider_fetch;
 mod resume;
 mod reviews;
 mod tasks;

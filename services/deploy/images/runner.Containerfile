@@ -16,4 +16,4 @@ RUN --mount=type=bind,from=packages,target=/packages \
     && install -d -o devart -g devart -m 700 /home/devart/.cache
 ENV LANG=C.UTF-8 TMPDIR=/var/tmp
 USER 10001:10001
-ENTRYPOINT ["tini", "--", "devart", "agent", "run", "--sandbox"]
+ENTRYPOINT ["tini", "--", "devart", "agent", "run", "--sandbox", "--no-provider-fetch"]

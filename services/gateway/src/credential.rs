@@ -1,6 +1,8 @@
 //! The key that a client presents: a gateway key, an agent key or a task token. The database checks
 //! it.
 
+use std::ops::Deref;
+
 use axum::http::{HeaderMap, Uri, header};
 use devart_core::api_key::{self, Holder};
 use uuid::Uuid;
@@ -14,7 +16,36 @@ const GATEWAY_KEY: &str = "dvk_";
 pub struct Credential {
     pub task_id: Option<Uuid>,
     pub key_id: Option<String>,
-    pub secret: [u8; 32],
+    pub secret: Secret,
+}
+
+/// The secret of a task token, or the hash of a key.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Secret {
+    Plain([u8; 32]),
+    /// See `devart_private.no_fetch_token_secret`.
+    NoProviderFetch([u8; 48]),
+}
+
+impl Secret {
+    fn from_hex(text: &str) -> Option<Self> {
+        let bytes = hex::decode(text).ok()?;
+        match bytes.len() {
+            32 => bytes.try_into().ok().map(Self::Plain),
+            _ => bytes.try_into().ok().map(Self::NoProviderFetch),
+        }
+    }
+}
+
+impl Deref for Secret {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        match self {
+            Self::Plain(bytes) => bytes,
+            Self::NoProviderFetch(bytes) => bytes,
+        }
+    }
 }
 
 impl Credential {
@@ -63,7 +94,7 @@ impl Credential {
         Some(Self {
             task_id: Some(task_id.parse().ok()?),
             key_id: None,
-            secret: hex::decode(secret).ok()?.try_into().ok()?,
+            secret: Secret::from_hex(secret)?,
         })
     }
 
@@ -72,7 +103,7 @@ impl Credential {
         (parsed.holder == Holder::Agent).then(|| Self {
             task_id: None,
             key_id: Some(parsed.key_id),
-            secret: api_key::sha256(text),
+            secret: Secret::Plain(api_key::sha256(text)),
         })
     }
 
@@ -82,7 +113,7 @@ impl Credential {
         Some(Self {
             task_id: None,
             key_id: Some(format!("{GATEWAY_KEY}{id}")),
-            secret: api_key::sha256(text),
+            secret: Secret::Plain(api_key::sha256(text)),
         })
     }
 

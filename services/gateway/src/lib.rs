@@ -32,6 +32,7 @@ mod observe;
 mod other_models;
 mod prefixes;
 pub mod process;
+mod provider_fetch;
 mod provider_objects;
 pub mod providers;
 mod refusal;

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
-use crate::credential::Credential;
+use crate::credential::{Credential, Secret};
 use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::incoming::Call;
@@ -132,7 +132,7 @@ async fn call(gateway: &Arc<Gateway>, test: &ModelTest) -> Result<Response, Gate
         caller: Credential {
             task_id: None,
             key_id: None,
-            secret: [0; 32],
+            secret: Secret::Plain([0; 32]),
         },
         request: Arc::new(ModelRequest::parse(endpoint, body.to_string().into())?),
         query: None,

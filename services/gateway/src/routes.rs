@@ -90,6 +90,7 @@ async fn serve(
         .and_then(|body| ModelRequest::parse(route, body))
         .and_then(|mut request| {
             request.streamed |= is_stream_in_path;
+            crate::provider_fetch::check(&caller, &request)?;
             Ok((
                 tags::of(&head.headers)?,
                 other_models::named_in(&request)?,

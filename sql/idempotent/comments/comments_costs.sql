@@ -18,7 +18,8 @@ comment on function devart.add_model_deployment is
 comment on function devart.remove_model_deployment is
     'Removes a deployment, unless it is its model''s only one. For admins.';
 comment on function devart.gateway_token is
-    'Returns the key with which a task calls the gateway. It is valid until the lease ends.';
+    'Returns the key with which a task calls the gateway. It is valid until the lease ends. '
+    'Without provider_fetch, its requests cannot make the provider reach other hosts.';
 comment on function devart.find_model_calls is
     'Returns the ids of visible model calls that match all non-null filters, newest first. owner '
     'is the email address or id of a personal key''s user, and tag is NAME=VALUE.';

@@ -12,9 +12,25 @@ begin
 end
 $$;
 
+-- The secret of a token whose requests may not make the provider reach other hosts. The gateway
+-- knows it by its length, 48 bytes, which gateways before 0.10.0 reject. The ordinary secret cannot
+-- be derived from it.
+create or replace function devart_private.no_fetch_token_secret(p_sealed_lease uuid)
+returns bytea language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return sha384(devart_private.gateway_token_secret(p_sealed_lease));
+end
+$$;
+
 -- Returns the token with which a task calls the gateway. It is valid only there, and only until the
--- lease ends. Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
-create or replace function devart.gateway_token(task_id uuid, lease_token uuid)
+-- lease ends. Without provider_fetch, the gateway refuses its requests that ask the provider to
+-- fetch a URL, search the web or call an MCP server.
+-- Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
+drop function if exists devart.gateway_token(uuid, uuid);
+create or replace function devart.gateway_token(
+    task_id uuid, lease_token uuid, provider_fetch boolean default true
+)
 returns text language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -38,7 +54,9 @@ begin
         raise exception 'only the agent that works on the task may do this' using errcode = '42501';
     end if;
     return format('dvg_%s_%s', replace(gateway_token.task_id::text, '-', ''),
-        encode(devart_private.gateway_token_secret(v_sealed), 'hex'));
+        encode(case when gateway_token.provider_fetch
+            then devart_private.gateway_token_secret(v_sealed)
+            else devart_private.no_fetch_token_secret(v_sealed) end, 'hex'));
 end
 $$;
 
@@ -75,7 +93,10 @@ create or replace function devart_private.token_opens(p_task devart.tasks, p_sec
 returns boolean language sql as $$
     select (p_task.status = 'IN_PROGRESS' and p_task.agent_id is not null
         and p_task.lease_expires_at > clock_timestamp() and devart.constant_time_equals(
-            devart_private.gateway_token_secret(p_task.lease_token), p_secret)) is true
+            case when octet_length(p_secret) = 48
+                then devart_private.no_fetch_token_secret(p_task.lease_token)
+                else devart_private.gateway_token_secret(p_task.lease_token) end,
+            p_secret)) is true
 $$;
 
 -- Authenticates a task token (p_task_id and its secret), or an agent key or gateway key (p_key_id

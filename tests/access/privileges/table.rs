@@ -1268,6 +1268,10 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.gateway_token('{own}', '{token}')",
         "----+--+---",
     ),
+    (
+        "select devart.gateway_token('{own}', '{token}', false)",
+        "----+--+---",
+    ),
     ("update devart.models set provider = 'other'", "-----------"),
     ("delete from devart.model_calls", "-----------"),
 ];

@@ -18,6 +18,7 @@ use crate::executable;
 use crate::files;
 use crate::issue;
 use crate::leases::Lease;
+use crate::obstacle::Obstacle;
 use crate::preset::{Events, LIMITS, Servers};
 use crate::program::Program;
 use crate::pull_request;
@@ -265,6 +266,7 @@ fn task_text(task: &Value, checkout: Option<&Checkout>) -> String {
 
 fn task_json(task: &Value, notes: Option<&Notes>) -> String {
     let mut task = task.clone();
+    // With the lease token, the command could get a gateway key without `--no-provider-fetch`.
     task.as_object_mut().and_then(|it| it.remove("lease_token"));
     if let Some(notes) = notes {
         task["later_calls"] = json!(notes.later_calls);
@@ -295,7 +297,12 @@ async fn credentials(api: &Api, program: &Program, lease: Lease) -> Result<Varia
         ("DEVART_TASK_ID", lease.task_id.to_string()),
         ("DEVART_TASK_TOKEN", text(&token["token"])),
     ];
-    match lease.change(api, Method::POST, "gateway", json!({})).await {
+    // An older API refuses the member, so it is sent only when it matters.
+    let limits = match program.no_provider_fetch {
+        true => json!({"provider_fetch": false}),
+        false => json!({}),
+    };
+    match lease.change(api, Method::POST, "gateway", limits).await {
         Ok(access) => {
             let root = gateway_root(&text(&access["base_url"]));
             variables.extend([
@@ -308,6 +315,10 @@ async fn credentials(api: &Api, program: &Program, lease: Lease) -> Result<Varia
             ]);
         }
         Err(failure) if failure.code == "no_gateway" && !program.needs_gateway() => (),
+        Err(failure) if program.no_provider_fetch && matches!(failure.status, Some(400 | 422)) => {
+            let cause = format!("--no-provider-fetch needs a server of 0.10.0 or later: {failure}");
+            return Err(Obstacle::Temporary(cause).into());
+        }
         Err(failure) => return Err(failure.into()),
     }
     Ok(variables

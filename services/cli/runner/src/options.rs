@@ -44,6 +44,12 @@ pub struct Options {
     pub tools: Vec<String>,
     #[command(flatten)]
     pub sandbox: SandboxOptions,
+    /// Refuse model calls that ask the provider to fetch a URL, search the web or call an MCP server
+    #[arg(long)]
+    pub no_provider_fetch: bool,
+    /// Cancel an earlier --no-provider-fetch, such as that of a deployed runner
+    #[arg(long, overrides_with = "no_provider_fetch")]
+    pub allow_provider_fetch: bool,
     /// Disk space for the package caches of repositories; 0 turns them off
     #[arg(long, value_name = "GB", default_value_t = 10)]
     pub cache_size: u32,

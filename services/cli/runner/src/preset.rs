@@ -56,6 +56,15 @@ pub struct Preset {
     pub tools: Option<Tools>,
     pub resume: Option<Resume>,
     pub sandbox: InSandbox,
+    pub no_provider_fetch: NoProviderFetch,
+}
+
+/// What changes with `--no-provider-fetch`.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct NoProviderFetch {
+    /// Appended to the command, to turn off the tools that the gateway would refuse.
+    pub arguments: Vec<String>,
 }
 
 /// What changes with `--sandbox`.

@@ -31,6 +31,7 @@ pub struct Program {
     pub secrets: Vec<String>,
     pub model: Option<String>,
     pub tools: Vec<String>,
+    pub no_provider_fetch: bool,
     /// Why it cannot run commands here, which a turn needs.
     pub sandbox_problem: Option<String>,
 }
@@ -51,6 +52,11 @@ impl Program {
             for name in &preset.sandbox.needs {
                 find(name).context("--sandbox: the preset needs another program")?;
             }
+        }
+        if options.no_provider_fetch {
+            preset
+                .command
+                .append(&mut preset.no_provider_fetch.arguments);
         }
         let mut arguments = options.command.clone();
         let executable = match preset.command.is_empty() {
@@ -78,6 +84,7 @@ impl Program {
                 .iter()
                 .map(|it| it.trim().to_owned())
                 .collect(),
+            no_provider_fetch: options.no_provider_fetch,
             sandbox_problem: None,
         })
     }

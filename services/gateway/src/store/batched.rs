@@ -40,7 +40,7 @@ impl Begin {
         let (caller, request) = (&call.caller, &call.request);
         json!({
             "task_id": caller.task_id, "key_id": caller.key_id,
-            "secret": format!("\\x{}", hex::encode(caller.secret)),
+            "secret": format!("\\x{}", hex::encode(&caller.secret[..])),
             "model": request.model, "route": request.route.name(), "streamed": request.streamed,
             "digest": identity.map(|it| it.digest), "input_unit": request.input_unit,
             "input_tokens": request.held_input_tokens(), "least_output": request.least_output,

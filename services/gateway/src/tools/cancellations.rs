@@ -6,8 +6,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio_util::sync::CancellationToken;
 
+use crate::credential::Secret;
+
 /// The caller's secret, the server, and the id of the request.
-pub type RequestKey = ([u8; 32], String, String);
+pub type RequestKey = (Secret, String, String);
 
 #[derive(Default)]
 pub struct Cancellations(Mutex<HashMap<RequestKey, CancellationToken>>);

@@ -23,7 +23,7 @@ use super::secrets::Secrets;
 use super::session::Session;
 use super::store::Store;
 use crate::config::Config;
-use crate::credential::Credential;
+use crate::credential::{Credential, Secret};
 
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10);
@@ -55,7 +55,7 @@ struct State {
 }
 
 /// A caller's secret, and the grant with which it calls.
-type SlotKey = ([u8; 32], Option<Uuid>);
+type SlotKey = (Secret, Option<Uuid>);
 
 struct Slot {
     caller: Arc<Credential>,

@@ -7,7 +7,8 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::model::{
-    CatalogEntry, GatewayAddress, Model, ModelTest, NewModel, PriceChange, PriceUpdate,
+    CatalogEntry, GatewayAddress, GatewayTokenRequest, Model, ModelTest, NewModel, PriceChange,
+    PriceUpdate,
 };
 
 macro_rules! select_models {
@@ -145,11 +146,12 @@ pub async fn catalog(
 pub async fn token(
     db: &mut PgConnection,
     task_id: Uuid,
-    lease_token: Uuid,
+    request: &GatewayTokenRequest,
 ) -> sqlx::Result<String> {
-    sqlx::query_scalar("select devart.gateway_token($1, $2)")
+    sqlx::query_scalar("select devart.gateway_token($1, $2, $3)")
         .bind(task_id)
-        .bind(lease_token)
+        .bind(request.lease_token)
+        .bind(request.provider_fetch.unwrap_or(true))
         .fetch_one(db)
         .await
 }

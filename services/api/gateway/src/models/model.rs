@@ -197,6 +197,9 @@ pub struct GatewayProvider {
 #[serde(deny_unknown_fields)]
 pub struct GatewayTokenRequest {
     pub lease_token: Uuid,
+    /// With `false`, the gateway refuses this key's requests that ask the provider to fetch a URL,
+    /// search the web or call an MCP server. The default is `true`.
+    pub provider_fetch: Option<bool>,
 }
 
 /// The arguments of an OpenAI or Anthropic client whose calls belong to a task.

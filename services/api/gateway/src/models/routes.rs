@@ -184,7 +184,7 @@ async fn access(
     session: Session,
     JsonBody(request): JsonBody<GatewayTokenRequest>,
 ) -> ApiResult<Json<GatewayAccess>> {
-    let api_key = data::token(&mut *session.begin().await?, id, request.lease_token).await?;
+    let api_key = data::token(&mut *session.begin().await?, id, &request).await?;
     let url = state.gateway_url.as_ref().ok_or_else(|| {
         let detail = "no model gateway is configured: set GATEWAY_URL for the API";
         ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_gateway", detail)
