@@ -11,6 +11,10 @@ function tasks(count: number, isMore = false): string {
 
 export const texts = {
   title: "Overview",
+  demo: "This is the demo",
+  demoBody:
+    "It used up a budget and failed a task on purpose, with simulated money. Its agents are waiting for your approval.",
+  demoAction: "Start in the inbox",
   now: "Status",
   fine: "Running normally",
   idle: "Idle",

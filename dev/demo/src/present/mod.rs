@@ -20,7 +20,8 @@ use super::workflow;
 const COMMENT: &str = include_str!("pull_request_comment.yaml");
 const REPORT: &str = include_str!("morning_report.yaml");
 
-/// The service that has spent its budget, and what a task still needs of it.
+/// The service that has spent its budget, and what a task still needs of it. The console's overview
+/// recognizes the demo by this name.
 const SPENT: &str = "image-model";
 const NEEDED_USD: f64 = 0.30;
 

@@ -1,14 +1,15 @@
 import { apiQuery, useCan, useQuery } from "@/api";
 import { Page, PageLink } from "@/app";
+import { config } from "@/lib/config";
 import { useLive } from "@/live";
 import { texts } from "@/texts/overview";
-import { Async, EmptyState, Skeleton } from "@/ui";
+import { Async, Callout, EmptyState, Skeleton } from "@/ui";
 import { Answers } from "./Answers";
 import { AtWork } from "./AtWork";
 import { Budgets } from "./Budgets";
 import { LastDay } from "./LastDay";
 import { Queue } from "./Queue";
-import { isNew } from "./state";
+import { hasDemoProblems, isNew } from "./state";
 import type { Overview } from "./types";
 import { WaitingList } from "./WaitingList";
 
@@ -32,6 +33,11 @@ function Sight({ overview }: { overview: Overview }) {
   const forecast = useQuery(apiQuery("/api/analytics/forecast", { query: { limit: 50 } }));
   return (
     <div className="flex flex-col gap-4">
+      {config().is_clone && hasDemoProblems(overview) && (
+        <Callout tone="info" title={texts.demo} action={<PageLink to="/inbox">{texts.demoAction}</PageLink>}>
+          {texts.demoBody}
+        </Callout>
+      )}
       <Answers overview={overview} forecast={forecast.data?.items ?? []} />
       <div className="grid gap-4 lg:grid-cols-2">
         <Budgets limits={overview.limits} forecast={forecast.data?.items ?? []} />

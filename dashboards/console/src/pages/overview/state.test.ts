@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isNew, problemsOf, usedShare, verdictOf } from "./state";
+import { hasDemoProblems, isNew, problemsOf, usedShare, verdictOf } from "./state";
 import type { Limit, Overview } from "./types";
 
 const quiet: Overview = {
@@ -62,4 +62,11 @@ test("a budget of nothing is used up by anything", () => {
 test("a place where nothing ever ran is new", () => {
   expect(isNew(quiet)).toBe(false);
   expect(isNew({ ...quiet, agents: [] })).toBe(true);
+});
+
+test("only the demo's own suspended service is explained as the demo", () => {
+  const isDemo = (other: Partial<Limit>) => hasDemoProblems({ ...quiet, limits: [{ ...limit, ...other }] });
+  expect(isDemo({ service: "image-model", status: "SUSPENDED" })).toBe(true);
+  expect(isDemo({ service: "image-model" })).toBe(false);
+  expect(isDemo({ status: "SUSPENDED" })).toBe(false);
 });

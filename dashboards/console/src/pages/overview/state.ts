@@ -96,3 +96,8 @@ export function isNew({ queue, agents, waiting }: Overview): boolean {
     (count) => count === 0,
   );
 }
+
+/** Whether the budget that the demo uses up (dev/demo/src/present) is still among the problems. */
+export function hasDemoProblems({ limits }: Overview): boolean {
+  return limits.some((limit) => limit.service === "image-model" && limit.status === "SUSPENDED");
+}
