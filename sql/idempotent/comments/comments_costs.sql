@@ -42,8 +42,11 @@ comment on function devart.costs_by_kind is
     'Reports count, total, mean, median, p95, failure rate and waste for each kind of task first '
     'charged between two UTC days.';
 comment on function devart.task_costs is
-    'Reports what a task and its descendants have cost, how much was wasted or is only presumed, '
-    'and the cost of each attempt.';
+    'Reports what a task and its descendants have cost, how much was wasted, and the cost of each '
+    'attempt.';
+comment on function devart.task_presumed_cost is
+    'Returns the part of the cost of a task and its descendants that is presumed, because a hold '
+    'expired before its cost was reported.';
 comment on function devart.flag_costly_tasks is
     'Checks the last 30 days for tasks that cost far more than others of their kind, and flags '
     'them.';

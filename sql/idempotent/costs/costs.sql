@@ -196,28 +196,14 @@ $$;
 create or replace view devart.task_cost_summary with (security_invoker = true) as
 select c.* from devart.costs_by_kind() c;
 
--- Drops the older version, which has no presumed_usd.
-do $$
-begin
-    if exists (
-        select from pg_proc p
-        where p.pronamespace = 'devart'::regnamespace and p.proname = 'task_costs'
-          and 'presumed_usd' <> all (p.proargnames)
-    ) then
-        drop function devart.task_costs;
-    end if;
-end
-$$;
-
 -- The cost of one task so far: its own, that of its descendants, the total, and the part wasted on
 -- failed and rescued attempts. attempts lists the task's own attempts, each with attempt (null for
--- charges outside an attempt), spent_usd, outcome (null while it runs) and wasted_usd. presumed_usd
--- is the part of the total that expired holds were charged, and that is not corrected yet. Returns
--- no row if the task does not exist or the caller may not see its project.
+-- charges outside an attempt), spent_usd, outcome (null while it runs) and wasted_usd. Returns no
+-- row if the task does not exist or the caller may not see its project.
 create or replace function devart.task_costs(task_id uuid)
 returns table (
     kind text, own_usd numeric, children_usd numeric, total_usd numeric, wasted_usd numeric,
-    attempts jsonb, presumed_usd numeric
+    attempts jsonb
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -245,13 +231,25 @@ begin
     )
     select k.kind, s.own_usd, s.total_usd - s.own_usd, s.total_usd, s.wasted_usd, (
         select coalesce(jsonb_agg(to_jsonb(a) order by a.attempt), '[]')
-        from devart_private.attempt_costs(task_costs.task_id) a), (
-        select coalesce(sum((
-            select sum(c.amount_usd) from devart.charges c
-            where c.task_id = w.id and c.kind = 'settle' and c.reason = 'presumed'
-              and (select h.presumed from devart.holds h where h.id = c.hold_id))), 0)
-        from work w)
+        from devart_private.attempt_costs(task_costs.task_id) a)
     from devart_private.task_kinds k cross join summed s
     where k.task_id = task_costs.task_id;
 end
+$$;
+
+-- The part of a task's total cost that expired holds were charged, and that is not corrected yet.
+-- Returns null if the task does not exist or the caller may not see it.
+create or replace function devart.task_presumed_cost(task_id uuid)
+returns numeric language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive work (id) as (
+        select t.id from devart.tasks t where t.id = task_presumed_cost.task_id
+        union
+        select t.id from work w join devart.tasks t on t.parent_task_id = w.id
+    )
+    select sum((
+        select coalesce(sum(c.amount_usd), 0) from devart.charges c
+        where c.task_id = w.id and c.kind = 'settle' and c.reason = 'presumed'
+          and (select h.presumed from devart.holds h where h.id = c.hold_id)))
+    from work w
 $$;

@@ -173,7 +173,7 @@ grant execute on function
     devart.search_marketplace(text, text, devart.item_type, boolean, text, int),
     devart.agent_card(text, text, text),
     devart.usage_by(text[], date, date), devart.costs_by_kind(date, date), devart.task_costs(uuid),
-    devart.flag_costly_tasks(), devart.unflag_task(uuid, text),
+    devart.task_presumed_cost(uuid), devart.flag_costly_tasks(), devart.unflag_task(uuid, text),
     devart.acknowledge_failure(uuid),
     devart.add_knowledge(text, text, jsonb, text, devart.task_trust), devart.delete_knowledge(uuid),
     devart.overview(), devart.health(), devart.webhook_deliveries(uuid, int),

@@ -455,7 +455,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.set_workflow_activation(w.id, false) from devart.workflows w"),
     // costs
     ("authenticated", "select devart.usage_by('{day,unit}'), devart.costs_by_kind(),
-        devart.task_costs('{message}'), devart.flag_costly_tasks()"),
+        devart.task_costs('{message}'), devart.task_presumed_cost('{message}'),
+        devart.flag_costly_tasks()"),
     ("service_role", "update devart.tasks set is_flagged = true where title = 'open'"),
     ("authenticated", "select devart.unflag_task(t.id, 'why') from devart.tasks t where t.title = 'open'"),
     ("service_role", "delete from devart.service_registry where name = 'third'"),

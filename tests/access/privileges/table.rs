@@ -880,6 +880,10 @@ pub const MAY: &[(&str, &str)] = &[
         "read: select from devart.task_costs('{own}')",
         "-+++----++-",
     ),
+    (
+        "read: select where devart.task_presumed_cost('{own}') is not null",
+        "-+++----++-",
+    ),
     ("read: select from devart.service_windows", "-+++----++-"),
     ("read: select from devart.expected_hours", "-+++----++-"),
     ("read: select from devart.spending_forecast", "-+++----++-"),

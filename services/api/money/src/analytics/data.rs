@@ -42,7 +42,9 @@ const OUTLIERS: &str = "
                f.reason
         from devart.task_flags f
     ) listed where true";
-const TASK_COSTS: &str = "select $1 as task_id, c.* from devart.task_costs($1) c";
+const TASK_COSTS: &str = "
+    select $1 as task_id, c.*, devart.task_presumed_cost($1) as presumed_usd
+    from devart.task_costs($1) c";
 const TASK_FLAG: &str = "
     select cost_usd, tasks, method, deviations, usual_usd, spread_usd, most_usd, flagged_at,
            ended_at, ended_by, reason

@@ -98,7 +98,7 @@ const TABLES: [Table; 4] = [
 
 const OF_TASK: &str = "
     select coalesce(t.title::text, ''), c.kind, c.own_usd::text, c.children_usd::text,
-           c.wasted_usd::text, c.presumed_usd, c.attempts
+           c.wasted_usd::text, devart.task_presumed_cost($1), c.attempts
     from devart.task_costs($1) c left join devart.tasks t on t.id = $1";
 const FLAG: &str = "
     select format(
