@@ -12860,6 +12860,8 @@ export interface components {
             /** Format: uuid */
             id: string;
             kind: string;
+            /** @description Its hold expired and was charged in full, and the real cost is still unknown. */
+            presumed: boolean;
             /** Format: uuid */
             service_id: string;
             /** Format: uuid */
@@ -13704,6 +13706,11 @@ export interface components {
         GatewayTokenRequest: {
             /** Format: uuid */
             lease_token: string;
+            /**
+             * @description With `false`, the gateway refuses this key's requests that ask the provider to fetch a URL,
+             *     search the web or call an MCP server. The default is `true`.
+             */
+            provider_fetch?: boolean | null;
         };
         /** @description A rule that turns repository events into tasks or runs. */
         GithubRule: {
@@ -14116,6 +14123,8 @@ export interface components {
              *     releases it.
              */
             kind: string;
+            /** @description Its hold expired and was charged in full, and the real cost is still unknown. */
+            presumed: boolean;
             /** @description The reason for the correction. */
             reason?: string | null;
             /** @description The service's name. */
@@ -14336,6 +14345,8 @@ export interface components {
             owner: string | null;
             /** @description Some of the usage has no price. */
             partly_priced: boolean;
+            /** @description The call was lost, and its cost is its whole hold until an admin corrects the charge. */
+            presumed: boolean;
             /** @description The deployment's provider. */
             provider: string | null;
             /**
@@ -14384,6 +14395,11 @@ export interface components {
          *     they were not recorded, have been deleted, or your role may not read prompts.
          */
         ModelCallDetail: components["schemas"]["ModelCall"] & {
+            /**
+             * Format: uuid
+             * @description The charge of a lost call, for `POST /api/charges/{charge_id}/correct`. Otherwise null.
+             */
+            charge_id: string | null;
             /**
              * Format: int32
              * @description The number of leading messages in the request that were already part of an earlier call.
@@ -15966,6 +15982,8 @@ export interface components {
                  *     releases it.
                  */
                 kind: string;
+                /** @description Its hold expired and was charged in full, and the real cost is still unknown. */
+                presumed: boolean;
                 /** @description The reason for the correction. */
                 reason: string | null;
                 /** @description The service's name. */
@@ -16124,6 +16142,8 @@ export interface components {
                 owner: string | null;
                 /** @description Some of the usage has no price. */
                 partly_priced: boolean;
+                /** @description The call was lost, and its cost is its whole hold until an admin corrects the charge. */
+                presumed: boolean;
                 /** @description The deployment's provider. */
                 provider: string | null;
                 /**
@@ -18795,6 +18815,8 @@ export interface components {
             kind: string;
             /** @description The task's own cost. */
             own_usd: components["schemas"]["Usd"];
+            /** @description The part of the total that expired holds were charged, and that is not corrected yet. */
+            presumed_usd: components["schemas"]["Usd"];
             /** Format: uuid */
             task_id: string;
             total_usd: components["schemas"]["Usd"];
