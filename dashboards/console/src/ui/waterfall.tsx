@@ -4,7 +4,7 @@ import { cx } from "@/lib/cx";
 import { formatDuration, formatExactTime } from "@/lib/format";
 import { texts } from "@/texts/ui";
 import { Mark, markWord, type State } from "./mark";
-import { Money } from "./money";
+import { Cost, Money } from "./money";
 import { Parts } from "./parts";
 import { moment, useNow } from "./time";
 import { Tooltip } from "./tooltip";
@@ -21,6 +21,8 @@ export interface Span {
   depth?: number;
   /** What it has cost. */
   cost?: number | null;
+  /** The cost is a whole hold, because the real cost is unknown. */
+  presumed?: boolean;
   /** Set aside for it. */
   held?: number | null;
   /** Shown below its row until the detail is unfolded. */
@@ -116,7 +118,7 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
                 {formatDuration(length)}
               </span>
               <span className="tabular flex w-18 shrink-0 flex-col items-end pl-2 text-xs leading-tight whitespace-nowrap @2xl:w-20">
-                {(span.cost ?? 0) > 0 && <Money usd={span.cost} />}
+                {(span.cost ?? 0) > 0 && <Cost usd={span.cost} presumed={span.presumed ?? false} />}
                 {(span.held ?? 0) > 0 && (
                   <span className="text-muted">
                     <Money usd={span.held} /> {texts.held}

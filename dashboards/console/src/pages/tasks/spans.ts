@@ -107,6 +107,7 @@ function spanOfCall(call: ModelCall): Span {
     end: call.outcome === "running" ? null : Date.parse(call.created_at) + (call.duration_ms ?? 0),
     state: callMark(call),
     cost: call.cost_usd,
+    presumed: call.presumed,
   };
 }
 
