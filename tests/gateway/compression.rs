@@ -52,6 +52,8 @@ async fn compressed_request_is_served_metered_and_limited_like_a_plain_one() -> 
         assert!(answer.text.contains(message), "{}", answer.said());
         answer.expect(status);
     }
+    let stranger = world.client.with_token("dvk_unknown_key");
+    post(&stranger, "zstd", gzip(&plain)?).await?.expect(401);
     assert_eq!(world.provider.served().calls, 4);
     assert_eq!(world.spent().await?, world.served_usd());
     Ok(())

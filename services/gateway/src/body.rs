@@ -24,16 +24,27 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 /// Limits the cores that decompress, since a few kilobytes can expand to the largest body.
 static DECODERS: Semaphore = Semaphore::const_new(2);
 
-pub async fn read(headers: &HeaderMap, body: Body) -> Result<Vec<u8>, GatewayError> {
-    let bytes = tokio::time::timeout(TIMEOUT, receive(body))
+pub async fn read(body: Body) -> Result<Vec<u8>, GatewayError> {
+    tokio::time::timeout(TIMEOUT, receive(body))
         .await
-        .map_err(|_| GatewayError::invalid_request("Timed out reading the request body."))??;
+        .map_err(|_| GatewayError::invalid_request("Timed out reading the request body."))?
+}
+
+/// Reads a body that may be compressed. If it is, `authenticate` runs first, so that a client
+/// without a valid key cannot occupy more memory than it sends.
+pub async fn read_decoded<T>(
+    headers: &HeaderMap,
+    body: Body,
+    authenticate: impl Future<Output = Result<T, GatewayError>>,
+) -> Result<Vec<u8>, GatewayError> {
+    let bytes = read(body).await?;
     // Some clients put a charset in this header, and some proxies keep it after decompressing.
     let encoding = headers.get(CONTENT_ENCODING);
     let Some(encoding) = encoding.filter(|_| str::from_utf8(&bytes).is_err()) else {
         return Ok(bytes);
     };
     let encoding = encoding.to_str().unwrap_or_default().to_ascii_lowercase();
+    authenticate.await?;
     let permit = DECODERS.acquire().await;
     let decoded = tokio::task::spawn_blocking(move || {
         let _permit = permit;

@@ -81,7 +81,8 @@ async fn serve(
 ) -> Result<Response, GatewayError> {
     let (head, body) = request.into_parts();
     let caller = Credential::of_request(&head.uri, &head.headers)?;
-    let request = body::read(&head.headers, body)
+    let authenticate = model_list::all(&gateway, &caller, Some(""));
+    let request = body::read_decoded(&head.headers, body, authenticate)
         .await
         .map(|body| match &model_in_path {
             Some(model) => request::with_model(body, model),

@@ -103,7 +103,7 @@ async fn serve(
     request: Request,
 ) -> Response {
     let (head, body) = request.into_parts();
-    let body = match body::read(&head.headers, body).await {
+    let body = match body::read(body).await {
         Ok(body) => body,
         Err(error) => return refuse(&Value::Null, &error),
     };
