@@ -77,3 +77,33 @@ impl Prepared {
         Ok(Some(self.missing.get_or_try_init(ask).await?))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use uuid::uuid;
+
+    use super::*;
+    use crate::endpoint::Endpoint;
+
+    #[test]
+    fn stored_digests_do_not_change_between_releases() {
+        let message = format!(r#"{{"role":"user","content":"{}"}}"#, "a".repeat(6000));
+        let body = format!(r#"{{"model":"m","tools":[],"messages":[{message}]}}"#);
+        let request = Arc::new(ModelRequest::parse(Endpoint::Chat, body.into()).expect("valid"));
+        assert_eq!(
+            request.identity().digest,
+            uuid!("9a2adec5-0ed3-3190-0f1c-060c7d1bd4ea")
+        );
+        assert_eq!(
+            prefixes::of(&request),
+            [
+                uuid!("785ba635-bef8-8cff-033c-90045d7e0122"),
+                uuid!("1eaf8aa8-c881-ef31-ca17-1128b7021f46")
+            ]
+        );
+        assert_eq!(
+            Parts::of(&request).outline().0[2],
+            uuid!("c6ebbca7-5107-4abf-70bd-fcd574d225b1")
+        );
+    }
+}
