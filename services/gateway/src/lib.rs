@@ -80,7 +80,8 @@ use store::Store;
 const TIMES: Times = Times {
     handshake: Duration::from_secs(10),
     head: Duration::from_secs(10),
-    idle: Duration::from_secs(75),
+    // Clients in Rust and Go reuse a connection for 90 s, and a call fails if it closes under them.
+    idle: Duration::from_secs(100),
     write: Duration::from_secs(60),
 };
 
