@@ -275,6 +275,10 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
         &["propose_change", "task_checkout"],
     ),
     (
+        "edits the proposal of a turn, which only a webhook creates (github::issues)",
+        &["edit_proposal"],
+    ),
+    (
         "record the files of a claimed task, and change no status (applications::workspaces)",
         &[
             "open_workspace",
