@@ -198,7 +198,7 @@ async fn model_and_tool_calls_wait_behind_a_margin_that_fills_their_agents_share
 #[tokio::test]
 async fn margin_covers_the_context_window_of_the_model() -> Result<()> {
     let world = World::strict().await?;
-    let url = "https://example.org/mock-tokens-100000";
+    let url = "https://example.org/mock-tokens-1000";
     let document = json!({"type": "document", "source": {"type": "url", "url": url}});
     for (upstream, window_usd) in [
         ("claude-haiku-4-5", "0.2"),
