@@ -94,6 +94,10 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
             "verify.b in .github/devart.yml failed (exit status: 3)",
         ),
         (
+            json!({"verify": {"a": "false && true\ntrue"}}),
+            "A command with && or ! failed",
+        ),
+        (
             json!({"verify": {"a": "rm code"}}),
             "it changed tracked files",
         ),

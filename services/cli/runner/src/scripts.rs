@@ -1,6 +1,7 @@
 //! Runs the scripts of a repository's `.github/devart.yml` in its checkout.
 
 mod record;
+mod strict;
 
 use std::fmt;
 use std::io::Read;
@@ -248,11 +249,17 @@ impl<'a> Scripts<'a> {
         script: &str,
     ) -> Result<Ended> {
         shell.log.note(&format!("running {}", title(name))).await;
-        let mut command = Command::new(executable::find("bash")?);
+        let bash = executable::find("bash")?;
+        let code = if name.starts_with("verify.") {
+            block_in_place(|| strict::with_checks(&bash, script))?
+        } else {
+            script.to_owned()
+        };
+        let mut command = Command::new(bash);
         command
             .args(["-eo", "pipefail", "-c", WRAPPER, name])
             .arg(shell.directory.join("state").join(EXPORTS))
-            .arg(script)
+            .arg(code)
             .envs(&self.variables);
         let ended = shell.run_script(group, command).await?;
         self.record(name, script, &ended);

@@ -1,0 +1,140 @@
+//! Makes a `verify` script stop at a failed `a && b` or `! a`, both of which `bash -e` ignores.
+//! A later command would otherwise turn a failed test into a pass.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::Path;
+use std::process::Command;
+
+/// Repeats the last status in a command that `-e` does not ignore. In a condition or after
+/// `set +e`, it leaves that status as it is.
+const CHECK: &str = "; (exit $?) ";
+/// A syntax error in code, but not in a string, a comment or a here-document.
+const INVALID: &str = "; ; ";
+const EXPLANATION: &str = concat!(
+    r#"trap '[[ $- != *e* || $BASH_COMMAND != "( exit \$? )" ]] || echo "A command with && or ! "#,
+    r#"failed. If it may fail, write it with \"if\" or end it with \"|| true\"." >&2' ERR; "#,
+);
+
+/// Returns the script with a check after each such command, and with the same line numbers.
+/// Bash's own parser decides where a command ends.
+pub fn with_checks(bash: &Path, script: &str) -> io::Result<String> {
+    let mut ends = BTreeSet::new();
+    for (start, operator) in script.match_indices("&&").chain(script.match_indices("! ")) {
+        let start = start + operator.len();
+        let Some(command) = first_command(bash, script[start..].trim_end())? else {
+            continue;
+        };
+        let (before, after) = script.split_at(start + command.len());
+        if !has_jump(command)
+            && parses(bash, &[before, CHECK, after].concat())?
+            && !parses(bash, &[before, INVALID, after].concat())?
+        {
+            ends.insert(before.len());
+        }
+    }
+    let mut checked = script.to_owned();
+    for end in ends.iter().rev() {
+        checked.insert_str(*end, CHECK);
+    }
+    if !ends.is_empty() {
+        checked.insert_str(0, EXPLANATION);
+    }
+    Ok(checked)
+}
+
+/// Returns nothing for a last command, whose status is the script's anyway.
+fn first_command<'a>(bash: &Path, text: &'a str) -> io::Result<Option<&'a str>> {
+    for (end, separator) in text.match_indices([';', '\n', '#']) {
+        let command = &text[..end];
+        let is_in_word = separator == "#" && !command.ends_with([' ', '\t']);
+        if !is_in_word && !command.ends_with('\\') && parses(bash, &format!(": && {command}"))? {
+            return Ok(Some(command));
+        }
+    }
+    Ok(None)
+}
+
+/// The author of `curl URL && break` expects a failure.
+fn has_jump(command: &str) -> bool {
+    command
+        .split(['&', ';', '{', '\n'])
+        .filter_map(|it| it.split_whitespace().next())
+        .any(|it| matches!(it, "break" | "continue" | "exit" | "return"))
+}
+
+/// With `-n`, bash runs nothing.
+fn parses(bash: &Path, script: &str) -> io::Result<bool> {
+    let arguments = ["--norc", "-O", "extglob", "-nc", "--", script];
+    let output = Command::new(bash).env_clear().args(arguments).output()?;
+    Ok(output.status.success())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Output;
+
+    use super::super::WRAPPER;
+    use super::*;
+
+    fn run(script: &str) -> io::Result<Output> {
+        let arguments = ["-eo", "pipefail", "-c", WRAPPER, "verify", "/dev/null"];
+        Command::new("bash").args(arguments).arg(script).output()
+    }
+
+    fn run_checked(script: &str) -> io::Result<Output> {
+        run(&with_checks(Path::new("/bin/bash"), script)?)
+    }
+
+    #[test]
+    fn ignored_failure_stops_the_script() -> io::Result<()> {
+        for script in [
+            "false && true\necho later",
+            "false && true; echo later",
+            "false && true # Don't stop; go on\necho later",
+            "false &&\n  true\necho later",
+            "false \\\n  && echo 'a;\nb' $# \\;\necho later",
+            "false && { true; true; }\necho later",
+            "false && for it in a; do true; done\necho later",
+            "false && cat <<END\ntext\nEND\necho later",
+            "! echo TODO | grep -q TODO\necho later",
+            "for it in false true; do $it && echo later; done",
+            "if true; then\n  false && true\n  echo later\nfi",
+            "case a in a) false && true;; esac; echo later",
+        ] {
+            assert!(run(script)?.status.success(), "{script}");
+            let output = run_checked(script)?;
+            assert_eq!(output.status.code(), Some(1), "{script}");
+            assert_eq!(output.stdout, b"", "{script}");
+            assert!(output.stderr.starts_with(b"A command with &&"), "{script}");
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn other_scripts_behave_as_before() -> io::Result<()> {
+        for script in [
+            "true && echo a\necho $_ $LINENO",
+            "false && true || true\necho later",
+            "if false && true; then echo a; else echo b; fi; echo later",
+            "while ! true\ndo echo a; done; echo later",
+            "set +e\n(exit 3) && true\necho $?",
+            "set +e; true && true\nfalse | true\necho ${PIPESTATUS[@]}",
+            "echo 'a && b; c\nd' \"e && f # g\"\necho later",
+            "cat <<END\na && b; c\nEND\necho later",
+            "true && cat <<END\ntext\nEND\necho later",
+            "for it in false true; do $it && break; done; echo $it",
+            "false && exit 1\necho later",
+            "false && { echo found; exit 1; }\necho later",
+            "for ((i = 0; i < 2 && 1; i++)); do echo $i; done",
+            "true && list=(a\nb); echo ${list[@]}",
+            "true && [[ a &&\n b ]]; echo $((1 &&\n 2))",
+            "true && true &\nwait; echo later",
+            "true && true\nfalse\necho later",
+            "true && echo a\nfi",
+        ] {
+            assert_eq!(run_checked(script)?, run(script)?, "{script}");
+        }
+        Ok(())
+    }
+}
