@@ -68,6 +68,29 @@ def test_parallel_subgraphs_of_one_node_fail_before_any_refund(runs: Runs) -> No
     assert (runs.asked, runs.paid) == ([], [])
 
 
+@pytest.mark.parametrize("how", ["plain", "wrap", "send"])
+def test_parallel_subgraphs_with_one_interrupt_never_swap_results(runs: Runs, how: str) -> None:
+    def ask(order: str) -> bool:
+        return subgraph(lambda: order == "fast" and interrupt(order))()[0]
+
+    result = refunds(runs, ask, wrap=how == "wrap", send=how == "send")
+    if how == "plain":
+        assert "parallel tools of node tools run subgraphs" in result
+        assert (runs.asked, runs.paid) == ([], [])
+    else:
+        assert (result, runs.asked, runs.paid) == ("Done", ["fast"], ["fast"])
+
+
+def test_tools_that_a_node_calls_in_turn_can_run_subgraphs(runs: Runs) -> None:
+    @tool
+    def review(order: str) -> bool:
+        """Review an order."""
+        return subgraph(lambda: order == "fast" and interrupt(order))()[0]
+
+    graph = chain(lambda: {it: review.invoke(it) for it in ANSWERS})
+    assert runs.finish(graph, answers=ANSWERS) == [ANSWERS]
+
+
 def test_subgraphs_with_their_own_send_get_their_own_answers(runs: Runs) -> None:
     assert refunds(runs, lambda it: subgraph(lambda: interrupt(it))()[0], send=True) == "Done"
     assert (sorted(runs.asked), runs.paid) == (["fast", "slow"], ["fast"])

@@ -60,7 +60,7 @@ def invoke(
         with run.nodes.one_pass(), run.tools.one_pass():
             output = run.graph.invoke(state, config, **options)
         if config.get("max_concurrency") != 1:  # An async ToolNode ignores this limit.
-            run.tools.check()
+            run.tools.check(will_resume=run.nodes.can_resume())
         state, config = run.resume(output), run.config
         if state is None:
             return output
@@ -82,7 +82,7 @@ async def ainvoke(
         with run.nodes.one_pass(), run.tools.one_pass():
             output = await run.graph.ainvoke(state, config, **options)
         await run.tools.finish()
-        run.tools.check()
+        run.tools.check(will_resume=run.nodes.can_resume())
         state, config = await run.client._in_thread(partial(run.resume, output)), run.config
         if state is None:
             return output

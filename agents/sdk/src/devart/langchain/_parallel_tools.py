@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import threading
 import time
 from collections.abc import Iterator
 from contextvars import ContextVar
@@ -36,9 +37,11 @@ class _ToolRun:
     namespace: str
     call_id: str | None
     parent: UUID | None
+    thread: threading.Thread
     coroutine: asyncio.Task[Any] | None = None
     has_ended: bool = False
     is_interrupted: bool = False
+    has_subgraph: bool = False
 
     def is_running(self) -> bool:
         # LangChain does not report a cancellation.
@@ -53,6 +56,8 @@ class ParallelTools(BaseCallbackHandler):
     def __init__(self, task: Task[Any]) -> None:
         self._task = task
         self._runs: dict[UUID, _ToolRun] = {}
+        # By the id of a runnable, the tool that runs it.
+        self._owners: dict[UUID | None, _ToolRun] = {}
         # By node, the calls that have asked. By call, those that asked before it first started.
         self._askers: dict[str, set[str]] = {}
         self._earlier: dict[tuple[str, str], set[str]] = {}
@@ -63,7 +68,7 @@ class ParallelTools(BaseCallbackHandler):
         for run in self._interrupted():
             if run.call_id:
                 self._askers.setdefault(run.namespace, set()).add(run.call_id)
-        self._runs = {}
+        self._runs, self._owners = {}, {}
         token = _handler.set(self)
         try:
             yield
@@ -78,8 +83,8 @@ class ParallelTools(BaseCallbackHandler):
         ):
             await asyncio.sleep(_PAUSE_SECONDS)
 
-    def check(self) -> None:
-        """Raise if two tools of one node wait for answers."""
+    def check(self, *, will_resume: bool) -> None:
+        """Raise if two tools of one node could swap their answers or their subgraphs' results."""
         first: dict[object, _ToolRun] = {}
         for run in self._interrupted():
             if first.setdefault(run.parent, run) is not run:
@@ -88,15 +93,36 @@ class ParallelTools(BaseCallbackHandler):
                     "one the other's answer: use sdk.ask() in them, or start each call with its "
                     "own Send, as create_agent does"
                 )
+        if will_resume:
+            self._check_subgraphs()
+
+    def _check_subgraphs(self) -> None:
+        for run in self._interrupted():
+            owners = [it for it in self._all() if it.parent == run.parent and it.has_subgraph]
+            if len({(it.thread, it.coroutine) for it in owners}) > 1:
+                raise StepRefused(
+                    f"parallel tools of node {run.node} run subgraphs, and after interrupt() "
+                    "LangGraph could give one the other's result: start each call with its own "
+                    "Send, as create_agent does"
+                )
+
+    def on_chain_start(self, *_: Any, run_id: UUID, **details: Any) -> None:
+        """Note that a tool runs a node of a subgraph."""
+        if run := self._owners.get(details.get("parent_run_id")):
+            self._owners[run_id] = run
+            namespace = (details.get("metadata") or {}).get("langgraph_checkpoint_ns", "")
+            if namespace.startswith(f"{run.namespace}|"):
+                run.has_subgraph = True
 
     def on_tool_start(self, *_: Any, run_id: UUID, **details: Any) -> None:
         """Note a tool's run."""
         metadata = details.get("metadata") or {}
-        run = self._runs[run_id] = _ToolRun(
+        run = self._runs[run_id] = self._owners[run_id] = _ToolRun(
             metadata.get("langgraph_node", ""),
             metadata.get("langgraph_checkpoint_ns", ""),
             details.get("tool_call_id"),
             details.get("parent_run_id"),
+            threading.current_thread(),
         )
         with contextlib.suppress(RuntimeError):
             run.coroutine = asyncio.current_task()
