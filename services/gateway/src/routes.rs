@@ -166,6 +166,7 @@ async fn no_such_route(method: Method, uri: Uri, headers: HeaderMap) -> Response
 
 /// The response for a client that exceeds the connection limit.
 pub fn too_many_connections() -> Response {
-    let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "Too many connections.");
+    let status = StatusCode::SERVICE_UNAVAILABLE;
+    let message = "Too many connections. Retry, add a gateway, or raise GATEWAY_MAX_CONNECTIONS.";
     GatewayError::transient(status, "too_many_connections", message).respond(Endpoint::Chat)
 }
