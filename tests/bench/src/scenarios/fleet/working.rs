@@ -43,7 +43,10 @@ async fn measure(
     report: &mut Report,
 ) -> Result<()> {
     let keys = register(cluster, agents, 10)?;
+    // The claims can take longer than a lease lasts.
+    cluster.sql("select devart.set_setting('lease_seconds', '3600')")?;
     let leases = cluster.sql(include_str!("../../../sql/fleet.sql"))?;
+    cluster.sql("select devart.set_setting('lease_seconds', '60')")?;
     ensure!(
         leases.lines().count() == keys.len(),
         "not all tasks started"

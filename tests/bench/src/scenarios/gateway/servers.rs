@@ -50,6 +50,7 @@ impl Server {
         command
             .env("GATEWAY_BIND", format!("127.0.0.1:{port}"))
             .env("GATEWAY_DATABASE_URL", cluster.gateway_url())
+            .env("GATEWAY_MAX_CONNECTIONS", "16384")
             .envs(mcp_config.map(|path| ("GATEWAY_MCP_CONFIG", path)))
             .env("GATEWAY_PROVIDER_GOOGLE_URL", provider_url)
             .env("GATEWAY_PROVIDER_GOOGLE_KIND", "gemini")
