@@ -63086,7 +63086,7 @@ begin
         return jsonb_build_object(
             'admitted', false, 'code', 'disabled',
             'reason', 'the service that pays for sandboxes is not shared with this project '
-                '(see devart budget share)');
+                '(use "Share service" in the console)');
     end if;
     v_answer := devart_private.reserve_for_agent(
         p_sandbox.service_id,
