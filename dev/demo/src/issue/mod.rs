@@ -138,7 +138,8 @@ async fn verification(database: &mut PgConnection, task_id: Uuid) -> Result<Stri
 /// The script ignores its prompt, so it is safe on a machine without user namespaces too.
 async fn start_runner(layout: &Layout, api: &Api, steps: &Steps) -> Result<ExampleAgent> {
     let agent = registered::register(api, "demo-coder", CAPABILITY, steps).await?;
-    let mut command = Command::new(std::env::current_exe()?.with_file_name("devart"));
+    // The sandbox's user can run the installed copy, whatever the umask of the build was.
+    let mut command = Command::new(layout.bin_dir().join("devart"));
     let flags = match has_namespaces() {
         true => ["--sandbox", "--cache-size=0"],
         false => ["--allow-untrusted", "--env=SKIP_BUG=1"],

@@ -4,6 +4,7 @@ mod programs;
 mod toolchains;
 
 use std::ffi::OsString;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
 
@@ -121,6 +122,14 @@ impl Sandbox {
 }
 
 fn requirements() -> String {
+    // Root's sandbox runs this program as nobody.
+    if nix::unistd::geteuid().is_root()
+        && let Ok(program) = std::env::current_exe()
+        && program.metadata().is_ok_and(|it| it.mode() & 0o001 == 0)
+    {
+        let program = program.display();
+        return format!("--sandbox: the user nobody may not run {program}; run `chmod a+rx` on it");
+    }
     let cause = match std::fs::read_to_string(APPARMOR_SETTING) {
         Ok(setting) if setting.trim() == "1" => "which AppArmor restricts on this machine",
         _ => "which containers forbid by default",
