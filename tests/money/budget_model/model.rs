@@ -323,6 +323,7 @@ impl Model {
         };
         self.spend_of(number, amount - before);
         self.holds[number].settle_row = Some(amount);
+        self.correct_call(number);
         if matches!(hold.fate, Fate::Presumed | Fate::Corrected(_)) {
             self.holds[number].fate = Fate::Corrected(amount);
         }

@@ -38,6 +38,13 @@ impl Model {
         cost
     }
 
+    /// A finished call's cost follows a correction of its charge.
+    pub fn correct_call(&mut self, hold: usize) {
+        for call in self.model_calls.iter_mut().filter(|it| it.hold == hold) {
+            call.cost = call.cost.and(Some(self.holds[hold].spent));
+        }
+    }
+
     /// Whether the hold is that of a model call.
     pub fn is_for_call(&self, hold: usize) -> bool {
         self.model_calls.iter().any(|call| call.hold == hold)
