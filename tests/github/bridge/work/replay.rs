@@ -73,16 +73,19 @@ fn apply(old: &str, patch: &str) -> Result<String> {
     Ok(new.concat() + &old[position..].concat())
 }
 
+/// Runs git in this repository.
+fn own(arguments: &str) -> Result<String> {
+    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+    run_as::run(
+        Command::new("git")
+            .current_dir(root)
+            .args(arguments.split(' ')),
+    )
+}
+
 /// Replays the last commits of one folder of this repository, or as many as a shallow clone has.
-async fn replay(count: usize, folder: &str) -> Result<()> {
-    let own = |arguments: &str| {
-        let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
-        run_as::run(
-            Command::new("git")
-                .current_dir(root)
-                .args(arguments.split(' ')),
-        )
-    };
+/// The newest `skipped` commits are left out.
+async fn replay(count: usize, skipped: usize, folder: &str) -> Result<()> {
     let work = Work::create().await?;
     let clone = work
         .github
@@ -91,7 +94,7 @@ async fn replay(count: usize, folder: &str) -> Result<()> {
     std::fs::write(format!("{clone}/objects/info/alternates"), objects)?;
     let mut published = 0;
     for commit in own(&format!(
-        "rev-list --first-parent --reverse -{count} HEAD -- ./{folder}"
+        "rev-list --first-parent --reverse -{count} --skip={skipped} HEAD -- ./{folder}"
     ))?
     .lines()
     {
@@ -128,12 +131,19 @@ async fn replay(count: usize, folder: &str) -> Result<()> {
 
 #[tokio::test]
 async fn commits_of_this_repository_are_published_exactly() -> Result<()> {
-    replay(4, "services/github").await
+    replay(4, 0, "services/github").await
 }
 
 #[tokio::test]
 async fn full_size_history_is_published_exactly() -> Result<()> {
-    replay(215, "").await
+    // The whole history can outlast a test's database. A part's first commit is its starting point.
+    let commits: usize = own("rev-list --first-parent --count HEAD")?
+        .trim()
+        .parse()?;
+    for skipped in (0..commits.clamp(2, 216) - 1).step_by(43) {
+        replay(44, skipped, "").await?;
+    }
+    Ok(())
 }
 
 #[tokio::test]
