@@ -45,6 +45,9 @@ with named (kind, thing) as (
         'lease_token', devart_private.unseal_lease_token(t.lease_token))
     from devart_private.files f join devart.tasks t on t.id = f.task_id where f.kind = 'workspace'
     union all
+    select 'proposal', jsonb_build_object('id', p.id, 'digest', p.digest)
+    from devart_private.proposals p
+    union all
     select 'question', jsonb_build_object('id', w.task_id, 'question_id', w.question_id)
     from devart.task_waits w where w.question_id is not null
     union all

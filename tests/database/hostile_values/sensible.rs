@@ -58,7 +58,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/tasks/{id}/steps", "/confirm", "asked step"),
     ("/api/tasks/{id}/steps", "", "step"),
     ("/api/tasks/{id}/issue", "", "workspace"),
-    ("/api/proposals", "", "workspace"),
+    ("/api/proposals", "", "proposal"),
     ("/api/tasks/{id}/workspace", "", "workspace"),
     ("/api/tasks/{id}/files/", "", "file"),
     ("/api/tasks/", "/answer", "question"),
