@@ -227,8 +227,9 @@ def upgrade_from_0_6(clone: Path) -> None:
     # The rows were dumped on PostgreSQL 15. From 17 on, a partition inherits the identity column.
     partition = r"(?m)^(INSERT INTO devart_private\.task_events_.*?) VALUES"
     sql(re.sub(partition, r"\1 OVERRIDING SYSTEM VALUE VALUES", script))
-    # The request must not expire as the dump grows older.
+    # The request and its task's wait must not expire as the dump grows older.
     sql("""set session_replication_role = replica;
+        update devart.task_waits set expires_at = now() + '25 hours' where kind = 'approval';
         update devart.approvals set expires_at = now() + '1 day' where status = 'PENDING'""")
     version = "select extversion from pg_extension where extname = 'pg_devart'"
     assert sql(version) == "0.6.0"
