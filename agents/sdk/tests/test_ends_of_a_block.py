@@ -18,6 +18,7 @@ from ledger import Ledger
 from stand_in import json_answer
 
 from devart import AsyncAgentSDK, Client, Conflict, InvalidArgument, Spend, Unavailable
+from devart._money.late_settlements import LateSettlements
 
 Eventually = Callable[[Callable[[], bool]], None]
 
@@ -480,3 +481,22 @@ def test_a_cost_that_is_never_delivered_is_told_to_people(
     assert len(told) == 1
     assert f"could not settle hold {spend.hold_id}" in told[0]
     assert "{'token': 7}" in told[0]
+
+
+def test_cost_is_reported_once_when_a_retry_fails_after_close(caplog):
+    retrying, closed = LifoQueue(), threading.Event()
+
+    def settle(_hold_id, _cost, quickly):
+        if quickly:
+            raise Unavailable("the API is down")
+        retrying.put(threading.current_thread())
+        closed.wait(30)
+        raise RuntimeError("this client is closed")
+
+    settlements = LateSettlements(settle)
+    settlements.add("hold", (None, {"token": 7}))
+    thread = retrying.get(timeout=30)
+    settlements.close()
+    closed.set()
+    thread.join(30)
+    assert caplog.text.count("settle it manually") == 1

@@ -54,7 +54,7 @@ class LateSettlements:
             return
         for hold_id, cost in self._those_that_wait():
             if (error := self._deliver(hold_id, cost, quickly=True)) is not None:
-                _tell_people(hold_id, cost, error)
+                self._give_up(hold_id, cost, error)
 
     def _deliver_all(self) -> None:
         attempt = 0
@@ -80,12 +80,19 @@ class LateSettlements:
         except (Unavailable, ServerError) as error:
             return error
         except Exception as error:  # settled otherwise, forbidden, closed: for people
-            _tell_people(hold_id, cost, error)
+            self._give_up(hold_id, cost, error)
         else:
             _log.warning("hold %s was settled late: amount %s, usage %s", hold_id, *cost)
-        with self._lock:
-            self._waiting.pop(hold_id, None)
+            with self._lock:
+                self._waiting.pop(hold_id, None)
         return None
+
+    def _give_up(self, hold_id: str, cost: Cost, error: Exception) -> None:
+        """Report a cost once, even if both ``close`` and the background thread fail on it."""
+        with self._lock:
+            was_waiting = self._waiting.pop(hold_id, None) is not None
+        if was_waiting:
+            _tell_people(hold_id, cost, error)
 
 
 def _tell_people(hold_id: str, cost: Cost, error: Exception) -> None:
