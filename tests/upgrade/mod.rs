@@ -6,6 +6,7 @@
 //! there, and a way around every rule that its successor got.
 
 mod bodies;
+mod dumps;
 mod from_0_5;
 mod from_0_6;
 mod from_0_7;

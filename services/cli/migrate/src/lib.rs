@@ -24,6 +24,7 @@ mod files;
 mod idempotent;
 mod locks;
 mod order;
+mod releases;
 mod roles;
 
 use exclusive::MigrationLock;
@@ -31,6 +32,7 @@ use exclusive::MigrationLock;
 use files::{PREPARATION, frozen, require_frozen};
 pub use files::{SqlFile, script};
 use order::Order;
+pub use releases::release_of;
 
 /// The result of a migration.
 #[derive(Debug, Clone, PartialEq, Eq)]

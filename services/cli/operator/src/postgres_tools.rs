@@ -47,16 +47,22 @@ impl Tool {
             .collect();
         let mut command = Command::new(self.path());
         command.arg(format!("--dbname={address}?{}", parameters.join("&")));
-        command
-            .arg("--no-password")
-            .args(arguments)
-            .stdin(Stdio::null());
+        command.arg("--no-password").args(arguments);
         let password = libpq_url::login(url)?.password;
         if !password.is_empty() {
             command.env("PGPASSWORD", password);
         }
+        self.output(&mut command)
+    }
+
+    /// Runs it without a database and returns its output.
+    pub fn run_offline(&self, arguments: &[&OsStr]) -> Result<String> {
+        self.output(Command::new(self.path()).args(arguments))
+    }
+
+    fn output(&self, command: &mut Command) -> Result<String> {
         let Self { name, major } = self;
-        let output = command.output().with_context(|| {
+        let output = command.stdin(Stdio::null()).output().with_context(|| {
             format!("{name} could not be started; install postgresql-client-{major}")
         })?;
         let said = String::from_utf8_lossy(&output.stderr);

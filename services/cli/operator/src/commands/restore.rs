@@ -77,7 +77,8 @@ pub async fn run(it: Restore) -> Result<()> {
     let restored = async {
         let url = with_database(&target.url, &staged)?;
         if is_dump {
-            let roles = standard_roles(&url).await?;
+            let extension = extension_of(&it.folder, &mut server).await?;
+            let roles = extension + &standard_roles(&url).await?;
             execute(&mut server, format!("drop database {staged} with (force)")).await?;
             execute(&mut server, create).await?;
             fill(&url, roles, &it.folder).await?;
@@ -141,6 +142,24 @@ async fn recover(url: &str, old: Option<PgConnection>) -> Result<(recovery::Stat
     Ok((status, lines))
 }
 
+/// Returns the statement that creates the extension at the version of a dump. The dump does not
+/// name the version, but its grants and views refer to that version's functions.
+async fn extension_of(dump: &Path, server: &mut PgConnection) -> Result<String> {
+    let migrations = Tool::for_server("pg_restore", server)
+        .await?
+        .run_offline(&[
+            "--data-only".as_ref(),
+            "--schema=devart_private".as_ref(),
+            "--table=migrations".as_ref(),
+            "--file=-".as_ref(),
+            std::path::absolute(dump)?.as_ref(),
+        ])?;
+    Ok(match devart_migrate::release_of(&migrations)? {
+        Some(version) => format!("create extension pg_devart version '{version}';"),
+        None => "create extension pg_devart;".to_owned(),
+    })
+}
+
 /// A dump has no roles. Installs devart in an empty database, and returns the script for its roles.
 async fn standard_roles(url: &str) -> Result<String> {
     devart_migrate::migrate(url).await?;
@@ -167,7 +186,7 @@ async fn fill(url: &str, roles: String, dump: &Path) -> Result<()> {
 
 /// Restores everything but the schema `devart`, which came with the extension.
 fn restore_dump(pg_restore: &Tool, url: &str, dump: &Path) -> Result<()> {
-    let contents = pg_restore.run(url, &["--list".as_ref(), dump.as_ref()])?;
+    let contents = pg_restore.run_offline(&["--list".as_ref(), dump.as_ref()])?;
     // Otherwise the dump of any other database would become an empty installation.
     ensure!(
         contents.contains(" TABLE DATA devart_private migrations "),

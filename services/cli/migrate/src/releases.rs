@@ -1,0 +1,48 @@
+//! Finds the release that a database belongs to from the migrations that it has.
+
+use anyhow::Result;
+
+use crate::files;
+
+/// Each release in `sql/frozen.txt` and its last incremental file, oldest first.
+const RELEASES: &[(&str, &str)] = &[
+    ("0.1.0", "0025_grafana.sql"),
+    ("0.2.0", "0063_numbers_and_arrays.sql"),
+    ("0.3.0", "0489_void_raises.sql"),
+    ("0.4.0", "0560_fewer_task_indexes.sql"),
+    ("0.5.0", "0710_planned_calls.sql"),
+    ("0.6.0", "0785_cheaper_heartbeats.sql"),
+    ("0.7.0", "0835_tool_connections.sql"),
+    ("0.8.0", "0880_named_answers.sql"),
+    ("0.9.0", "0975_github_grants.sql"),
+];
+
+/// Returns the release that added the newest migration named in `dumped`, the rows of
+/// `devart_private.migrations` as text. Returns `None` if that migration is not frozen yet.
+pub fn release_of(dumped: &str) -> Result<Option<&'static str>> {
+    let files = files::incremental()?;
+    let newest = files.iter().rfind(|file| dumped.contains(file.name));
+    let release = newest.and_then(|file| RELEASES.iter().find(|(_, last)| file.name <= *last));
+    Ok(release.map(|(version, _)| *version))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn newest_frozen_release_is_listed() -> Result<()> {
+        let frozen = files::frozen()?;
+        assert_eq!(RELEASES.last().map(|it| &it.1), frozen.keys().next_back());
+        Ok(())
+    }
+
+    #[test]
+    fn newest_migration_decides_the_release() -> Result<()> {
+        let dumped = "0785_cheaper_heartbeats.sql\tab\n0025_grafana.sql\tcd\n";
+        assert_eq!(release_of(dumped)?, Some("0.6.0"));
+        let interrupted = format!("{dumped}0790_replay_questions.sql\tef\n");
+        assert_eq!(release_of(&interrupted)?, Some("0.7.0"));
+        Ok(())
+    }
+}
