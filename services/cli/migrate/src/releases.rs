@@ -4,9 +4,9 @@ use anyhow::Result;
 
 use crate::files;
 
-/// Each release in `sql/frozen.txt` and its last incremental file, oldest first.
+/// Each frozen version of the extension and the last incremental file written for it, oldest first.
 const RELEASES: &[(&str, &str)] = &[
-    ("0.1.0", "0025_grafana.sql"),
+    ("0.1.0", "0027_money_limit.sql"),
     ("0.2.0", "0063_numbers_and_arrays.sql"),
     ("0.3.0", "0489_void_raises.sql"),
     ("0.4.0", "0560_fewer_task_indexes.sql"),
