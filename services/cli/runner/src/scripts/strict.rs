@@ -26,7 +26,8 @@ pub fn with_checks(bash: &Path, script: &str) -> io::Result<String> {
             continue;
         };
         let (before, after) = script.split_at(start + command.len());
-        if !has_jump(command)
+        if !ends_with_jump(bash, command)?
+            && !reads_pipe_status(after)
             && parses(bash, &[before, CHECK, after].concat())?
             && !parses(bash, &[before, INVALID, after].concat())?
         {
@@ -56,11 +57,22 @@ fn first_command<'a>(bash: &Path, text: &'a str) -> io::Result<Option<&'a str>> 
 }
 
 /// The author of `curl URL && break` expects a failure.
-fn has_jump(command: &str) -> bool {
-    command
-        .split(['&', ';', '{', '\n'])
-        .filter_map(|it| it.split_whitespace().next())
-        .any(|it| matches!(it, "break" | "continue" | "exit" | "return"))
+fn ends_with_jump(bash: &Path, command: &str) -> io::Result<bool> {
+    let parts = command.rsplit([';', '\n']).flat_map(|it| it.rsplit("&&"));
+    let mut parts = parts.map(str::trim).filter(|it| !it.is_empty()).peekable();
+    parts.next_if(|it| matches!(*it, "}" | "} >&2"));
+    let last = parts.next().unwrap_or_default().trim_start_matches('{');
+    let word = last.split_whitespace().next().unwrap_or_default();
+    // The end of a quoted program, such as awk's, does not parse by itself.
+    Ok(matches!(word, "break" | "continue" | "exit" | "return") && parses(bash, last)?)
+}
+
+/// A check would overwrite `PIPESTATUS` before the next command reads it.
+fn reads_pipe_status(after: &str) -> bool {
+    let lines = after.lines().filter(|it| !it.trim().starts_with('#'));
+    let mut commands = lines.flat_map(|it| it.split(';'));
+    let next = commands.find(|it| !it.trim().is_empty());
+    next.is_some_and(|it| it.contains("PIPESTATUS"))
 }
 
 /// With `-n`, bash runs nothing.
@@ -97,6 +109,11 @@ mod tests {
             "false && { true; true; }\necho later",
             "false && for it in a; do true; done\necho later",
             "false && cat <<END\ntext\nEND\necho later",
+            "false && awk '{ if ($1 < 80) { exit 1 } }' file\necho later",
+            "false && awk '{ print; exit 1; }' file\necho later",
+            "false && sh -c 'true; exit 1'\necho later",
+            "false && { true || { echo bad; exit 1; }; }\necho later",
+            "false && for it in a; do\n  continue\ndone\necho later",
             "! echo TODO | grep -q TODO\necho later",
             "for it in false true; do $it && echo later; done",
             "if true; then\n  false && true\n  echo later\nfi",
@@ -126,6 +143,10 @@ mod tests {
             "for it in false true; do $it && break; done; echo $it",
             "false && exit 1\necho later",
             "false && { echo found; exit 1; }\necho later",
+            "false && echo found >&2 && exit ${code}\necho later",
+            "false && {\n  exit 1\n} >&2\necho later",
+            "false && { exit 1; }\necho later",
+            "set +e +o pipefail\ntrue && false | cat # a; b\nexit ${PIPESTATUS[0]}",
             "for ((i = 0; i < 2 && 1; i++)); do echo $i; done",
             "true && list=(a\nb); echo ${list[@]}",
             "true && [[ a &&\n b ]]; echo $((1 &&\n 2))",
