@@ -15,6 +15,10 @@ const ORDER: &str = include_str!("../../../../sql/idempotent/order.txt");
 /// records applied files.
 pub(super) const PREPARATION: &str = include_str!("../../../../sql/prepare.sql");
 
+/// The script that makes `devart_owner` the owner of everything. A dump has no owners for the
+/// extension's functions, and the incremental files that follow a restore must be able to call them.
+pub const OWNERSHIP: &str = include_str!("../../../../sql/idempotent/privileges/ownership.sql");
+
 /// One file of `sql/`.
 #[derive(Debug, Clone, Copy)]
 pub struct SqlFile {

@@ -30,7 +30,7 @@ mod roles;
 use exclusive::MigrationLock;
 
 use files::{PREPARATION, frozen, require_frozen};
-pub use files::{SqlFile, script};
+pub use files::{OWNERSHIP, SqlFile, script};
 use order::Order;
 pub use releases::release_of;
 

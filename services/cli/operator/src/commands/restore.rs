@@ -176,6 +176,9 @@ async fn fill(url: &str, roles: String, dump: &Path) -> Result<()> {
         .context("creating the roles and the extension pg_devart")?;
     let pg_restore = Tool::for_server("pg_restore", &mut db).await?;
     restore_dump(&pg_restore, url, &std::path::absolute(dump)?)?;
+    execute(&mut db, devart_migrate::OWNERSHIP.to_owned())
+        .await
+        .context("restoring the owner of the extension's functions")?;
     devart_migrate::migrate(url).await?;
     // A dump has no statistics, and plans made without them read whole tables.
     execute(&mut db, "analyze".to_owned())
