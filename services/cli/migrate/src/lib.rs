@@ -29,8 +29,8 @@ mod roles;
 
 use exclusive::MigrationLock;
 
-use files::{PREPARATION, frozen, require_frozen};
 pub use files::{OWNERSHIP, SqlFile, script};
+use files::{PREPARATION, frozen, require_frozen};
 use order::Order;
 pub use releases::release_of;
 
