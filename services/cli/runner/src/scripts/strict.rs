@@ -27,7 +27,7 @@ pub fn with_checks(bash: &Path, script: &str) -> io::Result<String> {
         };
         let (before, after) = script.split_at(start + command.len());
         if !ends_with_jump(bash, command)?
-            && !reads_pipe_status(after)
+            && !handles_pipe_status(before, after)
             && parses(bash, &[before, CHECK, after].concat())?
             && !parses(bash, &[before, INVALID, after].concat())?
         {
@@ -67,12 +67,12 @@ fn ends_with_jump(bash: &Path, command: &str) -> io::Result<bool> {
     Ok(matches!(word, "break" | "continue" | "exit" | "return") && parses(bash, last)?)
 }
 
-/// A check would overwrite `PIPESTATUS` before the next command reads it.
-fn reads_pipe_status(after: &str) -> bool {
+/// A script that turns off `-e` or `pipefail` may rely on `PIPESTATUS`, which a check overwrites.
+fn handles_pipe_status(before: &str, after: &str) -> bool {
     let lines = after.lines().filter(|it| !it.trim().starts_with('#'));
     let mut commands = lines.flat_map(|it| it.split(';'));
     let next = commands.find(|it| !it.trim().is_empty());
-    next.is_some_and(|it| it.contains("PIPESTATUS"))
+    before.contains("set +") && next.is_some_and(|it| it.contains("PIPESTATUS"))
 }
 
 /// With `-n`, bash runs nothing.
@@ -114,6 +114,7 @@ mod tests {
             "false && sh -c 'true; exit 1'\necho later",
             "false && { true || { echo bad; exit 1; }; }\necho later",
             "false && for it in a; do\n  continue\ndone\necho later",
+            "false && true | cat\necho ${PIPESTATUS[0]}",
             "! echo TODO | grep -q TODO\necho later",
             "for it in false true; do $it && echo later; done",
             "if true; then\n  false && true\n  echo later\nfi",
@@ -147,6 +148,7 @@ mod tests {
             "false && {\n  exit 1\n} >&2\necho later",
             "false && { exit 1; }\necho later",
             "set +e +o pipefail\ntrue && false | cat # a; b\nexit ${PIPESTATUS[0]}",
+            "true && true | cat\nexit ${PIPESTATUS[0]}",
             "for ((i = 0; i < 2 && 1; i++)); do echo $i; done",
             "true && list=(a\nb); echo ${list[@]}",
             "true && [[ a &&\n b ]]; echo $((1 &&\n 2))",
