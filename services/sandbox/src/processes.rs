@@ -76,6 +76,18 @@ impl Process {
         Self::read(&String::from_utf8_lossy(&stat))
     }
 
+    /// Its oldest child, if it has one.
+    pub fn first_child(&self) -> Option<Self> {
+        let processes = Processes::look();
+        let mut descendants = processes.below(self).into_iter();
+        descendants.find(|it| it.parent == self.id).cloned()
+    }
+
+    /// Whether it has not exited yet.
+    pub fn is_alive(&self) -> bool {
+        Self::look(self.id).is_some_and(|it| it.began_at == self.began_at && !it.has_exited)
+    }
+
     /// Whether each of its threads is stopped now, or has exited.
     pub fn is_still(&self) -> bool {
         let threads = fs::read_dir(format!("/proc/{}/task", self.id));

@@ -39,6 +39,10 @@ const GRACE: Duration = Duration::from_secs(10);
 /// The timeout for a sandbox to accept a command.
 const ORDER: Duration = Duration::from_secs(10);
 
+/// How long the kernel may take to end the processes of a killed sandbox, and how often to check.
+const KILL_TIMEOUT: Duration = Duration::from_secs(60);
+const KILL_POLL: Duration = Duration::from_millis(10);
+
 /// The number of infrastructure processes in a sandbox: bubblewrap's init and `inside`.
 const FIRST: usize = 2;
 
@@ -56,6 +60,8 @@ pub struct Sandbox {
     started_at: OffsetDateTime,
     /// The bubblewrap process, the ancestor of all others. `None` if it exited immediately.
     process: Option<Process>,
+    /// Process 1 of the sandbox's PID namespace, which exits after all other processes in it.
+    init: Option<Process>,
     memory_bytes: u64,
     environment: Vec<(String, String)>,
     control: UnixStream,
@@ -142,10 +148,13 @@ impl Sandbox {
             Some(listener) => Some(open_proxy(listener, egress)?),
             None => None,
         };
+        let process = child.id().and_then(|it| Process::look(it.try_into().ok()?));
+        let init = process.as_ref().and_then(Process::first_child);
         let sandbox = Arc::new(Self {
             id: desired.id,
             started_at: OffsetDateTime::now_utc(),
-            process: child.id().and_then(|it| Process::look(it.try_into().ok()?)),
+            process,
+            init,
             memory_bytes: u64::from(desired.resources.memory_mib) * 1024 * 1024,
             environment: environment(desired),
             control,
@@ -169,6 +178,7 @@ impl Sandbox {
             }
         };
         drop(proxy);
+        self.wait_until_empty().await;
         self.log.close();
         self.end.send_replace(Some(end));
         news.notify_one();
@@ -203,9 +213,20 @@ impl Sandbox {
             }
         }
         let _ = child.kill().await;
-        // All other processes die with bubblewrap. The socket closes when the last one exits.
-        let silence = async { while let Ok(Some(_)) = hear(&self.control).await {} };
-        let _ = timeout(GRACE, silence).await;
+    }
+
+    /// Waits for the remaining processes. They die with bubblewrap, but only after it has exited.
+    async fn wait_until_empty(&self) {
+        let Some(init) = &self.init else { return };
+        init.signal(Signal::KILL);
+        let exit = async {
+            while init.is_alive() {
+                sleep(KILL_POLL).await;
+            }
+        };
+        if timeout(KILL_TIMEOUT, exit).await.is_err() {
+            tracing::warn!(sandbox = %self.id, "killed processes of a sandbox have not exited");
+        }
     }
 
     /// Ends the sandbox and waits for that. The first request determines the reason.
