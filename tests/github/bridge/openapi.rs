@@ -102,7 +102,8 @@ impl Prism {
             .spawn()
             .context("starting Prism")?;
         let url = format!("http://127.0.0.1:{port}");
-        let client = http_client::local().build()?;
+        // Node.js closes an idle connection after five seconds, even if a request is on its way.
+        let client = http_client::local().pool_max_idle_per_host(0).build()?;
         within(TIMEOUT, "Prism answers", async || {
             client.get(format!("{url}/app")).send().await.ok()
         })
