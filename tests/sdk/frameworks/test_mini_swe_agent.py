@@ -73,6 +73,8 @@ def calm_tree(tmp_path_factory: pytest.TempPathFactory) -> str:
 def shared_agent(world: World, folder: Path) -> Iterator[Agent]:
     program = folder / "coder_mini_swe_agent.py"
     program.write_text(program.read_text().replace("openai/smart", "openai/counted"))
+    # The first import compiles LiteLLM, which can outlast a test's timeout on a busy machine.
+    subprocess.run([RUNTIME, "-c", "import minisweagent.models.litellm_model"], check=True)
     with closing(Agent(world, [RUNTIME, program], folder)) as agent:
         yield agent
 
