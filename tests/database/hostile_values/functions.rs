@@ -413,14 +413,14 @@ async fn hostile_arguments_cause_no_internal_error_and_tasks_still_complete() ->
     let (world, columns) = (&world, &columns);
     // Building the statements blocks this thread, and a login in progress could time out.
     let mut sessions = Vec::new();
-    for who in everybody(world).await? {
-        sessions.push((who, session(world, who).await?));
-    }
-    let attacks = sessions.into_iter().enumerate();
-    let attacks = attacks.map(|(number, (who, mut session))| async move {
+    for (number, who) in everybody(world).await?.into_iter().enumerate() {
         let turn = number + (seed % 15) as usize;
         let functions = world.functions(who, turn).await?;
         ensure!(functions.len() > 25, "the functions of schema devart");
+        sessions.push((who, turn, functions, session(world, who).await?));
+    }
+    let attacks = sessions.into_iter();
+    let attacks = attacks.map(|(who, turn, functions, mut session)| async move {
         let (called, mut internal) = attack(&mut session, &functions, turn).await?;
         let (written, others) = attack(&mut session, columns, turn).await?;
         internal.extend(others);
