@@ -67,6 +67,25 @@ async fn only_an_admin_of_the_installation_ends_the_stop_of_all_projects() -> Re
 }
 
 #[tokio::test]
+async fn the_default_projects_stop_outlasts_the_stop_of_all_projects() -> Result<()> {
+    let (db, mut a, _b) = two_teams().await?;
+    a.task().await?;
+    let agent = db.agent(&[]).await?;
+    let mut supervisor = db.session_as(db.person("supervisor").await?).await?;
+    queue::create(&mut supervisor, json!({"title": "t"})).await?;
+    value(&mut supervisor, STOP).await?;
+    let mut operator = db.session().await?;
+    value(&mut operator, STOP).await?;
+
+    assert_eq!(value(&mut operator, RESUME).await?, true);
+    assert!(a.claim().await?.is_some());
+    assert!(queue::claim(&db.owner, agent.id).await?.is_none());
+    assert_eq!(value(&mut operator, RESUME).await?, true);
+    assert!(queue::claim(&db.owner, agent.id).await?.is_some());
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_stop_fails_the_uncommitted_claims_of_its_project_only() -> Result<()> {
     let (_db, mut a, mut b) = two_teams().await?;
     for team in [&mut a, &mut b] {
