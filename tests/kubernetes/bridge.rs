@@ -98,6 +98,11 @@ impl Bridge {
         .await;
     }
 
+    /// The end of its log.
+    pub fn log_tail(&self) -> String {
+        process_log::tail(self.port)
+    }
+
     /// Stops it in whatever it does, until it goes on.
     pub fn pause(&self) {
         self.signal(libc::SIGSTOP);

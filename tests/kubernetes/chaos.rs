@@ -3,10 +3,11 @@
 //!
 //! `DEVART_CHAOS_SANDBOXES` says how many (500 by default), `DEVART_CHAOS_SEED` repeats a run.
 
+use std::collections::BTreeMap;
 use std::io::Write;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::json;
@@ -71,7 +72,10 @@ async fn no_sandbox_is_lost_duplicated_or_leaked_in_crashes() -> Result<()> {
             }
         }
     }
-    world.until_all_is_as_it_is_wanted().await;
+    world.until_the_cluster_matches().await.with_context(|| {
+        let logs: Vec<String> = bridges.iter().map(Bridge::log_tail).collect();
+        format!("the bridges' logs end with:\n{}", logs.join("\n"))
+    })?;
     let lost = "select count(*) from devart.agent_sandboxes where status in ('FAILED', 'LOST')";
     let lost: i64 = sqlx::query_scalar(lost).fetch_one(&world.db.owner).await?;
     assert_eq!(lost, 0);
@@ -102,25 +106,41 @@ impl World<'_> {
         Bridge::start(self, &self.cluster.servers.url(), &VOLUMES).await
     }
 
-    /// Waits until no sandbox is on its way, and the cluster has those that run: of each a pod, a
-    /// volume, and a policy if it reaches somebody.
-    async fn until_all_is_as_it_is_wanted(&self) {
-        within(TIMEOUT, "all is as it is wanted", async || {
-            let live = "select id::text, status::text, egress <> '{}' from devart.agent_sandboxes
-                        where ended_at is null order by id";
-            let live = sqlx::query_as(live).fetch_all(&self.db.owner).await;
-            let live: Vec<(String, String, bool)> = live.ok()?;
-            if live.iter().any(|(_, status, _)| status != "RUNNING") {
-                return None;
+    /// Waits until the cluster matches the database. Fails with the difference that remains.
+    async fn until_the_cluster_matches(&self) -> Result<()> {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            let outcome = self.check_the_cluster().await;
+            if outcome.is_ok() || Instant::now() > deadline {
+                return outcome;
             }
-            let parts = live.into_iter().flat_map(|(id, _, has_egress)| {
-                let count = if has_egress { 3 } else { 2 };
-                vec![id; count]
-            });
-            let mut left = self.left().await.ok()?;
-            left.sort();
-            left.into_iter().eq(parts).then_some(())
-        })
-        .await;
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    }
+
+    /// Checks that every live sandbox is running, and that the cluster has exactly their objects: a
+    /// pod, a volume claim and, with egress, a policy.
+    async fn check_the_cluster(&self) -> Result<()> {
+        let live = "select id::text, status::text, egress <> '{}' from devart.agent_sandboxes
+                    where ended_at is null";
+        let live: Vec<(String, String, bool)> =
+            sqlx::query_as(live).fetch_all(&self.db.owner).await?;
+        let mut statuses = BTreeMap::<String, usize>::new();
+        let mut surplus = BTreeMap::<String, i32>::new();
+        for (id, status, has_egress) in live {
+            *statuses.entry(status).or_default() += 1;
+            surplus.insert(id, if has_egress { -3 } else { -2 });
+        }
+        let all_run = statuses.keys().all(|it| it == "RUNNING");
+        ensure!(all_run, "not all sandboxes are running: {statuses:?}");
+        for id in self.left().await? {
+            *surplus.entry(id).or_default() += 1;
+        }
+        surplus.retain(|_, count| *count != 0);
+        ensure!(
+            surplus.is_empty(),
+            "extra (+) or missing (-) objects by sandbox: {surplus:?}"
+        );
+        Ok(())
     }
 }
