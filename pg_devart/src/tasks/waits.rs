@@ -32,7 +32,7 @@ pub fn any(session: &Session, task_id: Uuid) -> bool {
 }
 
 /// Whether a waiting task's wait already fits its new status. Only the wait for a proposal changes
-/// its kind (sql/idempotent/proposals/proposal_decisions.sql).
+/// its kind (sql/idempotent/coding/proposal_decisions.sql).
 pub fn has_moved(session: &Session, task_id: Uuid, is_for_approval: bool) -> bool {
     any(session, task_id)
         && HAS_MOVED.with(|statement| {

@@ -1,4 +1,4 @@
--- Ends proposals (../proposals). The caller has locked the proposal's task.
+-- Ends proposals. The caller has locked the proposal's task.
 
 -- Gives a proposal and its call of publish_change their final states. p_is_pushed says whether the
 -- branch has its commit. That is unknown while the bridge may be moving the ref.
