@@ -8,7 +8,7 @@ use crate::support::python::python;
 use crate::support::{Database, program};
 
 /// What `collect.py` printed for each release.
-const RELEASED: [&str; 7] = [
+const RELEASED: [&str; 8] = [
     include_str!("0.3.0.txt"),
     include_str!("0.4.0.txt"),
     include_str!("0.5.0.txt"),
@@ -16,6 +16,7 @@ const RELEASED: [&str; 7] = [
     include_str!("0.7.0.txt"),
     include_str!("0.8.0.txt"),
     include_str!("0.9.0.txt"),
+    include_str!("0.10.0.txt"),
 ];
 
 /// Pairs of an object and one of its members.

@@ -7,6 +7,7 @@
 
 mod bodies;
 mod dumps;
+mod from_0_10;
 mod from_0_5;
 mod from_0_6;
 mod from_0_7;
