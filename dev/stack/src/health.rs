@@ -78,7 +78,11 @@ async fn bridge(
         None => well,
         Some(StandIn {
             instead_of, takes, ..
-        }) => format!("{well}; no {instead_of} is set, so a mock receives the {takes}"),
+        }) => {
+            let other = bridge.suffices.filter(|_| !bridge.needs.is_empty());
+            let other = other.map(|it| format!(" or {it}")).unwrap_or_default();
+            format!("{well}; no {instead_of}{other} is set, so a mock receives the {takes}")
+        }
     })
 }
 

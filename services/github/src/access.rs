@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use http_body_util::BodyExt;
-use hyper::header::LOCATION;
+use hyper::header::{IF_NONE_MATCH, LOCATION};
 use hyper::http::request::Builder;
 use hyper::{HeaderMap, Method, StatusCode};
 use octocrab::{Octocrab, map_github_error};
@@ -32,8 +32,28 @@ pub struct Access {
 
 /// A successful response from GitHub.
 pub struct Response {
+    status: StatusCode,
     pub headers: HeaderMap,
     body: Vec<u8>,
+}
+
+struct Request<'a> {
+    method: Method,
+    path: &'a str,
+    body: Option<&'a Value>,
+    /// Makes the request conditional.
+    etag: Option<&'a str>,
+}
+
+impl<'a> Request<'a> {
+    fn new(method: Method, path: &'a str, body: Option<&'a Value>) -> Self {
+        Self {
+            method,
+            path,
+            body,
+            etag: None,
+        }
+    }
 }
 
 impl Access {
@@ -53,6 +73,11 @@ impl Access {
             installation: Some(Installation::new(id)),
             ..Self::own(self.client.clone(), Arc::clone(&self.health))
         }
+    }
+
+    /// The same credentials, for requests whose failures do not affect the bridge's health.
+    pub fn without_health(&self) -> Self {
+        Self::own(self.client.clone(), Arc::default())
     }
 
     /// Returns an installation's tokens, which it renews if necessary.
@@ -75,6 +100,21 @@ impl Access {
     /// Sends a GET request and parses the response.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Refusal> {
         self.send(Method::GET, path, None).await?.json()
+    }
+
+    /// Returns `None` if the resource still has this ETag. That does not count against the hourly
+    /// limit.
+    pub async fn get_if_changed(
+        &self,
+        path: &str,
+        etag: Option<&str>,
+    ) -> Result<Option<Response>, Refusal> {
+        let request = Request {
+            etag,
+            ..Request::new(Method::GET, path, None)
+        };
+        let response = self.send_as(|it| &it.general, &request).await?;
+        Ok((response.status != StatusCode::NOT_MODIFIED).then_some(response))
     }
 
     /// Reads a list page by page, until `take` returns false.
@@ -133,30 +173,30 @@ impl Access {
         path: &str,
         body: Option<&Value>,
     ) -> Result<Response, Refusal> {
-        self.send_as(|it| &it.general, method, path, body).await
+        self.send_as(|it| &it.general, &Request::new(method, path, body))
+            .await
     }
 
     /// Sends a request that creates or moves a ref. No other has the permission for workflows.
     pub async fn move_ref(&self, path: &str, body: &Value) -> Result<Response, Refusal> {
-        self.send_as(|it| &it.for_refs, Method::POST, path, Some(body))
-            .await
+        self.send_as(
+            |it| &it.for_refs,
+            &Request::new(Method::POST, path, Some(body)),
+        )
+        .await
     }
 
     async fn send_as(
         &self,
         client: fn(&Tokens) -> &Octocrab,
-        method: Method,
-        path: &str,
-        body: Option<&Value>,
+        request: &Request<'_>,
     ) -> Result<Response, Refusal> {
         let (Some(tokens), Some(installation)) = (self.log_in().await?, &self.installation) else {
-            return self.send_once(&self.client, method, path, body).await;
+            return self.send_once(&self.client, request).await;
         };
         loop {
             let may_lag = tokens.are_new() && !tokens.has_worked.load(Ordering::Relaxed);
-            let outcome = self
-                .send_once(client(&tokens), method.clone(), path, body)
-                .await;
+            let outcome = self.send_once(client(&tokens), request).await;
             match &outcome {
                 Ok(_) => tokens.has_worked.store(true, Ordering::Relaxed),
                 Err(it) if it.is_missing() && may_lag => {
@@ -176,38 +216,40 @@ impl Access {
     async fn send_once(
         &self,
         client: &Octocrab,
-        method: Method,
-        path: &str,
-        body: Option<&Value>,
+        request: &Request<'_>,
     ) -> Result<Response, Refusal> {
         self.limit.check()?;
-        let request = format!("{method} {path}");
-        match Self::exchange(client, method, path, body).await {
+        let name = format!("{} {}", request.method, request.path);
+        match Self::exchange(client, request).await {
             Ok(answer) => {
                 count("accepted");
                 self.limit.accepted(&answer.headers);
                 self.health.accepted();
                 Ok(answer)
             }
-            Err(error) => Err(self.refused(Refusal::from(error).of(&request))),
+            Err(error) => Err(self.refused(Refusal::from(error).of(&name))),
         }
     }
 
-    async fn exchange(
-        client: &Octocrab,
-        method: Method,
-        path: &str,
-        body: Option<&Value>,
-    ) -> octocrab::Result<Response> {
-        let request = Builder::new().method(method).uri(path);
-        let request = client.build_request(request, body)?;
-        let mut response = client.execute(request).await?;
-        let is_download = response.status() == StatusCode::FOUND && path.ends_with("/logs");
-        if !is_download {
+    async fn exchange(client: &Octocrab, request: &Request<'_>) -> octocrab::Result<Response> {
+        let mut builder = Builder::new().method(&request.method).uri(request.path);
+        if let Some(etag) = request.etag {
+            builder = builder.header(IF_NONE_MATCH, etag);
+        }
+        let mut response = client
+            .execute(client.build_request(builder, request.body)?)
+            .await?;
+        let is_expected = match response.status() {
+            StatusCode::FOUND => request.path.ends_with("/logs"),
+            StatusCode::NOT_MODIFIED => request.etag.is_some(),
+            _ => false,
+        };
+        if !is_expected {
             response = map_github_error(response).await?;
         }
         let (head, body) = response.into_parts();
         Ok(Response {
+            status: head.status,
             headers: head.headers,
             body: body.collect().await?.to_bytes().to_vec(),
         })

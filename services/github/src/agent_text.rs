@@ -27,7 +27,8 @@ static CLOSING: LazyLock<Regex> = LazyLock::new(|| {
 pub struct Destination {
     /// The repository's web page.
     pub url: String,
-    pub issue_number: i32,
+    /// `None` for an assignment, whose text may close no issue.
+    pub issue_number: Option<i32>,
 }
 
 impl Destination {
@@ -61,8 +62,10 @@ impl Destination {
     }
 
     fn closings(&self, text: &str, position: impl Fn(usize) -> usize) -> Vec<Edit> {
-        let own = format!("#{}", self.issue_number);
-        let others = CLOSING.captures_iter(text).filter(|it| it["issue"] != *own);
+        let own = self.issue_number.map(|it| format!("#{it}"));
+        let others = CLOSING
+            .captures_iter(text)
+            .filter(|it| own.as_deref() != Some(&it["issue"]));
         let edits = others.filter_map(|it| {
             let (keyword, gap) = (it.name("keyword")?, &it["gap"]);
             // In "fixtures/a#1", the keyword is only the start of a word.
@@ -164,7 +167,7 @@ mod tests {
     fn app() -> Destination {
         Destination {
             url: "https://g.example/acme/app".to_owned(),
-            issue_number: 1,
+            issue_number: Some(1),
         }
     }
 
@@ -198,6 +201,17 @@ mod tests {
             app().markdown("https://n.example/@acme/ui", "c"),
             "https://n.example/%40acme/ui"
         );
+    }
+
+    #[test]
+    fn the_text_of_an_assignment_closes_no_issue() {
+        let to = Destination {
+            issue_number: None,
+            ..app()
+        };
+        let cases = ["Fixes{ issue} #1, closes{ issue} #0"];
+        check(|it| to.markdown(it, "c"), &cases);
+        check(|it| to.plain(it), &cases);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Reads what a turn takes from the default branch, which an agent cannot change.
+//! Reads what a turn takes from its base branch, which an agent cannot change.
 
 mod gitmodules;
 mod submodules;
@@ -12,23 +12,35 @@ use submodules::Submodule;
 
 pub struct BaseBranch {
     pub name: String,
+    /// Whether it is the repository's default branch.
+    pub is_default: bool,
     pub commit: String,
     pub environment: Option<RepositoryFile>,
     pub submodules: Vec<Submodule>,
 }
 
 impl BaseBranch {
-    pub async fn read(remote: &Remote<'_>, name: &str) -> Result<Self, Refusal> {
-        let commit = remote.head(name).await?.ok_or_else(|| {
-            Refusal::invalid(format!(
-                "{} has no commit on {name}. Push one first.",
-                remote.repository
-            ))
-        })?;
+    /// `chosen` is the base of the assignment or the rule.
+    pub async fn read(
+        remote: &Remote<'_>,
+        chosen: Option<&str>,
+        default: &str,
+    ) -> Result<Self, Refusal> {
+        let name = chosen.unwrap_or(default);
+        let Some(commit) = remote.head(name).await? else {
+            let repository = remote.repository;
+            return Err(Refusal::invalid(match remote.head(default).await? {
+                None => format!("{repository} has no commit on {name}. Push one first."),
+                Some(_) => format!(
+                    "{repository} has no branch {name}. Push it, or choose another with --base."
+                ),
+            }));
+        };
         let root = remote.commit(&commit).await?.tree.sha;
         let trees = Trees::read(remote, root, &[PATH, submodules::PATH]).await?;
         Ok(Self {
             name: name.to_owned(),
+            is_default: name == default,
             commit,
             environment: environment(remote, &trees).await?,
             submodules: submodules::read(remote, &trees).await?,

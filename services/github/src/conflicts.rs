@@ -39,7 +39,10 @@ pub async fn plan(
         return Ok(None);
     };
     if pull["base"]["ref"] != base.name {
-        return Ok(Some(Err("it is not the default branch")));
+        return Ok(Some(Err(match base.is_default {
+            true => "it is not the default branch",
+            false => "it is not the base that devart was given",
+        })));
     }
     // The proposal would have to list these files, for which it would be refused.
     let changes = changes_of_branch(remote, commit, head).await?;

@@ -2,8 +2,8 @@
 //! and check runs from the outbox. Publishes proposals, and serves a read-only git proxy.
 //!
 //! `topics` handles outbox messages and calls GitHub through `access` (an installation's token and
-//! rate limits) and `transport`. `store` writes changed files and failed deliveries to the
-//! database.
+//! rate limits) and `transport`. `deliveries` and `open_pulls` ask GitHub for what no webhook has
+//! told. `store` has the calls of the database.
 //!
 //! Everything posted can be found again on GitHub: check runs by name, comments and reviews by a
 //! hidden marker. A redelivered message therefore changes nothing, and the bridge persists no
@@ -15,6 +15,7 @@ mod base_branch;
 mod code_fence;
 pub mod config;
 mod conflicts;
+mod deliveries;
 mod diff;
 mod downloads;
 mod files;
@@ -24,6 +25,7 @@ mod health;
 mod hidden_text;
 mod limit;
 mod markdown;
+mod open_pulls;
 mod proposal;
 mod pull;
 mod recent_ids;
@@ -79,8 +81,9 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     sidecar.routes = git_proxy::router(Arc::clone(&bridge));
     sidecar.places = git_proxy::CONNECTIONS;
     let _endpoint = sidecar.open(trouble).await?;
-    let watching =
-        topics::deliveries::watch(Arc::clone(&bridge), config.github_deliveries_interval);
-    let _watching = AbortOnDropHandle::new(tokio::spawn(watching));
+    let deliveries = deliveries::watch(Arc::clone(&bridge), config.clone());
+    let _deliveries = AbortOnDropHandle::new(tokio::spawn(deliveries));
+    let pulls = open_pulls::watch(Arc::clone(&bridge), config.github_pulls_interval);
+    let _pulls = AbortOnDropHandle::new(tokio::spawn(pulls));
     topics::deliver(&bridge, &sidecar).await
 }

@@ -133,7 +133,7 @@ fn until_reset(headers: &HeaderMap) -> Option<Duration> {
 }
 
 /// The current Unix time. Prefers GitHub's `Date` header, because the local clock may differ.
-fn now(headers: &HeaderMap) -> u64 {
+pub fn now(headers: &HeaderMap) -> u64 {
     let date = headers.get(DATE).and_then(|it| it.to_str().ok());
     let date = date.and_then(|it| OffsetDateTime::parse(it, &Rfc2822).ok());
     let theirs = date.and_then(|it| it.unix_timestamp().try_into().ok());

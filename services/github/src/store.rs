@@ -1,5 +1,6 @@
 //! The bridge's database calls, one method per SQL function.
 
+mod polling;
 mod work;
 
 use std::collections::HashMap;
@@ -11,7 +12,8 @@ use serde_json::Value;
 use crate::files::Changes;
 use crate::pull::Place;
 use crate::refusal::Refusal;
-pub use work::GitSource;
+pub use polling::Polling;
+pub use work::{GitSource, OpenPull, TurnStart};
 
 /// Calls the GitHub functions of the database.
 #[derive(Debug, Clone)]

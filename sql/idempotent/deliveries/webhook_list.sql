@@ -54,6 +54,15 @@ begin
 end
 $$;
 
+-- Parses the number of a delivery attempt, or returns null. GitHub's have 19 digits, and so can
+-- exceed bigint. The bridge takes any unsigned 64-bit integer.
+create or replace function devart_private.github_attempt_number(p_text text)
+returns numeric language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_text ~ '^[1-9][0-9]{0,19}$' then
+        case when p_text::numeric <= 18446744073709551615 then p_text::numeric end end
+$$;
+
 -- Asks GitHub to repeat a delivery, identified by a UUID or a number, regardless of its outcome
 -- here. One that already created work creates no more. For supervisors. Those outside "default" can
 -- request only the deliveries of their project.
@@ -62,8 +71,7 @@ create or replace function devart.redeliver_github(delivery_id text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_number bigint := case when redeliver_github.delivery_id ~ '^[1-9][0-9]{0,17}$'
-        then redeliver_github.delivery_id::bigint end;
+    v_number numeric := devart_private.github_attempt_number(redeliver_github.delivery_id);
 begin
     perform devart_private.require_supervisor('people');
     if not devart.may_administer('people', 'supervisor') and not exists (
@@ -115,7 +123,7 @@ begin
         insert into devart_private.github_redeliveries as r (guid)
         select f.key from jsonb_each(github_missed.failed) f
         where char_length(f.key) between 1 and 200
-          and devart_private.github_integer(f.value, 18) is not null and not exists (
+          and devart_private.github_attempt_number(f.value::text) is not null and not exists (
             select from devart_private.webhook_deliveries d
             where d.source = 'github' and d.delivery_id = f.key)
         order by f.key

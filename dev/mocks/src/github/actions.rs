@@ -1,4 +1,8 @@
 //! The actions of users and CI on the mock. Each returns the webhook that GitHub would send.
+//! For an App without a URL that webhook is also put into the delivery log, unless `is_logged` is
+//! false.
+
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
@@ -33,12 +37,15 @@ impl World {
             // Only an App that works on issues asks for this.
             self.grants.permissions["workflows"] = json!("write");
         }
-        if kind == "push" && !self.hosted.contains_key(name) {
+        if matches!(kind, "push" | "settings") && !self.hosted.contains_key(name) {
             self.hosted.insert(name.to_owned(), Hosted::create(name)?);
         }
         let hosted = self.hosted.get_mut(name);
         let hosted = hosted.with_context(|| format!("{name} does not exist: push to it first"))?;
         let repository = hosted.json();
+        if let Some(issue) = hosted.issues.get_mut(&action.number()) {
+            issue.updated_at = now();
+        }
         let (event, mut payload) = match kind {
             "push" => action.push(hosted)?,
             "open_issue" | "open_pull" => {
@@ -48,6 +55,12 @@ impl World {
             "merge" => {
                 hosted.merge(action.number())?;
                 changed(hosted, action.number(), "closed")
+            }
+            "settings" => action.settings(hosted)?,
+            "set_base" => {
+                let pull = hosted.issues.get_mut(&action.number()).context(NO_ISSUE)?;
+                action.text("base", "main").clone_into(&mut pull.base);
+                changed(hosted, action.number(), "edited")
             }
             "label" => action.label(hosted)?,
             "close" => action.close(hosted)?,
@@ -69,13 +82,17 @@ impl World {
             "permissions" => self.accept(name, &fields["permissions"]),
             _ => bail!(
                 "action must be push, open_issue, open_pull, label, comment, close, review, check, \
-                 edit_comment, status, merge or permissions"
+                 edit_comment, status, merge, set_base, settings or permissions"
             ),
         };
         payload["repository"] = repository;
         payload["sender"] = user(sender);
         payload["installation"]["id"] = json!(1);
-        Ok(json!({"event": event, "payload": payload}))
+        let webhook = json!({"event": event, "payload": payload});
+        if self.deliveries.has_no_url && fields["is_logged"] != false {
+            self.deliveries.record_event(&webhook, Duration::ZERO);
+        }
+        Ok(webhook)
     }
 
     fn edit_comment(&mut self, repository: &str, action: &Action) -> Result<Webhook> {
@@ -138,6 +155,7 @@ impl Action<'_> {
     /// reads for which pull requests do not know whether they conflict.
     fn push(&self, hosted: &mut Hosted) -> Result<Webhook> {
         hosted.is_public = self.fields["public"].as_bool().unwrap_or(hosted.is_public);
+        hosted.is_empty = false;
         hosted.merge_delay = self.fields["merge_delay"].as_u64().unwrap_or_default();
         let (bare, branch) = (&hosted.bare, self.text("branch", "main"));
         let before = bare.head(branch);
@@ -170,6 +188,15 @@ impl Action<'_> {
             "push",
             json!({"ref": name, "before": before, "after": after}),
         ))
+    }
+
+    /// Replaces `archived`, `read_only` and `rulesets`. A new repository is empty.
+    fn settings(&self, hosted: &mut Hosted) -> Result<Webhook> {
+        hosted.is_archived = self.fields["archived"] == true;
+        hosted.is_read_only = self.fields["read_only"] == true;
+        let rulesets: Option<_> = serde_json::from_value(self.fields["rulesets"].clone())?;
+        hosted.rulesets = rulesets.unwrap_or_default();
+        Ok(("repository", json!({"action": "edited"})))
     }
 
     fn label(&self, hosted: &mut Hosted) -> Result<Webhook> {

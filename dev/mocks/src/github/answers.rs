@@ -32,10 +32,13 @@ pub fn answer(kind: &str, about: &str, known: Value) -> Value {
     answer
 }
 
-/// The current time, in whole seconds as on GitHub.
 pub fn now() -> String {
-    OffsetDateTime::now_utc()
-        .truncate_to_second()
+    timestamp(OffsetDateTime::now_utc())
+}
+
+/// In whole seconds, as on GitHub.
+pub fn timestamp(time: OffsetDateTime) -> String {
+    time.truncate_to_second()
         .format(&Rfc3339)
         .unwrap_or_default()
 }

@@ -34,6 +34,9 @@ impl World {
                            `workflows` permission";
             return failure(None, message);
         }
+        if hosted.forbids("update", text("name").trim_start_matches("refs/heads/")) {
+            return failure(Some("UNPROCESSABLE"), "Repository rule violations found");
+        }
         let respond = || match update_ref(&hosted.bare, &input["refUpdates"][0]) {
             Ok(()) => Reply::new(
                 200,

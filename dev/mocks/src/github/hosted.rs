@@ -1,6 +1,7 @@
 //! A repository that was pushed to the mock, with its issues, pull requests and CI jobs.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde::Serialize;
@@ -10,6 +11,7 @@ use super::answers::{answer, now, user};
 use super::bare::Bare;
 use super::git_data;
 use super::grants::forbidden;
+use super::rulesets::Ruleset;
 use super::world::{Asked, Reply, World, author};
 
 pub struct Hosted {
@@ -17,6 +19,12 @@ pub struct Hosted {
     pub bare: Bare,
     /// Whether git can fetch it without a token.
     pub is_public: bool,
+    pub is_archived: bool,
+    /// Whether the caller's role is only "read".
+    pub is_read_only: bool,
+    /// Whether it has no commit.
+    pub is_empty: bool,
+    pub rulesets: Vec<Ruleset>,
     pub issues: BTreeMap<u64, Issue>,
     pub reviews: Vec<Value>,
     /// The line comments of users' reviews.
@@ -37,12 +45,17 @@ pub struct Issue {
     pub state: &'static str,
     pub labels: Vec<Value>,
     pub branch: Option<String>,
+    /// The branch that a pull request is merged into.
+    pub base: String,
     pub draft: bool,
     pub merged: bool,
     /// One entry for each request for a review.
     pub reviewers: Vec<String>,
     /// The App's replies in review threads.
     pub replies: Vec<Value>,
+    /// The time of the last action on it.
+    #[serde(skip)]
+    pub updated_at: String,
 }
 
 impl Hosted {
@@ -51,6 +64,10 @@ impl Hosted {
             name: name.to_owned(),
             bare: Bare::create()?,
             is_public: false,
+            is_archived: false,
+            is_read_only: false,
+            is_empty: true,
+            rulesets: Vec::new(),
             issues: BTreeMap::new(),
             reviews: Vec::new(),
             line_comments: Vec::new(),
@@ -66,7 +83,10 @@ impl Hosted {
             .bytes()
             .fold(0_u32, |id, it| id.wrapping_mul(31) ^ u32::from(it));
         let owner = json!({"login": self.name.split('/').next()});
-        let known = json!({"id": id, "node_id": format!("R_{id}"), "owner": owner});
+        let known = json!({
+            "id": id, "node_id": format!("R_{id}"), "owner": owner, "archived": self.is_archived,
+            "permissions": {"admin": false, "pull": true, "push": !self.is_read_only},
+        });
         answer("repository", &self.name, known)
     }
 
@@ -75,14 +95,15 @@ impl Hosted {
         let next = self.issues.keys().last().map_or(1, |it| it + 1);
         let number = fields["number"].as_u64().unwrap_or(next);
         let title = fields["title"].as_str().context("title is missing")?;
+        let base = fields["base"].as_str().unwrap_or("main");
         if let Some(branch) = branch {
             let head = self.bare.head(branch).context("head is invalid")?;
             let mut open = self.issues.values().filter(|it| it.state == "open");
             let exists = open.any(|it| it.branch.as_deref() == Some(branch));
             ensure!(!exists, "A pull request already exists for {branch}.");
             ensure!(
-                !self.bare.is_ancestor(&head, "main"),
-                "No commits between main and {branch}"
+                !self.bare.is_ancestor(&head, base),
+                "No commits between {base} and {branch}"
             );
             self.bare
                 .git(&["update-ref", &format!("refs/pull/{number}/head"), &head])?;
@@ -93,7 +114,9 @@ impl Hosted {
             author: author.to_owned(),
             state: "open",
             branch: branch.map(str::to_owned),
+            base: base.to_owned(),
             draft: fields["draft"] == true,
+            updated_at: now(),
             ..Issue::default()
         };
         self.issues.insert(number, issue);
@@ -106,10 +129,11 @@ impl Hosted {
         let about = format!("{}#{number}", self.name);
         let mut known = json!({
             "id": number, "number": number, "title": it.title, "body": it.body, "state": it.state,
-            "user": user(&it.author), "labels": it.labels, "draft": it.draft, "updated_at": now(),
+            "user": user(&it.author), "labels": it.labels, "draft": it.draft,
+            "updated_at": it.updated_at,
         });
         if kind == "pull" {
-            for (side, branch) in [("head", it.branch.as_deref()?), ("base", "main")] {
+            for (side, branch) in [("head", it.branch.as_deref()?), ("base", &it.base)] {
                 let sha = self.bare.head(branch).unwrap_or_default();
                 known[side] = json!({"ref": branch, "sha": sha, "repo": self.json()});
             }
@@ -150,6 +174,19 @@ impl Hosted {
     fn respond(&mut self, path: &[&str], asked: &Asked) -> Option<Reply> {
         let ok = |body| Reply::new(200, body);
         Some(match (asked.method.as_str(), path) {
+            (_, ["git", ..]) if self.is_empty => Reply::refusal(409, "Git Repository is empty."),
+            ("POST", ["git", "refs"])
+                if self.forbids(
+                    "creation",
+                    asked.text("ref").trim_start_matches("refs/heads/"),
+                ) =>
+            {
+                Reply::refusal(422, "Repository rule violations found")
+            }
+            ("GET", ["rules", "branches", branch @ ..]) => {
+                self.rules_of_branch(&branch.join("/"), asked)
+            }
+            ("GET", ["rulesets", id]) => ok(self.ruleset(id.parse().ok()?)?),
             (_, ["git" | "compare", ..]) => git_data::respond(&self.bare, path, asked),
             ("GET", []) => ok(self.json()),
             ("GET", ["issues", number]) => ok(self.describe("issue", number.parse().ok()?)?),
@@ -222,8 +259,26 @@ impl World {
         if permission.is_some_and(|it| !self.grants.allows(&asked.token, repository, it, writes)) {
             return Some(forbidden());
         }
+        if writes && hosted.is_archived {
+            return Some(Reply::refusal(
+                403,
+                "Repository was archived so is read-only.",
+            ));
+        }
+        if writes && hosted.is_read_only && permission == Some("contents") {
+            return Some(Reply::refusal(404, "Not Found"));
+        }
         let throttled = writes.then(|| self.grants.throttle()).flatten();
-        throttled.or_else(|| hosted.respond(path, asked))
+        let reply = throttled.or_else(|| hosted.respond(path, asked))?;
+        if self.deliveries.has_no_url && path == ["pulls"] && reply.status == 201 {
+            let payload = json!({
+                "action": "opened", "number": reply.body["number"], "pull_request": reply.body,
+                "repository": hosted.json(), "sender": user(&author()), "installation": {"id": 1},
+            });
+            let webhook = json!({"event": "pull_request", "payload": payload});
+            self.deliveries.record_event(&webhook, Duration::ZERO);
+        }
+        Some(reply)
     }
 
     pub fn log(&self, job: u64) -> Option<String> {

@@ -16,7 +16,10 @@ impl Hosted {
         let mut pull = self.describe("pull", number)?;
         if self.merge_delay > 0 {
             self.merge_delay -= 1;
-        } else if let Ok(tree) = self.bare.merge("main", pull["head"]["sha"].as_str()?) {
+        } else if let Ok(tree) = self
+            .bare
+            .merge(pull["base"]["ref"].as_str()?, pull["head"]["sha"].as_str()?)
+        {
             pull["mergeable"] = json!(tree.is_some());
             pull["mergeable_state"] = json!(tree.map_or("dirty", |_| "clean"));
         }
@@ -72,7 +75,7 @@ impl Hosted {
         Some(Reply::new(201, reply))
     }
 
-    /// Merges a pull request into main, with a merge commit.
+    /// Merges a pull request into its base, with a merge commit.
     pub fn merge(&mut self, number: u64) -> Result<()> {
         let pull = self
             .issues
@@ -84,7 +87,7 @@ impl Hosted {
             .context("an issue cannot be merged")?;
         let tree = self
             .bare
-            .merge("main", branch)?
+            .merge(&pull.base, branch)?
             .context("the pull request has conflicts")?;
         let commit = self.bare.git(&[
             "commit-tree",
@@ -92,11 +95,12 @@ impl Hosted {
             "-m",
             &pull.title,
             "-p",
-            "main",
+            &pull.base,
             "-p",
             branch,
         ])?;
-        self.bare.git(&["update-ref", "refs/heads/main", &commit])?;
+        self.bare
+            .git(&["update-ref", &format!("refs/heads/{}", pull.base), &commit])?;
         (pull.state, pull.merged) = ("closed", true);
         Ok(())
     }

@@ -7,6 +7,7 @@
 mod actions;
 mod answers;
 mod bare;
+mod deliveries;
 mod git_data;
 mod grants;
 mod graphql;
@@ -14,6 +15,7 @@ mod hosted;
 mod hosted_pulls;
 mod lines;
 mod pull;
+mod rulesets;
 mod seen;
 mod smart_http;
 mod user_reviews;
@@ -131,6 +133,7 @@ fn settings(port: u16) -> Vec<(&'static str, String)> {
         ("GITHUB_APP_ID", world::APP.to_string()),
         ("GITHUB_APP_PRIVATE_KEY", KEY.clone()),
         ("GITHUB_API_URL", url(port)),
+        ("GITHUB_BRIDGE_IS_DEMO", "true".to_owned()),
     ]
 }
 
@@ -268,14 +271,29 @@ impl StandIn {
         lock(&self.book.world).life_of_tokens = Some(time::Duration::minutes(minutes));
     }
 
+    /// Gives the App's webhook a host under `.invalid`. Later actions go into its delivery log.
+    pub fn remove_url(&self) {
+        lock(&self.book.world).deliveries.has_no_url = true;
+    }
+
+    /// Makes a webhook appear in the delivery log `age` after its time. Returns its GUID.
+    pub fn log_delivery(&self, webhook: &Value, age: Duration) -> String {
+        lock(&self.book.world).deliveries.record_event(webhook, age)
+    }
+
+    /// The id of an event's newest attempt.
+    pub fn attempt_of(&self, guid: &str) -> Option<u64> {
+        lock(&self.book.world).deliveries.id_of(guid)
+    }
+
     /// An event that devart has not heard about; gives the number of the attempt.
     pub fn fail_to_deliver(&self, guid: &str) -> u64 {
-        lock(&self.book.world).delivered(guid, "Service Unavailable", 503)
+        lock(&self.book.world).deliveries.record_attempt(guid, 503)
     }
 
     /// The attempts after which it was asked to deliver again.
     pub fn asked_again(&self) -> Vec<u64> {
-        lock(&self.book.world).asked_again.clone()
+        lock(&self.book.world).deliveries.asked_again.clone()
     }
 }
 
@@ -336,6 +354,10 @@ impl Book {
             Some(trouble) if !trouble.is_done() => None,
             _ => Some(self.do_it(&asked, &authorization)),
         };
+        let reply = reply.map(|it| match asked.method == "GET" && it.status == 200 {
+            true => it.unless_cached(&text(&head.headers, "if-none-match")),
+            false => it,
+        });
         let received = Received {
             at: Instant::now(),
             what: format!("{} {}?{}", asked.method, head.uri.path(), asked.query),

@@ -43,6 +43,12 @@ pub fn serve(world: &World, head: &Parts, body: &[u8]) -> io::Result<Response> {
             ("advertisement", "001e# service=git-upload-pack\n0000")
         }
         ("git-upload-pack", _) => ("result", ""),
+        _ if hosted.is_read_only
+            || !token.is_some_and(|it| world.grants.allows(&it, repository, "contents", true)) =>
+        {
+            let refusal = "Write access to repository not granted.";
+            return Ok((StatusCode::FORBIDDEN, refusal).into_response());
+        }
         _ => return Ok((StatusCode::FORBIDDEN, "Push with POST /_actions.").into_response()),
     };
     let mut input = Vec::new();

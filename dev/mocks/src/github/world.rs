@@ -1,11 +1,13 @@
 //! What the stand-in has: pull requests, and what the App has written on them.
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde_json::{Value, json};
 use url::form_urlencoded;
 
-use super::answers::{AT, answer};
+use super::answers::answer;
+use super::deliveries::Deliveries;
 use super::grants::Grants;
 use super::hosted::Hosted;
 use super::pull::Pull;
@@ -46,9 +48,7 @@ pub struct World {
     checks: BTreeMap<String, Vec<Check>>,
     /// The commit of each repository that was named last.
     named: BTreeMap<String, String>,
-    /// The newest first.
-    deliveries: Vec<Value>,
-    pub asked_again: Vec<u64>,
+    pub deliveries: Deliveries,
     /// Who may only read.
     pub readers: Vec<String>,
     /// Whether a check run that has ended can only get another conclusion.
@@ -90,6 +90,19 @@ impl Reply {
         refusal
     }
 
+    /// Adds an ETag, and becomes a 304 if the caller has it.
+    pub fn unless_cached(self, cached: &str) -> Self {
+        let mut hasher = DefaultHasher::new();
+        self.body.to_string().hash(&mut hasher);
+        let etag = format!("W/\"{:x}\"", hasher.finish());
+        let reply = if etag == cached {
+            Self::new(304, Value::Null)
+        } else {
+            self
+        };
+        reply.with("etag", etag)
+    }
+
     pub fn with(mut self, name: &'static str, value: impl ToString) -> Self {
         self.headers.push((name, value.to_string()));
         self
@@ -102,7 +115,7 @@ impl Asked {
         pairs.find_map(|(key, value)| (key == name).then(|| value.into_owned()))
     }
 
-    fn number(&self, name: &str, otherwise: usize) -> usize {
+    pub fn number(&self, name: &str, otherwise: usize) -> usize {
         let number = self.parameter(name).and_then(|it| it.parse().ok());
         number.unwrap_or(otherwise)
     }
@@ -134,8 +147,15 @@ impl World {
                 let account = answer("account", "", json!({"id": APP, "login": author()}));
                 Reply::new(200, answer("user", "", account))
             }
-            ("GET", ["app", "hook", "deliveries"]) => self.list_deliveries(asked),
-            ("POST", ["app", "hook", "deliveries", id, "attempts"]) => self.deliver_again(id),
+            (_, ["app", "hook", rest @ ..]) => self.deliveries.respond(rest, asked),
+            ("GET", ["app", "installations", "1"]) => {
+                let repository = self
+                    .hosted
+                    .keys()
+                    .next()
+                    .map_or("octo/hello", String::as_str);
+                Reply::new(200, self.installation(repository))
+            }
             (_, ["repos", owner, name, rest @ ..]) => {
                 self.answer_about(&format!("{owner}/{name}"), rest, asked)
             }
@@ -394,27 +414,6 @@ impl World {
         )
     }
 
-    /// Page by page, by cursors.
-    fn list_deliveries(&self, asked: &Asked) -> Reply {
-        let (size, from) = (asked.number("per_page", 30), asked.number("cursor", 0));
-        let is_wanted = |it: &&Value| match asked.parameter("status").as_deref() {
-            Some("failure") => it["status_code"] != 200,
-            _ => true,
-        };
-        let wanted: Vec<&Value> = self.deliveries.iter().filter(is_wanted).collect();
-        let page: Vec<&&Value> = wanted.iter().skip(from).take(size).collect();
-        let reply = Reply::new(200, json!(page));
-        let next = from + size;
-        if next >= wanted.len() {
-            return reply;
-        }
-        let link = format!(
-            "<http://127.0.0.1{}?cursor={next}>; rel=\"next\"",
-            asked.path
-        );
-        reply.with("link", link)
-    }
-
     /// Hears of a pull request as devart does.
     pub fn hear(&mut self, delivery: &Value, guid: &str) -> Reply {
         let text = |pointer: &str| delivery.pointer(pointer).and_then(Value::as_str);
@@ -430,7 +429,7 @@ impl World {
             return Reply::refusal(422, "This is about no pull request");
         };
         self.open(repository, number, sha, None);
-        self.delivered(guid, "OK", 200);
+        self.deliveries.record_attempt(guid, 200);
         Reply::new(202, json!({}))
     }
 
@@ -449,29 +448,6 @@ impl World {
         let described = comment.json(pull.key());
         pull.or_default().comments.push(comment);
         described
-    }
-
-    pub fn delivered(&mut self, guid: &str, status: &str, status_code: u16) -> u64 {
-        let id = self.next_id();
-        let delivery = json!({
-            "id": id, "guid": guid, "delivered_at": AT, "redelivery": false,
-            "duration": 0.1, "status": status, "status_code": status_code, "event": "pull_request",
-            "action": "opened", "installation_id": 1, "repository_id": 1,
-        });
-        self.deliveries.insert(0, delivery);
-        id
-    }
-
-    fn deliver_again(&mut self, id: &str) -> Reply {
-        let id: u64 = id.parse().unwrap_or_default();
-        let mut deliveries = self.deliveries.iter();
-        let Some(failed) = deliveries.find(|it| it["id"] == id).cloned() else {
-            return Reply::refusal(404, "Not Found");
-        };
-        self.asked_again.push(id);
-        self.delivered(failed["guid"].as_str().unwrap_or_default(), "OK", 200);
-        self.deliveries[0]["redelivery"] = json!(true);
-        Reply::new(202, json!({}))
     }
 
     /// What people see on each pull request.

@@ -8,6 +8,7 @@ use serde_json::Value;
 use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::types::Json;
 use sqlx::{Postgres, Row, query};
+use time::OffsetDateTime;
 
 use super::Store;
 use crate::base_branch::BaseBranch;
@@ -37,6 +38,30 @@ impl GitSource {
             Self::Anonymous { public_repository } => public_repository,
         }
     }
+}
+
+/// The facts with which a turn starts.
+pub struct TurnStart<'a> {
+    pub repository_id: Option<i64>,
+    /// The current name, which differs from the message's after a rename or transfer.
+    pub repository_name: Option<&'a str>,
+    /// The head of the conversation's branch, if it exists.
+    pub head: Option<String>,
+    pub base: BaseBranch,
+    pub merge: Option<Merge>,
+    pub pull_title: Option<&'a str>,
+    /// The pull request's base and its head, if that is another branch than `base`.
+    pub pull_base: Option<(&'a str, String)>,
+}
+
+/// The open pull request of an assignment.
+#[derive(sqlx::FromRow)]
+pub struct OpenPull {
+    id: String,
+    pub repository: String,
+    pub installation_id: Option<i64>,
+    pub pull_number: i32,
+    pub etag: Option<String>,
 }
 
 impl Store {
@@ -72,17 +97,10 @@ impl Store {
         self.call(&call).await.map(drop)
     }
 
-    /// `head` is that of the conversation's branch, if it exists.
-    pub async fn set_turn_commit(
-        &self,
-        task: &str,
-        head: Option<&str>,
-        base: &BaseBranch,
-        merge: Option<&Merge>,
-        pull_title: Option<&str>,
-    ) -> Result<(), Refusal> {
+    pub async fn set_turn_commit(&self, task: &str, start: &TurnStart<'_>) -> Result<(), Refusal> {
         const SQL: &str = "select devart_private.set_turn_commit(
-            $1::uuid, $2, $3, $4, null, false, $5, $6, $7, $8, $9, $10)";
+            $1::uuid, $2, $3, $4, null, false, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)";
+        let (head, base, merge) = (start.head.as_deref(), &start.base, start.merge.as_ref());
         let call = || {
             query(SQL)
                 .bind(task)
@@ -94,7 +112,11 @@ impl Store {
                 .bind(Json(&base.submodules))
                 .bind(merge.and_then(|it| it.as_deref().ok()))
                 .bind(merge.and_then(|it| it.as_ref().err().copied()))
-                .bind(pull_title)
+                .bind(start.pull_title)
+                .bind(start.repository_id)
+                .bind(start.repository_name)
+                .bind(start.pull_base.as_ref().map(|it| it.0))
+                .bind(start.pull_base.as_ref().map(|it| &it.1))
         };
         self.call(&call).await.map(drop)
     }
@@ -189,6 +211,36 @@ impl Store {
                 .bind(is_pushed)
         };
         self.call(&call).await.map(drop)
+    }
+
+    /// Takes pull requests that no bridge has looked at for this long.
+    pub async fn pulls_to_check(&self, age: Duration, most: u16) -> sqlx::Result<Vec<OpenPull>> {
+        sqlx::query_as(
+            "select id::text, repository, installation_id, pull_number, etag
+             from devart_private.pulls_to_check($1, $2)",
+        )
+        .bind(age.as_secs_f64())
+        .bind(i32::from(most))
+        .fetch_all(OneTrip::Alone(&self.pool))
+        .await
+    }
+
+    /// `state` is open, closed, merged or missing.
+    pub async fn report_pull(
+        &self,
+        pull: &OpenPull,
+        state: &str,
+        updated_at: Option<OffsetDateTime>,
+        etag: Option<&str>,
+    ) -> sqlx::Result<()> {
+        query("select devart_private.report_pull($1::uuid, $2, $3, $4)")
+            .bind(&pull.id)
+            .bind(state)
+            .bind(updated_at)
+            .bind(etag)
+            .execute(OneTrip::Alone(&self.pool))
+            .await
+            .map(drop)
     }
 
     /// Waits for the end of a stop or pause, which could outlast the message's attempts.

@@ -1,13 +1,21 @@
 //! `github.checkout`: fixes the commit from which a turn starts, its merge and its environment.
+//! It fails if the turn's change could not be published, before the agent spends money.
+
+mod rulesets;
+mod write_access;
 
 use serde_json::Value;
 
 use super::work::{Stage, Work};
 use crate::base_branch::BaseBranch;
 use crate::conflicts;
-use crate::refusal::Refusal;
+use crate::github::Identity;
+use crate::refusal::{Kind, Refusal};
 use crate::remote::Remote;
-use crate::store::Store;
+use crate::store::{Store, TurnStart};
+
+/// GitHub occasionally refuses a valid token.
+const ATTEMPTS_WITH_REFUSED_TOKEN: u32 = 3;
 
 #[derive(Default)]
 pub struct Checkout;
@@ -21,30 +29,47 @@ impl Stage for Checkout {
         remote: &Remote<'_>,
         work: &Work,
     ) -> Result<(), Refusal> {
-        require_permissions(store, remote).await?;
+        let repository: Value = remote
+            .get("")
+            .await
+            .map_err(|it| advise(it, remote, work))?;
+        write_access::require_of_app(store, remote).await?;
         if let Some(problem) = work.closed(remote, work.pull_number).await? {
             return store.refuse_checkout(work.id(), &problem, true).await;
         }
-        let repository: Value = remote.get("").await?;
         if repository["archived"] == true {
             return Err(Refusal::invalid(format!(
-                "{} is archived, so nothing can be published.",
+                "{} is archived, so nothing can be published. Unarchive it in its settings.",
                 remote.repository
             )));
         }
-        let base = repository["default_branch"].as_str().unwrap_or_default();
+        write_access::require_of_token(remote, &repository).await?;
+        let default = repository["default_branch"].as_str().unwrap_or_default();
         let head = work.head(remote).await?;
-        let base = BaseBranch::read(remote, base).await?;
+        let base = BaseBranch::read(remote, work.message["base"].as_str(), default).await?;
+        if let Some(branch) = &work.branch {
+            rulesets::require_none_forbids(remote, branch, head.is_some()).await?;
+        }
         let (mut pull, mut merge) = (Value::Null, None);
         if let (Some(number), Some(head)) = (work.pull_number, &head) {
             pull = remote.get(&format!("/pulls/{number}")).await?;
             let inherited = work.message["inherited_merge"].as_str();
             merge = conflicts::plan(remote, &pull, head, &base, inherited, work.attempt).await?;
         }
-        let title = pull["title"].as_str();
-        store
-            .set_turn_commit(work.id(), head.as_deref(), &base, merge.as_ref(), title)
-            .await
+        let pull_base = match pull["base"]["ref"].as_str().filter(|it| *it != base.name) {
+            Some(name) => remote.head(name).await?.map(|commit| (name, commit)),
+            None => None,
+        };
+        let start = TurnStart {
+            repository_id: repository["id"].as_i64(),
+            repository_name: repository["full_name"].as_str(),
+            head,
+            base,
+            merge,
+            pull_title: pull["title"].as_str(),
+            pull_base,
+        };
+        store.set_turn_commit(work.id(), &start).await
     }
 
     async fn report(&self, store: &Store, work: &Work, problem: &str) -> Result<(), Refusal> {
@@ -52,22 +77,27 @@ impl Stage for Checkout {
     }
 }
 
-/// Fails before the agent spends money. GitHub does not reveal the permissions of a personal token.
-async fn require_permissions(store: &Store, remote: &Remote<'_>) -> Result<(), Refusal> {
-    let Some(app) = remote.github.app() else {
-        return Ok(());
-    };
-    let installation: Value = app.get(&remote.path("/installation")).await?;
-    store.record_grants(&installation).await?;
-    for (key, name) in [("contents", "Contents"), ("pull_requests", "Pull requests")] {
-        if installation["permissions"][key] != "write" {
-            return Err(Refusal::invalid(format!(
-                "The GitHub App lacks the permission \"{name}: write\" for {}. Add it in the App's \
-                 settings, and accept it for the installation. `devart doctor` lists all that is \
-                 missing.",
-                remote.repository
-            )));
-        }
+/// Explains why the repository could not be read.
+fn advise(mut refusal: Refusal, remote: &Remote<'_>, work: &Work) -> Refusal {
+    let (repository, has_token) = (remote.repository, remote.github.identity == Identity::Token);
+    if refusal.is_missing() {
+        refusal.words = match has_token {
+            true => format!(
+                "{repository} does not exist, or the token cannot see it. Check the name, and the \
+                 repositories that GITHUB_BRIDGE_TOKEN may access."
+            ),
+            false => format!(
+                "{repository} does not exist, or the App is not installed on it. Check the name, \
+                 and the repositories of the App's installation."
+            ),
+        };
     }
-    Ok(())
+    // An assignment's requester is waiting. An issue keeps its attempts for an operator's fix.
+    let is_final = work.issue_number.is_none() && work.attempt >= ATTEMPTS_WITH_REFUSED_TOKEN;
+    if refusal.kind == Kind::Unauthenticated && has_token && is_final {
+        return Refusal::invalid(format!(
+            "{refusal}. The token is wrong or has expired. Replace GITHUB_BRIDGE_TOKEN."
+        ));
+    }
+    refusal
 }

@@ -1,5 +1,5 @@
-//! `github.comment`: keeps one comment per pull request and kind up to date. An agent's reply on an
-//! issue's conversation is such a comment, which may be in a review thread.
+//! `github.comment`: keeps one comment per pull request and kind up to date. An agent's reply in a
+//! conversation is such a comment, which may be in a review thread.
 
 use std::sync::Arc;
 
@@ -70,13 +70,13 @@ impl Comment {
     }
 
     async fn body(&self, access: &Access, place: &Place) -> Result<String, Refusal> {
-        let is_reply = self.kind.starts_with("devart/reply/");
-        let Some(issue_number) = self.issue_number.filter(|_| is_reply) else {
+        if !self.kind.starts_with("devart/reply/") {
             return Ok(self.body.clone());
-        };
+        }
         let repository: Value = access.get(&format!("/repos/{}", place.repository)).await?;
         let url = String::deserialize(&repository["html_url"]).map_err(Refusal::unreadable)?;
         let commit = self.commit.as_deref().unwrap_or("HEAD");
+        let issue_number = self.issue_number;
         Ok(Destination { url, issue_number }.markdown(&self.body, commit))
     }
 }

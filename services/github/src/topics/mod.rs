@@ -3,7 +3,6 @@
 mod check;
 mod checkout;
 mod comment;
-pub mod deliveries;
 mod diff;
 mod inspect;
 mod permission;

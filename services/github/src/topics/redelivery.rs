@@ -1,5 +1,5 @@
 //! `github.redelivery`: asks GitHub to redeliver a webhook event, on a user's request or because
-//! devart missed it.
+//! devart missed it. For an App without a URL, the event is read from the delivery log instead.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use serde::Deserialize;
 
 use super::Bridge;
-use super::deliveries;
+use crate::deliveries::{log, polling};
 
 pub struct Redeliveries(pub Arc<Bridge>);
 
@@ -43,15 +43,18 @@ impl OutboxHandler for Redeliveries {
         })?;
         let id = match delivery_id {
             Some(id) => id,
-            None => deliveries::find(app, &name).await?.ok_or_else(|| {
+            None => log::find(app, &name).await?.ok_or_else(|| {
                 HandlerError::Permanent(format!("GitHub no longer has the delivery {name}"))
             })?,
         };
+        if !once && log::has_no_url(app).await? {
+            return Ok(polling::repeat(&self.0.store, app, id).await?);
+        }
         // An earlier attempt may have sent the request and then crashed or lost the response.
         let may_be_done = once && !self.0.store.begin_redelivery(&name).await?;
-        if may_be_done && deliveries::was_repeated(app, &name, id).await? {
+        if may_be_done && log::was_repeated(app, &name, id).await? {
             return Ok(());
         }
-        Ok(deliveries::redeliver(app, id).await?)
+        Ok(log::redeliver(app, id).await?)
     }
 }

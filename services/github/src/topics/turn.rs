@@ -109,13 +109,9 @@ impl Stage for Turn {
             .and_then(|it| it.title.as_deref())
             .map(printable);
         let mut parts = Vec::new();
-        if let Some(issue) = &event.issue {
+        if let (Some(issue), Some(number)) = (&event.issue, work.issue_number) {
             let title = title.as_deref().unwrap_or_default();
-            parts.push(format!(
-                "Issue #{}: {title}\n\n{}",
-                work.issue_number,
-                issue.visible()
-            ));
+            parts.push(format!("Issue #{number}: {title}\n\n{}", issue.visible()));
         }
         if event.review.is_none() {
             parts.extend(self.comments(remote, work, &event).await?);

@@ -1,5 +1,5 @@
-//! The common part of the topics that work on an issue. A task waits for each of their messages, so
-//! a message that fails for the last time reports the cause to the database.
+//! The common part of the topics that work on an issue or an assignment. A task waits for each of
+//! their messages, so a message that fails for the last time reports the cause to the database.
 
 use std::sync::Arc;
 
@@ -18,7 +18,8 @@ use crate::store::Store;
 pub struct Work {
     installation_id: Option<u64>,
     repository: Repository,
-    pub issue_number: i32,
+    /// `None` for an assignment.
+    pub issue_number: Option<i32>,
     pub branch: Option<String>,
     pub pull_number: Option<i32>,
     /// The whole message.
@@ -63,9 +64,10 @@ impl<S: Stage> OutboxHandler for Handler<S> {
             Err(refusal) if refusal.is_permanent() || delivery.attempt >= self.0.max_attempts => {
                 tracing::warn!(
                     topic = S::TOPIC,
-                    "{}#{}: {refusal}",
-                    work.repository,
-                    work.issue_number
+                    issue = work.issue_number,
+                    branch = work.branch,
+                    "{}: {refusal}",
+                    work.repository
                 );
                 Ok(stage.report(&self.0.store, &work, &refusal.words).await?)
             }
@@ -116,7 +118,8 @@ impl Work {
             .map_err(|mut it| {
                 if it.is_permanent() {
                     it.words += &format!(
-                        ". Check that the App is installed on {repository} and is not suspended."
+                        ". Check that {repository} exists, and that the App is installed on it and is \
+                         not suspended."
                     );
                 }
                 it
@@ -135,7 +138,7 @@ impl Work {
         pull_number: Option<i32>,
     ) -> Result<Option<String>, Refusal> {
         for (name, route, number) in [
-            ("Issue", "issues", Some(self.issue_number)),
+            ("Issue", "issues", self.issue_number),
             ("Pull request", "pulls", pull_number),
         ] {
             if let Some(number) = number

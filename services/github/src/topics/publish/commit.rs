@@ -36,8 +36,8 @@ pub async fn create(
             proposal.tree
         )));
     }
-    let title = proposal.title.as_deref().unwrap_or_default();
-    let default = format!("{title}\n\nRefs #{}", to.issue_number);
+    let mut default = proposal.title.clone().unwrap_or_default();
+    default.extend(to.issue_number.map(|it| format!("\n\nRefs #{it}")));
     let message = to.plain(proposal.commit_message.as_ref().unwrap_or(&default));
     // GitHub signs an App's commit only if it names no author.
     let mut body = json!({"message": message, "tree": tree, "parents": proposal.parents()});

@@ -54,12 +54,9 @@ pub async fn open(
     let text = markdown::closed(proposal.body.as_deref().unwrap_or_default());
     // A squash merge can make this text a commit message, in which even code closes issues.
     let text = to.closing_no_other(&to.markdown(&text, commit));
-    let text = markdown::cut(&text, LONGEST - 2 * LONGEST_NOTE);
-    let text = with_note(
-        &format!("{text}\n\nCloses #{}", to.issue_number),
-        proposal,
-        commit,
-    );
+    let mut text = markdown::cut(&text, LONGEST - 2 * LONGEST_NOTE);
+    text.extend(to.issue_number.map(|it| format!("\n\nCloses #{it}")));
+    let text = with_note(&text, proposal, commit);
     let has_failed = proposal
         .verification
         .as_ref()

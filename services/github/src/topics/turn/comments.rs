@@ -58,7 +58,10 @@ impl Turn {
         event: &Event,
     ) -> Result<Vec<String>, Refusal> {
         let on_pull = work.pull_number.filter(|_| event.issue.is_none());
-        let path = format!("/issues/{}/comments", on_pull.unwrap_or(work.issue_number));
+        let Some(number) = on_pull.or(work.issue_number) else {
+            return Ok(Vec::new());
+        };
+        let path = format!("/issues/{number}/comments");
         let trigger = event.comment.as_ref().and_then(|it| it.id);
         let mut comments: Vec<Comment> = remote.list(&path).await?;
         comments.retain(|it| {
@@ -70,11 +73,17 @@ impl Turn {
         if comments.is_empty() {
             return Ok(parts);
         }
-        let issue: Issue = remote
-            .get(&format!("/issues/{}", work.issue_number))
-            .await?;
+        let author = match work.issue_number {
+            Some(number) => {
+                remote
+                    .get::<Issue>(&format!("/issues/{number}"))
+                    .await?
+                    .user
+            }
+            None => None,
+        };
         // GitHub attributes the texts of all deleted accounts to one user.
-        let author = issue.user.map(|it| it.login).filter(|it| it != "ghost");
+        let author = author.map(|it| it.login).filter(|it| it != "ghost");
         for it in &comments {
             let role = if it.is_edited_since(event.at) {
                 continue;

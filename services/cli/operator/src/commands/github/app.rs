@@ -14,10 +14,13 @@ const MANIFEST: &str = include_str!("../../../../../github/app-manifest.json");
 /// The additions for `work` rules.
 const WORK_MANIFEST: &str = include_str!("../../../../../github/app-manifest-work.json");
 
+/// No name under `.invalid` resolves. The bridge reads the delivery log of an App with such a host.
+const NO_ADDRESS: &str = "https://devart.invalid";
+
 /// The options of the GitHub App to create.
 #[derive(Debug, Args)]
 pub struct AppManifest {
-    /// Public URL of the API, such as https://devart.example.org; default: API_PUBLIC_URL
+    /// Public URL of the API, such as https://devart.example.org; default: API_PUBLIC_URL. Without one, devart polls GitHub for events
     #[arg(long)]
     url: Option<Url>,
     /// The organization that will own the App; default: your account
@@ -36,7 +39,8 @@ pub struct AppManifest {
 
 /// Prints the steps for creating the App.
 pub fn show(it: &AppManifest) -> Result<()> {
-    let mut manifest = manifest(&public_address(it.url.as_ref())?, it.name.as_deref())?;
+    let address = public_address(it.url.as_ref(), setting("API_PUBLIC_URL").as_deref())?;
+    let mut manifest = manifest(&address, it.name.as_deref())?;
     if it.work {
         add_work(&mut manifest).context("the App's manifest for work")?;
     }
@@ -50,6 +54,10 @@ pub fn show(it: &AppManifest) -> Result<()> {
     let secret = secrets.as_deref().and_then(|them| them.split(',').next());
     say!("1. Open this link to a prefilled GitHub App form:\n\n   {form}\n");
     match secret {
+        _ if address.ends_with(".invalid") => say!(
+            "2. Create it, and leave its webhook active. devart has no public URL, so it reads the\n   \
+             App's delivery log. GitHub lists these deliveries as failed, which is expected.\n"
+        ),
         Some(secret) => {
             say!("2. Paste this as its webhook secret, and create it:\n\n   {secret}\n")
         }
@@ -68,14 +76,11 @@ pub fn show(it: &AppManifest) -> Result<()> {
 }
 
 /// The address that GitHub delivers to, without a slash at its end.
-fn public_address(given: Option<&Url>) -> Result<String> {
-    let chosen = || {
-        let address = setting("API_PUBLIC_URL");
-        address.context("the API's public URL is required: --url https://devart.example.org")
-    };
+fn public_address(given: Option<&Url>, configured: Option<&str>) -> Result<String> {
     let url = match given {
         Some(url) => url.clone(),
-        None => Url::parse(&chosen()?).context("API_PUBLIC_URL is not a valid URL")?,
+        None => Url::parse(configured.unwrap_or(NO_ADDRESS))
+            .context("API_PUBLIC_URL is not a valid URL")?,
     };
     let is_reached = match url.host() {
         Some(Host::Domain(name)) => name != "localhost",
@@ -83,10 +88,13 @@ fn public_address(given: Option<&Url>) -> Result<String> {
         Some(Host::Ipv6(ip)) => !ip.is_loopback(),
         None => false,
     };
-    ensure!(
-        is_reached,
-        "GitHub cannot reach {url}: pass a public URL with --url"
-    );
+    if !is_reached {
+        ensure!(
+            given.is_none(),
+            "GitHub cannot reach {url}: pass a public URL with --url, or leave --url out"
+        );
+        return Ok(NO_ADDRESS.to_owned());
+    }
     Ok(url.as_str().trim_end_matches('/').to_owned())
 }
 
@@ -197,7 +205,7 @@ mod tests {
 
     #[test]
     fn local_address_is_not_given_to_github() {
-        let address = |url: &str| public_address(Some(&Url::parse(url).expect("an address")));
+        let address = |url: &str| public_address(Some(&Url::parse(url).expect("an address")), None);
         for url in [
             "http://127.0.0.1:8080",
             "http://localhost",
@@ -210,6 +218,19 @@ mod tests {
             address("https://devart.example.org/").ok().as_deref(),
             Some("https://devart.example.org")
         );
+    }
+
+    #[test]
+    fn without_a_public_url_the_webhook_is_active_and_unreachable() {
+        for configured in [None, Some("http://127.0.0.1:8080")] {
+            let address = public_address(None, configured).expect("an address");
+            assert_eq!(
+                manifest(&address, None).expect("a manifest")["hook_attributes"],
+                json!({"url": "https://devart.invalid/api/webhooks/github", "active": true})
+            );
+        }
+        let public = public_address(None, Some("https://a.example/"));
+        assert_eq!(public.ok().as_deref(), Some("https://a.example"));
     }
 
     #[test]
