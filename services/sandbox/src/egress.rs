@@ -25,7 +25,7 @@ pub async fn addresses(
 
 /// Whether an address belongs to this machine. For such a destination, the kernel chooses the same
 /// address as the source.
-fn is_here(address: IpAddr) -> bool {
+pub fn is_here(address: IpAddr) -> bool {
     let any: IpAddr = match address {
         IpAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),

@@ -6,6 +6,7 @@
 //! - `wire` carries commands and exit codes between the runner and `inside`.
 //! - `processes` and `memory` enforce the limits that the kernel does not.
 //! - `supervised` and `confinement` run the commands of `devart agent run` with the same parts.
+//! - `discovery` finds the egress list that they need, for `devart agent check`.
 //!
 //! No sandbox outlives this process: its first process exits when the runner disconnects, and the
 //! kernel kills it if the runner is killed.
@@ -14,6 +15,7 @@ mod bubblewrap;
 mod cgroup;
 pub mod config;
 pub mod confinement;
+pub mod discovery;
 mod egress;
 mod image;
 pub mod inside;

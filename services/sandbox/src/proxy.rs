@@ -15,6 +15,7 @@ use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
+use crate::discovery::Discovery;
 use crate::egress::addresses;
 use crate::wire::PROXY;
 
@@ -61,17 +62,18 @@ pub fn adopt(listener: OwnedFd) -> io::Result<TcpListener> {
 }
 
 /// Proxies connections to the destinations that `egress` allows, and to the hosts and ports in
-/// `services` whatever their addresses, until dropped.
+/// `services` whatever their addresses, until dropped. `discovery` also allows every public host.
 pub async fn serve(
     listener: TcpListener,
     egress: Egress,
+    discovery: Option<Discovery>,
     services: Vec<(String, u16)>,
     refused: Refused,
 ) {
-    let allowed = Arc::new((egress, services));
+    let allowed = Arc::new((egress, discovery, services));
     let handle = move |client| {
         let (allowed, refused) = (Arc::clone(&allowed), refused.clone());
-        async move { pass(client, &allowed.0, &allowed.1, &refused).await }
+        async move { pass(client, &allowed.0, allowed.1.as_ref(), &allowed.2, &refused).await }
     };
     accept(listener, handle).await;
 }
@@ -116,6 +118,7 @@ where
 async fn pass(
     mut client: TcpStream,
     egress: &Egress,
+    discovery: Option<&Discovery>,
     services: &[(String, u16)],
     refused: &Refused,
 ) -> io::Result<()> {
@@ -127,7 +130,7 @@ async fn pass(
         let detail = "this proxy accepts only CONNECT host:port and http://host/ URLs";
         return refuse(client, "400 Bad Request", detail).await;
     };
-    let addresses = match wish.addresses(egress, services).await {
+    let addresses = match wish.addresses(egress, discovery, services).await {
         Ok(addresses) => addresses,
         Err(error) => {
             let status = match error {
@@ -199,12 +202,17 @@ impl Wish {
     async fn addresses(
         &self,
         egress: &Egress,
+        discovery: Option<&Discovery>,
         services: &[(String, u16)],
     ) -> Result<Vec<SocketAddr>, RunnerError> {
         let destination = (self.host.to_lowercase(), self.port);
-        match services.contains(&destination) {
-            true => Ok(lookup_host(destination).await?.collect()),
-            false => addresses(egress, &self.host, self.port).await,
+        if services.contains(&destination) {
+            return Ok(lookup_host(destination).await?.collect());
+        }
+        let listed = addresses(egress, &self.host, self.port).await?;
+        match discovery.filter(|_| listed.is_empty()) {
+            Some(discovery) => discovery.addresses(egress, &self.host, self.port).await,
+            None => Ok(listed),
         }
     }
 

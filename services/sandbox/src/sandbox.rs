@@ -439,7 +439,7 @@ pub async fn hear(control: &UnixStream) -> io::Result<Option<(u8, Vec<OwnedFd>)>
 
 fn open_proxy(listener: OwnedFd, egress: Egress) -> io::Result<Proxy> {
     let (listener, refused) = (proxy::adopt(listener)?, proxy::Refused::default());
-    let serving = tokio::spawn(proxy::serve(listener, egress, Vec::new(), refused));
+    let serving = tokio::spawn(proxy::serve(listener, egress, None, Vec::new(), refused));
     Ok(AbortOnDropHandle::new(serving))
 }
 

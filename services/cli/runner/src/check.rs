@@ -1,9 +1,11 @@
 //! `devart agent check`: runs a clone's `.github/devart.yml` as a runner would, without a server.
 
+mod init;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use devart_common::say;
 use devart_repository_file::{PATH, RepositoryFile};
@@ -16,7 +18,7 @@ use crate::environment::{self, Variables};
 use crate::executable;
 use crate::obstacle::Interruption;
 use crate::options::SandboxOptions;
-use crate::output::Log;
+use crate::output::{Log, without_tabs};
 use crate::sandbox::Sandbox;
 use crate::scripts::{Scripts, Start};
 use crate::secrets;
@@ -25,6 +27,12 @@ use crate::shell::Shell;
 /// The arguments of `devart agent check`.
 #[derive(Args)]
 pub struct CheckOptions {
+    /// First write .github/devart.yml from the clone's manifests, unless it exists
+    #[arg(long)]
+    init: bool,
+    /// Let this run reach any public host, and print the --egress flags that it needed
+    #[arg(long, conflicts_with = "secrets")]
+    discover_egress: bool,
     /// A host and port, or a network, that the sandbox can reach; may be repeated
     #[arg(long, value_name = "HOST:PORT")]
     egress: Vec<String>,
@@ -49,8 +57,12 @@ pub struct CheckOptions {
 pub async fn check(options: CheckOptions) -> Result<()> {
     let clone = output(Command::new("git").args(["rev-parse", "--show-toplevel"]));
     let clone = PathBuf::from(clone.context("run this command in a clone of the repository")?);
+    let uncovered = match options.init {
+        true => init::write(&clone)?,
+        false => Vec::new(),
+    };
     let content = std::fs::read(clone.join(PATH));
-    let missing = || format!("cannot read {PATH}; docs/guides/repositories.md has examples");
+    let missing = || format!("cannot read {PATH}; `devart agent check --init` writes a first one");
     let file = RepositoryFile::parse(&content.with_context(missing)?)?;
     let mut variables = without_own_environment(&clone);
     let secret = environment::passed("--secret", &options.secrets)?;
@@ -61,7 +73,11 @@ pub async fn check(options: CheckOptions) -> Result<()> {
         egress: options.egress,
         mounts: options.mounts,
     };
-    let sandbox = Sandbox::new(&confinement, &variables, &executable::find("bash")?, &[]).await?;
+    let mut sandbox =
+        Sandbox::new(&confinement, &variables, &executable::find("bash")?, &[]).await?;
+    if options.discover_egress {
+        sandbox.discover_egress();
+    }
     let directory = Directory::create(Uuid::new_v4(), options.keep, None).await?;
     if options.keep {
         say!("devart: the files are in {}", directory.path.display());
@@ -82,14 +98,57 @@ pub async fn check(options: CheckOptions) -> Result<()> {
     // This gives the copy to the sandbox's user.
     repository.run(shell, Stage::Carry).await?;
     shell.timeout = options.timeout;
-    Scripts::new(&file, &repository, Start::Clean, variables)
-        .run_all(shell, None)
-        .await?;
+    let mut scripts = Scripts::new(&file, &repository, Start::Clean, variables);
+    let result = scripts.run_all(shell, None).await;
+    report_egress(&sandbox, &confinement.egress, result.is_ok());
+    for note in uncovered {
+        say!("Not covered: {note}");
+    }
+    result.map_err(|it| anyhow!(without_tabs(&format!("{it:#}"))))?;
     match file.verify.is_empty() {
         true => say!("{PATH} works, but it has no verify command, so no test ran."),
         false => say!("{PATH} works, and every verify command passed."),
     }
+    say!("{}", next_step(&clone)?);
     Ok(())
+}
+
+fn report_egress(sandbox: &Sandbox, given: &[String], has_passed: bool) {
+    let Some((allowed, refused)) = sandbox.discovered() else {
+        return;
+    };
+    for reason in refused {
+        say!("The sandbox refused {reason}.");
+    }
+    if allowed.is_empty() {
+        say!("This run reached no host that needs a further --egress flag.");
+    } else {
+        // A shell would take the brackets of an IPv6 address for a pattern.
+        let flag = |it: &String| match it.contains('[') {
+            true => format!(" --egress '{it}'"),
+            false => format!(" --egress {it}"),
+        };
+        let flags = String::from_iter(given.iter().chain(&allowed).map(flag));
+        say!("Review these hosts, since an agent can send them your code. The runner needs:");
+        say!("   {flags}");
+    }
+    if !has_passed {
+        say!("The run ended early, so it may not have found every host.");
+    }
+}
+
+/// A repository's own file takes precedence over that of an assignment.
+fn next_step(clone: &Path) -> Result<String> {
+    let has_file = |name: &&str| git(clone, &["cat-file", "-e", &format!("{name}:{PATH}")]).is_ok();
+    if ["origin/HEAD", "@{upstream}"].iter().any(has_file) {
+        return Ok(
+            "devart reads this repository's file from GitHub, so push your edits.".to_owned(),
+        );
+    }
+    let up = output(Command::new("git").args(["rev-parse", "--show-cdup"]))?;
+    Ok(format!(
+        "Next, without pushing it: devart assign 'PROMPT' --environment {up}{PATH}"
+    ))
 }
 
 /// A runner has neither the user's activated virtual environment nor programs within the clone.

@@ -1,4 +1,4 @@
-//! The checkout of a task's repository, for a turn of an issue or for a review.
+//! The checkout of a task's repository, for a turn or for a review.
 
 mod change;
 mod repository;
@@ -6,7 +6,7 @@ mod repository;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use devart_repository_file::RepositoryFile;
+use devart_repository_file::{PATH, RepositoryFile};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -34,10 +34,15 @@ pub struct Checkout {
     pub patch: Option<Patch>,
     pub max_files: usize,
     pub max_bytes: u64,
-    /// The default branch, and its head when the turn began.
+    /// The base branch, and its head when the turn began.
     pub base_ref: Option<String>,
     pub base_commit: Option<String>,
-    /// These two are from that commit.
+    /// The pull request's base and its head, if a maintainer has chosen another branch.
+    pub pull_base_ref: Option<String>,
+    pub pull_base_commit: Option<String>,
+    /// Whether `environment` is the requester's, because the repository has no file.
+    pub has_given_environment: Option<bool>,
+    /// Otherwise, these two are from `base_commit`.
     pub environment: Option<RepositoryFile>,
     pub submodules: Option<Vec<Submodule>>,
     /// The commit of the base branch with which the pull request conflicts.
@@ -74,6 +79,27 @@ impl Checkout {
         self.environment.as_ref().unwrap_or(&EMPTY)
     }
 
+    /// Where those scripts come from, for messages.
+    pub fn origin_of_file(&self) -> &'static str {
+        match self.has_given_environment {
+            Some(true) => "the assignment's environment",
+            _ => PATH,
+        }
+    }
+
+    /// Everything of the checkout on which the content of its cache depends.
+    pub fn cache_inputs(&self) -> Value {
+        let given = self.has_given_environment.unwrap_or_default();
+        let given = given.then(|| self.file());
+        json!([self.repository, self.base_ref, self.file().setup, given])
+    }
+
+    /// The name and the head of the pull request's base, if that is not `base_ref`.
+    pub fn pull_base(&self) -> Option<(&String, &String)> {
+        let name = self.pull_base_ref.as_ref();
+        name.zip(self.pull_base_commit.as_ref())
+    }
+
     /// The commit against which a proposal lists its files.
     pub fn without_change(&self) -> Self {
         Self {
@@ -82,12 +108,15 @@ impl Checkout {
             branch: self.branch.clone(),
             base_ref: self.base_ref.clone(),
             base_commit: self.base_commit.clone(),
+            pull_base_ref: self.pull_base_ref.clone(),
+            pull_base_commit: self.pull_base_commit.clone(),
+            has_given_environment: self.has_given_environment,
             environment: self.environment.clone(),
             ..Self::default()
         }
     }
 
-    /// Whether it is the default branch's head. An older server does not say, and has no cache.
+    /// Whether it is the base branch's head. An older server does not say, and has no cache.
     pub fn is_at_base(&self) -> bool {
         self.base_commit
             .as_ref()
@@ -107,8 +136,8 @@ impl Checkout {
                     let payload = &task["payload"];
                     ensure!(
                         payload["source"] != "github" || payload["event"] != "work",
-                        "the task is work on an issue, but the API has no checkout for it. Upgrade \
-                         the API if it is older than the runner, or label the issue again"
+                        "the task is a coding agent's turn, but the API has no checkout for it. \
+                         Upgrade the API if it is older than the runner, or start a new turn"
                     );
                     return Ok(None);
                 }
@@ -133,5 +162,50 @@ impl Patch {
             Err(failure) if failure.status == Some(404) => Ok(None),
             found => Ok(Some(found.context("downloading the earlier change")?)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::HashSet;
+
+    use super::*;
+
+    fn turn(changes: &Value) -> Result<Checkout> {
+        let mut turn = json!({
+            "repository": "acme/app", "commit": "a", "is_turn": true, "can_propose": true,
+            "issue_number": null, "branch": "bots/devart/task-1a2b3c4d", "base_ref": "main",
+            "environment": {"setup": "npm ci"}, "max_files": 1, "max_bytes": 1,
+        });
+        for (key, value) in changes.as_object().context("an object")? {
+            turn[key] = value.clone();
+        }
+        Ok(serde_json::from_value(turn)?)
+    }
+
+    #[test]
+    fn each_base_and_each_given_environment_has_its_own_cache() -> Result<()> {
+        let more = json!({"setup": "npm ci", "services": "./serve"});
+        let mut keys = HashSet::new();
+        for changes in [
+            json!({}),
+            json!({"repository": "acme/other"}),
+            json!({"base_ref": "develop"}),
+            json!({"environment": {"setup": "make"}}),
+            json!({"has_given_environment": true}),
+            json!({"has_given_environment": true, "environment": more}),
+        ] {
+            let turn = turn(&changes)?;
+            assert!(keys.insert(turn.cache_inputs()), "{changes}");
+            assert_eq!(turn.without_change().cache_inputs(), turn.cache_inputs());
+        }
+        for changes in [
+            json!({"has_given_environment": false, "environment": more}),
+            json!({"has_given_environment": null, "commit": "b", "branch": "other"}),
+        ] {
+            let same = turn(&json!({}))?.cache_inputs();
+            assert_eq!(turn(&changes)?.cache_inputs(), same, "{changes}");
+        }
+        Ok(())
     }
 }

@@ -9,6 +9,7 @@ mod check;
 mod checkout;
 mod cleanup;
 mod crashes;
+mod detection;
 mod directory;
 mod environment;
 mod executable;

@@ -52,9 +52,14 @@ impl Log {
             return send(api, lease, lines).await;
         }
         while let Some(line) = lines.recv().await {
-            say!("{line}");
+            say!("{}", without_tabs(&line));
         }
     }
+}
+
+/// For the terminal, where a tab would be printed as an escape.
+pub fn without_tabs(text: &str) -> String {
+    text.replace('\t', "    ")
 }
 
 /// The ends of standard output and standard error.

@@ -8,8 +8,8 @@ use std::io::Read;
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::{Result, bail, ensure};
-use devart_repository_file::{Check, PATH, RepositoryFile};
+use anyhow::{Result, ensure};
+use devart_repository_file::{Check, RepositoryFile};
 use devart_snapshot::Folder;
 use tokio::task::block_in_place;
 
@@ -35,7 +35,7 @@ const MAX_EXPORTS_BYTES: u64 = 2 << 20;
 /// The code on which the scripts run.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Start {
-    /// Only the default branch's.
+    /// Only the base branch's.
     Clean,
     /// Also an agent's. A failure may be the agent's own, and only the agent can repair it.
     Changed,
@@ -114,7 +114,7 @@ impl<'a> Scripts<'a> {
             self.runs.pop();
             error = self.run_setup(shell, script).await?;
         }
-        self.conclude(shell, &title("setup"), error).await?;
+        self.conclude(shell, &self.title("setup"), error).await?;
         if let Some(cache) = cache.filter(|_| self.start == Start::Clean)
             && let Err(error) = block_in_place(|| cache.save(&home))
         {
@@ -131,7 +131,7 @@ impl<'a> Scripts<'a> {
         let ended = self.run(shell, &mut group, "setup", script).await;
         group.end().await;
         self.take_exports(shell.directory);
-        Ok(ended?.error(&title("setup")))
+        Ok(ended?.error(&self.title("setup")))
     }
 
     /// Runs `services`, and returns the group in which its processes go on running.
@@ -148,14 +148,14 @@ impl<'a> Scripts<'a> {
         self.before_services = Some(self.variables.clone());
         let ended = self.run(shell, &mut group, "services", script).await?;
         self.take_exports(shell.directory);
-        let mut error = ended.error(&title("services"));
+        let mut error = ended.error(&self.title("services"));
         if ended.status.is_err() {
             group.end().await;
             group = shell.open(access).await?;
             error =
                 error.map(|it| it + "\nThe script must exit, so start servers in the background.");
         }
-        if let Err(error) = self.conclude(shell, &title("services"), error).await {
+        if let Err(error) = self.conclude(shell, &self.title("services"), error).await {
             group.end().await;
             return Err(error);
         }
@@ -177,8 +177,8 @@ impl<'a> Scripts<'a> {
             let name = format!("verify.{name}");
             let ended = self.run(shell, group, &name, command).await?;
             let can_go_on = self.start == Start::Verification && ended.status.is_ok();
-            let error = ended.error(&title(&name)).filter(|_| !can_go_on);
-            self.conclude(shell, &title(&name), error).await?;
+            let error = ended.error(&self.title(&name)).filter(|_| !can_go_on);
+            self.conclude(shell, &self.title(&name), error).await?;
         }
         Ok(())
     }
@@ -216,25 +216,36 @@ impl<'a> Scripts<'a> {
         name: &str,
         error: Option<String>,
     ) -> Result<()> {
+        let error = match error {
+            None if self.start != Start::Changed && !self.file.verify.is_empty() => {
+                self.find_changed_files(shell, name).await?
+            }
+            error => error,
+        };
+        if let Some(run) = self.runs.last() {
+            shell.log.note(&run.summary()).await;
+        }
         match error {
             Some(error) => self.fail(shell, error).await,
-            None if self.start != Start::Changed && !self.file.verify.is_empty() => {
-                self.require_unchanged(shell, name).await
-            }
             None => Ok(()),
         }
     }
 
-    async fn require_unchanged(&mut self, shell: &mut Shell<'_>, name: &str) -> Result<()> {
+    /// Returns the error of a script that has changed tracked files.
+    async fn find_changed_files(
+        &mut self,
+        shell: &mut Shell<'_>,
+        name: &str,
+    ) -> Result<Option<String>> {
         let paths = self.repository.altered_paths(shell).await?;
         if paths.is_empty() {
-            return Ok(());
+            return Ok(None);
         }
         let paths = paths[..paths.len().min(20)].join(", ");
         if let Some(run) = self.runs.last_mut() {
             run.problem = Some(format!("it changed tracked files: {paths:.900}"));
         }
-        bail!(ScriptFailed(format!(
+        Ok(Some(format!(
             "{name} failed (it changed tracked files)\nverify would not test the committed code. Commit \
              these files as the script leaves them, or use a command that keeps them, such as \
              `npm ci`: {paths}"
@@ -248,7 +259,10 @@ impl<'a> Scripts<'a> {
         name: &str,
         script: &str,
     ) -> Result<Ended> {
-        shell.log.note(&format!("running {}", title(name))).await;
+        shell
+            .log
+            .note(&format!("running {}", self.title(name)))
+            .await;
         let bash = executable::find("bash")?;
         let code = if name.starts_with("verify.") {
             block_in_place(|| strict::with_checks(&bash, script))?
@@ -289,7 +303,7 @@ impl<'a> Scripts<'a> {
             if let Some(script) = script {
                 text += &format!(
                     "\nThe script {} has already run, and your commands have its variables:\n\n{}",
-                    title(name),
+                    self.title(name),
                     indented(script)
                 );
             }
@@ -297,7 +311,7 @@ impl<'a> Scripts<'a> {
         if !file.verify.is_empty() {
             text += &format!(
                 "\nYour change must pass the commands of {} in a fresh checkout:\n\n",
-                title("verify")
+                self.title("verify")
             );
             for Check { name, command } in &file.verify {
                 text += &indented(&format!("# {name}\n{command}"));
@@ -305,7 +319,7 @@ impl<'a> Scripts<'a> {
         }
         for error in &self.failures {
             text += &format!(
-                "\nA script failed, perhaps because of an earlier change for this issue. Fix the \
+                "\nA script failed, perhaps because of an earlier turn's change. Fix the \
                  cause, and run the rest of the script yourself. The files that it then makes \
                  count as yours, so remove local settings and credentials when you are done:\n\n{}",
                 indented(error)
@@ -313,10 +327,10 @@ impl<'a> Scripts<'a> {
         }
         text
     }
-}
 
-fn title(name: &str) -> String {
-    format!("{name} in {PATH}")
+    fn title(&self, name: &str) -> String {
+        format!("{name} in {}", self.repository.checkout.origin_of_file())
+    }
 }
 
 fn indented(text: &str) -> String {

@@ -16,6 +16,7 @@ use devart_kit::sandbox::Egress;
 use nix::unistd::geteuid;
 
 use crate::bubblewrap::{self, ALWAYS, NOBODY, SHARED_MEMORY, own_memory};
+use crate::discovery::Discovery;
 use crate::image::Image;
 use crate::inside::etc;
 use crate::memory;
@@ -39,6 +40,8 @@ pub struct Confinement {
     /// Up to three hosts with their ports, which it can reach wherever they are.
     pub services: Vec<(String, u16)>,
     pub egress: Egress,
+    /// With this, it can also reach every public host.
+    pub discovery: Option<Discovery>,
 }
 
 /// A bubblewrap option, a path on this machine, and a path in the sandbox.

@@ -8,6 +8,8 @@ use anyhow::{Result, ensure};
 use devart_kit::sandbox::Egress;
 use tokio::task::JoinSet;
 
+use super::Confinement;
+use crate::discovery::Discovery;
 use crate::proxy::{self, LOOPBACK, Refused};
 use crate::wire::PROXY;
 
@@ -16,11 +18,12 @@ pub struct Network {
     /// The services on the loopback interface.
     forwarded: Vec<(String, u16)>,
     egress: Egress,
+    discovery: Option<Discovery>,
 }
 
 impl Network {
-    pub fn new(services: &[(String, u16)], egress: Egress) -> Result<Self> {
-        let mut forwarded = services.to_vec();
+    pub fn new(sandbox: &Confinement) -> Result<Self> {
+        let mut forwarded = sandbox.services.clone();
         forwarded.retain(|(host, _)| LOOPBACK.contains(&host.as_str()));
         forwarded.dedup_by_key(|it| address(it));
         for (host, port) in &forwarded {
@@ -30,9 +33,10 @@ impl Network {
             );
         }
         Ok(Self {
-            services: services.to_vec(),
+            services: sandbox.services.clone(),
             forwarded,
-            egress,
+            egress: sandbox.egress.clone(),
+            discovery: sandbox.discovery.clone(),
         })
     }
 
@@ -46,7 +50,13 @@ impl Network {
         let mut serving = JoinSet::new();
         if let Some(listener) = listeners.pop() {
             let listener = proxy::adopt(listener)?;
-            serving.spawn(proxy::serve(listener, self.egress, self.services, refused));
+            serving.spawn(proxy::serve(
+                listener,
+                self.egress,
+                self.discovery,
+                self.services,
+                refused,
+            ));
         }
         for (listener, service) in listeners.into_iter().zip(self.forwarded) {
             serving.spawn(proxy::forward(proxy::adopt(listener)?, service));

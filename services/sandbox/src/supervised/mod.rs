@@ -71,7 +71,7 @@ impl Process {
     /// # Errors
     /// When the sandbox cannot be started.
     pub async fn open_in(sandbox: Confinement) -> Result<Self> {
-        let network = Network::new(&sandbox.services, sandbox.egress.clone())?;
+        let network = Network::new(&sandbox)?;
         let (variables, writable) = (sandbox.variables.clone(), sandbox.writable.clone());
         let mut supervisor = tokio::task::spawn_blocking(move || sandbox.prepare()).await??;
         supervisor.arg(ARGUMENT).args(network.addresses());

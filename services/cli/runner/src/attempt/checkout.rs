@@ -4,7 +4,7 @@ use anyhow::{Error, Result};
 use reqwest::Method;
 
 use super::{Attempt, Outcome};
-use crate::checkout::{GitFailed, INSTRUCTIONS, Remote, Repository, Stage};
+use crate::checkout::{Checkout, GitFailed, INSTRUCTIONS, Remote, Repository, Stage};
 use crate::launch::Launcher;
 use crate::shell::Shell;
 
@@ -47,17 +47,7 @@ impl Attempt<'_> {
                 submodules: Vec::new(),
             });
         }
-        let mut text = format!("\n{INSTRUCTIONS}");
-        if let Some(base) = checkout
-            .base_ref
-            .as_ref()
-            .filter(|_| !checkout.is_at_base())
-        {
-            text += &format!(
-                "\n`git diff {base}` shows the pull request's whole change. Do not merge or rebase, \
-                 because the other commits would be proposed as your change.\n"
-            );
-        }
+        let mut text = format!("\n{INSTRUCTIONS}{}", about_base(checkout));
         if let Some(title) = &checkout.pull_request_title {
             text += &format!("\nThe pull request's title is {title:?}.\n");
         }
@@ -129,6 +119,24 @@ impl Attempt<'_> {
             false => Outcome::Failed(error),
         }
     }
+}
+
+fn about_base(checkout: &Checkout) -> String {
+    let (base, changed) = match (&checkout.base_ref, checkout.pull_base()) {
+        (Some(former), Some((base, _))) => (
+            base,
+            format!(
+                "A maintainer has changed the pull request's base from `{former}` to `{base}`, \
+                 whose head you can read as `origin/{base}`. "
+            ),
+        ),
+        (Some(base), None) if !checkout.is_at_base() => (base, String::new()),
+        _ => return String::new(),
+    };
+    format!(
+        "\n{changed}`git diff {base}` shows the pull request's whole change. Do not merge or rebase, \
+         because the other commits would be proposed as your change.\n"
+    )
 }
 
 fn about_merge(repository: &Repository) -> Result<String> {

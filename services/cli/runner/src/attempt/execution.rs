@@ -78,7 +78,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// A task that is no turn of an issue. A review can have a checkout.
+    /// A task that is no turn. A review can have a checkout.
     async fn run_task(
         &self,
         shell: &mut Shell<'_>,

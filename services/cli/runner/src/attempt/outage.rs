@@ -1,4 +1,4 @@
-//! Tells a provider's outage, for which an issue's turn waits, from other failures of a command.
+//! Tells a provider's outage, for which a turn waits, from other failures of a command.
 
 use devart_common::output::one_line;
 use serde_json::Value;

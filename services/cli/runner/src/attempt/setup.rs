@@ -43,12 +43,7 @@ impl Attempt<'_> {
 
     pub(super) fn cache(&self, checkout: &Checkout) -> Option<Cache<'_>> {
         let variables = environment::with(&self.program.passed);
-        let inputs = json!([
-            self.api.fingerprint(),
-            checkout.repository,
-            checkout.file().setup,
-            variables
-        ]);
+        let inputs = json!([self.api.fingerprint(), checkout.cache_inputs(), variables]);
         self.caches.map(|it| it.of(&inputs))
     }
 

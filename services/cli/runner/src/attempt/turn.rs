@@ -1,4 +1,4 @@
-//! The stages of an issue's turn: check out, set up, run, verify, repair, and propose.
+//! The stages of a turn: check out, set up, run, verify, repair, and propose.
 
 mod draft;
 mod progress;

@@ -57,7 +57,7 @@ impl Change {
 
     /// Fails with the reason why it cannot be proposed.
     pub fn check(&self, checkout: &Checkout) -> Result<()> {
-        let advice = "Add generated files to .gitignore, or split the issue";
+        let advice = "Add generated files to .gitignore, or ask for a smaller change";
         let (count, bytes) = (self.files.len(), self.sizes.values().sum::<usize>());
         ensure!(
             count <= checkout.max_files,

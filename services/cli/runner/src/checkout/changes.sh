@@ -106,8 +106,8 @@ collect() {
     reverted "$tree" >"$GIT_DIR/reverted"
     # The command may have amended devart's merge.
     commands_git log --reverse --no-merges ${MERGE:+--no-max-parents} --no-show-signature --no-notes \
-        --format=%B HEAD "^$(start)" ${BASE_COMMIT:+"^$BASE_COMMIT"} -- \
-        >"$GIT_DIR/message" 2>/dev/null || true
+        --format=%B HEAD "^$(start)" ${BASE_COMMIT:+"^$BASE_COMMIT"} \
+        ${PULL_BASE_COMMIT:+"^$PULL_BASE_COMMIT"} -- >"$GIT_DIR/message" 2>/dev/null || true
     edited_submodules | sort | comm -23 - "$GIT_DIR/submodules-before" >"$GIT_DIR/submodules"
     ignored | grep -v __pycache__ |
         sed -n '1,20s/^/devart: not proposed, because it is ignored or from --setup: /p'

@@ -115,20 +115,24 @@ merge_base_branch() (
     rm -rf "$GIT_WORK_TREE" "$GIT_INDEX_FILE" "$GIT_DIR/info/attributes"
 )
 
+# Creates origin/$1 at the head $2 of that branch. $1 itself is where the turn's branch left it, so
+# `git diff main` shows the branch's own change, even after main has moved on.
+add_base() {
+    git update-ref "refs/remotes/origin/$1" "$2"
+    git update-ref "refs/heads/$1" "${3:-$(git merge-base HEAD "$2" || echo "$2")}"
+}
+
 fetch() {
     if [ "$(git config core.hooksPath)" != /dev/null ]; then
         echo "install git 2.31 or later on the runner's machine" >&2
         exit 1
     fi
     git init -q --template=
-    download "$COMMIT" ${BASE_COMMIT:+"$BASE_COMMIT"} ${MERGE:+"$MERGE"} 'refs/tags/*:refs/tags/*'
+    download "$COMMIT" ${BASE_COMMIT:+"$BASE_COMMIT"} ${PULL_BASE_COMMIT:+"$PULL_BASE_COMMIT"} \
+        ${MERGE:+"$MERGE"} 'refs/tags/*:refs/tags/*'
     git update-ref --no-deref HEAD "$COMMIT"
-    if [ -n "$BASE" ]; then
-        git update-ref "refs/remotes/origin/$BASE" "$BASE_COMMIT"
-        # So `git diff main` shows the branch's own change, even after main has moved on.
-        fork=$(git merge-base HEAD "$BASE_COMMIT" || echo "$BASE_COMMIT")
-        git update-ref "refs/heads/$BASE" "${MERGE:-$fork}"
-    fi
+    [ -z "$BASE" ] || add_base "$BASE" "$BASE_COMMIT" "$MERGE"
+    [ -z "$PULL_BASE" ] || add_base "$PULL_BASE" "$PULL_BASE_COMMIT"
     git read-tree --reset -u "$COMMIT"
     if [ -n "$PATCH_PARENT" ]; then
         if ! merge_patch >"$GIT_DIR/carried"; then
@@ -151,7 +155,7 @@ fetch() {
     done | tee "$GIT_DIR/info/exclude" >.git/info/exclude
 }
 
-# A turn's branch may lack a submodule that the default branch has.
+# A turn's branch may lack a submodule that the base branch has.
 submodule() {
     pinned=$(git --literal-pathspecs ls-tree "${MERGE:-$COMMIT}" -- "$1" |
         awk '$1 == 160000 { print $3 }')

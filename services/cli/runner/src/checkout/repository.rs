@@ -189,6 +189,9 @@ impl<'a> Repository<'a> {
         if let (Some(name), Some(commit)) = (&checkout.base_ref, &checkout.base_commit) {
             command.envs([("BASE", name), ("BASE_COMMIT", commit)]);
         }
+        if let Some((name, commit)) = checkout.pull_base() {
+            command.envs([("PULL_BASE", name), ("PULL_BASE_COMMIT", commit)]);
+        }
         if let Some(patch) = checkout
             .patch
             .as_ref()

@@ -3,6 +3,7 @@
 mod programs;
 mod toolchains;
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
@@ -11,6 +12,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use devart_kit::sandbox::Egress;
 use devart_sandbox::confinement::{self, Confinement, View};
+use devart_sandbox::discovery::Discovery;
 use reqwest::Url;
 
 use crate::access::{Access, TMPDIR};
@@ -31,6 +33,7 @@ pub struct Sandbox {
     /// The variables with which toolchains find their files.
     defaults: Vec<(OsString, OsString)>,
     egress: Egress,
+    discovery: Option<Discovery>,
 }
 
 impl Sandbox {
@@ -51,6 +54,7 @@ impl Sandbox {
                 .collect(),
             view,
             egress: Egress::read(&options.egress).context("--egress")?,
+            discovery: None,
         };
         sandbox.check(executable).await?;
         Ok(sandbox)
@@ -69,6 +73,17 @@ impl Sandbox {
             executable.display()
         );
         Ok(())
+    }
+
+    /// Allows every public host from now on. Only for code that the user has chosen to run.
+    pub fn discover_egress(&mut self) {
+        self.discovery = Some(Discovery::default());
+    }
+
+    /// The unlisted hosts that were allowed since then, and the reasons for which others were not.
+    pub fn discovered(&self) -> Option<(BTreeSet<String>, BTreeSet<String>)> {
+        let discovered = self.discovery.as_ref()?.discovered();
+        Some((discovered.allowed, discovered.refused))
     }
 
     /// Whether every command can read this real path.
@@ -117,6 +132,7 @@ impl Sandbox {
             },
             services: Vec::new(),
             egress: self.egress.clone(),
+            discovery: self.discovery.clone(),
         }
     }
 }

@@ -51,14 +51,35 @@ impl Run {
         self.exit_code == Some(0) && self.problem.is_none()
     }
 
+    /// The result in one line, for the log.
+    pub fn summary(&self) -> String {
+        let (name, seconds) = (&self.name, self.seconds);
+        let stage = if self.stage == "verify" {
+            "verify."
+        } else {
+            ""
+        };
+        match self.has_passed() {
+            true => format!("{stage}{name} passed in {seconds:.1} s"),
+            false => format!(
+                "{stage}{name} failed after {seconds:.1} s ({})",
+                self.cause()
+            ),
+        }
+    }
+
+    fn cause(&self) -> String {
+        let code = || format!("exit code {}", self.exit_code.unwrap_or_default());
+        self.problem.clone().unwrap_or_else(code)
+    }
+
     /// The result, for the agent.
     pub fn report(&self) -> String {
         let name = &self.name;
         if self.has_passed() {
             return format!("{name} passed.\n");
         }
-        let code = format!("exit code {}", self.exit_code.unwrap_or_default());
-        let cause = self.problem.as_ref().unwrap_or(&code);
+        let cause = self.cause();
         format!("{name} failed ({cause}):\n\n{}\n", indented(&self.output))
     }
 }
