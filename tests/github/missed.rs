@@ -64,6 +64,30 @@ async fn user_can_request_any_redelivery_if_a_bridge_exists() -> Result<()> {
 }
 
 #[tokio::test]
+async fn ids_keep_all_their_digits_even_above_the_range_of_bigint() -> Result<()> {
+    let world = World::create().await?;
+    world.db.maintain().await?;
+    let ids = [
+        3_812_345_678_901_234_567,
+        9_999_999_999_999_999_999,
+        u64::MAX,
+    ];
+    for id in ids {
+        sqlx::query("select devart_private.github_missed($1), devart.redeliver_github($2)")
+            .bind(json!({format!("guid-{id}"): id}))
+            .bind(id.to_string())
+            .execute(&world.db.owner)
+            .await?;
+    }
+    let messages = world.messages("redelivery").await?;
+    let found = Vec::from_iter(messages.iter().map(|it| it["delivery_id"].as_u64()));
+    assert_eq!(found, ids.map(|id| [Some(id); 2]).concat());
+    let too_large = sqlx::query("select devart.redeliver_github('18446744073709551616')");
+    assert_eq!(sqlstate(&too_large.execute(&world.db.owner).await), "22023");
+    Ok(())
+}
+
+#[tokio::test]
 async fn cli_requests_redelivery() -> Result<()> {
     let world = World::create().await?;
     let guid = Uuid::new_v4().to_string();

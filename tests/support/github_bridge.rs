@@ -17,6 +17,13 @@ use super::wait::{eventually, within};
 /// A token of the tests. Nothing that we write may contain it.
 pub const TOKEN: &str = "github_pat_of-the-tests";
 
+/// The settings of a bridge that has only [`TOKEN`].
+pub const ONLY_TOKEN: [(&str, &str); 3] = [
+    ("GITHUB_APP_ID", ""),
+    ("GITHUB_APP_PRIVATE_KEY", ""),
+    ("GITHUB_BRIDGE_TOKEN", TOKEN),
+];
+
 /// A running bridge; dropping it kills it.
 pub struct GithubBridge {
     child: Child,

@@ -7,6 +7,7 @@ use sqlx::{AssertSqlSafe, PgPool};
 use uuid::Uuid;
 
 use super::github::topics;
+use super::maintenance::maintain;
 use super::queue::{self, Claim};
 use super::wait::within;
 
@@ -114,6 +115,30 @@ impl Hosted {
             json!({"number": opened["payload"]["issue"]["number"]}),
         )
         .await
+    }
+
+    /// Lets the work rule take assignments.
+    pub async fn allow_assignments(&self) -> Result<()> {
+        let rule = "devart.set_github_rule('acme/*', 'work', null, '{coding}',
+            needs_approval => false, assignable => true)";
+        self.read(rule).await.map(drop)
+    }
+
+    /// Calls `devart.assign` with these arguments in SQL. Returns the assignment's id, and begins
+    /// its first turn.
+    pub async fn assign(&self, arguments: &str) -> Result<(Uuid, Turn)> {
+        let id = self
+            .read(&format!("devart.assign({arguments}) ->> 'id'"))
+            .await?;
+        let id = serde_json::from_value(id)?;
+        let turn = self.assignment(id).await?["turns"][0]["task_id"].take();
+        Ok((id, self.claim(serde_json::from_value(turn)?).await?))
+    }
+
+    /// An assignment after maintenance, which starts and ends it.
+    pub async fn assignment(&self, id: Uuid) -> Result<Value> {
+        maintain(&mut *self.pool.acquire().await?).await?;
+        self.read(&format!("devart.assignment('{id}')")).await
     }
 
     /// Claims the turn that an action starts, and gets its checkout.

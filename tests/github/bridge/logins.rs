@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::{REPOSITORY, World, answer, check};
-use crate::support::github_bridge::{GithubBridge, TOKEN, private_key};
+use crate::support::github_bridge::{GithubBridge, ONLY_TOKEN, TOKEN, private_key};
 use crate::support::wait::eventually;
 
 #[tokio::test]
@@ -77,12 +77,7 @@ async fn reinstalled_app_is_found_by_the_repository() -> Result<()> {
 #[tokio::test]
 async fn with_a_token_checks_are_commit_statuses() -> Result<()> {
     let world = World::create().await?;
-    let login = [
-        ("GITHUB_APP_ID", ""),
-        ("GITHUB_APP_PRIVATE_KEY", ""),
-        ("GITHUB_BRIDGE_TOKEN", TOKEN),
-    ];
-    let bridge = GithubBridge::start_with(&world.db, &world.github.url(), &login).await?;
+    let bridge = GithubBridge::start_with(&world.db, &world.github.url(), &ONLY_TOKEN).await?;
     world.check(None).await?;
     world.check(Some("failure")).await?;
     world.comment("summary", "A comment").await?;
@@ -117,6 +112,32 @@ async fn without_a_login_messages_are_logged_and_acknowledged() -> Result<()> {
         "{log}"
     );
     assert!(world.github.received().is_empty());
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_bridge_reports_its_credential_at_startup() -> Result<()> {
+    let world = World::create().await?;
+    world.github.remove_url();
+    let demo = [("GITHUB_BRIDGE_IS_DEMO", "true")];
+    for (settings, expected) in [
+        (&ONLY_TOKEN[..2], "none f f f"),
+        (&demo[..], "app t t t"),
+        (&ONLY_TOKEN[..], "token f f t"),
+    ] {
+        let _bridge = GithubBridge::start_with(&world.db, &world.github.url(), settings).await?;
+        eventually(expected, async || {
+            let report: String = sqlx::query_scalar(
+                "select concat_ws(' ', credential, is_demo, is_polling, polling_since is not null)
+                 from devart_private.github_bridge",
+            )
+            .fetch_one(&world.db.owner)
+            .await
+            .ok()?;
+            (report == expected).then_some(())
+        })
+        .await;
+    }
     Ok(())
 }
 

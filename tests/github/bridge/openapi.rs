@@ -18,7 +18,7 @@ use uuid::Uuid;
 
 use super::work::Work;
 use super::{World, check};
-use crate::support::github_bridge::{GithubBridge, TOKEN};
+use crate::support::github_bridge::{GithubBridge, ONLY_TOKEN, TOKEN};
 use crate::support::http::Http;
 use crate::support::program;
 use crate::support::wait::{eventually, within};
@@ -170,8 +170,11 @@ async fn ask_for_everything(world: &World, head: &str) -> Result<()> {
 async fn bridge_requests_and_mock_responses_match_the_spec() -> Result<()> {
     let world = World::create().await?;
     world.db.maintain().await?;
-    let soon = ("GITHUB_DELIVERIES_INTERVAL_MS", "50");
-    let bridge = GithubBridge::start_with(&world.db, &world.github.url(), &[soon]).await?;
+    let soon = [
+        ("GITHUB_DELIVERIES_INTERVAL_MS", "50"),
+        ("GITHUB_POLLING_INTERVAL_MS", "50"),
+    ];
+    let bridge = GithubBridge::start_with(&world.db, &world.github.url(), &soon).await?;
     ask_for_everything(&world, super::HEAD).await?;
     world.until_all_is_told(0).await;
     // For the message above, and since it was missed.
@@ -180,13 +183,20 @@ async fn bridge_requests_and_mock_responses_match_the_spec() -> Result<()> {
     })
     .await;
     world.until_all_is_told(0).await;
+    world.github.remove_url();
+    eventually("the delivery log is polled", async || {
+        let sql = sqlx::query("select from devart_private.github_bridge where is_polling");
+        sql.fetch_one(&world.db.owner).await.ok()
+    })
+    .await;
+    let ping = json!({"event": "ping", "payload": {}});
+    world.github.log_delivery(&ping, Duration::ZERO);
+    eventually("the event is read", async || {
+        (world.done("GET /app/installations/1?") > 0).then_some(())
+    })
+    .await;
     bridge.kill();
-    let token = [
-        ("GITHUB_APP_ID", ""),
-        ("GITHUB_APP_PRIVATE_KEY", ""),
-        ("GITHUB_BRIDGE_TOKEN", TOKEN),
-    ];
-    let _bridge = GithubBridge::start_with(&world.db, &world.github.url(), &token).await?;
+    let _bridge = GithubBridge::start_with(&world.db, &world.github.url(), &ONLY_TOKEN).await?;
     world.check(Some("failure")).await?;
     world.comment("summary", "three").await?;
     world.until_all_is_told(0).await;
@@ -222,6 +232,8 @@ async fn bridge_requests_and_mock_responses_match_the_spec() -> Result<()> {
 #[tokio::test]
 async fn the_requests_and_responses_of_work_on_an_issue_are_described() -> Result<()> {
     let work = Work::create().await?;
+    let rulesets = json!([{"name": "Branches", "rules": ["creation"], "bypass": "always"}]);
+    work.act("settings", json!({"rulesets": rulesets}))?;
     let first = work.new_issue().await?;
     work.act("push", json!({"files": {"c": "c"}}))?;
     work.publish(&first, &work.edit(&first, &[("src/a", "0", b"")])?)

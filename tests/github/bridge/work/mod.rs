@@ -1,9 +1,12 @@
 //! From an issue to a pull request, through the real bridge and real git repositories.
 
+mod assignments;
+mod checkouts;
 mod conflicts;
 mod crashes;
 mod environments;
 mod permissions;
+mod polling;
 mod proxy;
 mod pull_requests;
 mod refusals;
@@ -20,10 +23,13 @@ use serde_json::{Value, json};
 use crate::support::github_bridge::GithubBridge;
 use crate::support::outbox_rows::expire_leases;
 use crate::support::proposals::{Change, Hosted, Turn};
+use crate::support::wait::eventually;
 use crate::support::{Agent, Database};
 
 pub struct Work {
     bridge: Option<GithubBridge>,
+    /// The bridge's further settings.
+    settings: Vec<(&'static str, &'static str)>,
     hosted: Hosted,
     agent: Agent,
     db: Database,
@@ -39,32 +45,59 @@ impl Deref for Work {
 
 impl Work {
     pub async fn create() -> Result<Self> {
+        let mut work = Self::without_bridge(&[]).await?;
+        work.restart().await?;
+        Ok(work)
+    }
+
+    /// With a rule that takes assignments, and a bridge that has reported its credential.
+    async fn for_assignments(settings: &[(&'static str, &'static str)]) -> Result<Self> {
+        let mut work = Self::without_bridge(settings).await?;
+        work.restart().await?;
+        work.allow_assignments().await?;
+        work.until("select count(*) = 1 from devart_private.github_bridge")
+            .await;
+        Ok(work)
+    }
+
+    async fn without_bridge(settings: &[(&'static str, &'static str)]) -> Result<Self> {
         let db = Database::create().await?;
         let agent = db.agent(&["coding"]).await?;
         let hosted = Hosted::create(&db.url(), agent.id).await?;
         hosted.github.limit_writes(usize::MAX, Duration::ZERO);
-        let mut work = Self {
+        Ok(Self {
             bridge: None,
+            settings: settings.to_vec(),
             hosted,
             agent,
             db,
-        };
-        work.restart().await?;
-        Ok(work)
+        })
     }
 
     /// Kills the bridge, and starts another.
     async fn restart(&mut self) -> Result<()> {
         self.bridge = None;
         expire_leases(&self.db.owner).await?;
-        let settings = [
+        self.bridge = Some(self.another_bridge().await?);
+        Ok(())
+    }
+
+    async fn another_bridge(&self) -> Result<GithubBridge> {
+        let mut settings = vec![
             ("RUST_LOG", "info"),
             ("OUTBOX_MAX_ATTEMPTS", "8"),
             ("OUTBOX_POLL_MS", "200"),
         ];
-        self.bridge =
-            Some(GithubBridge::start_with(&self.db, &self.github.url(), &settings).await?);
-        Ok(())
+        settings.extend(&self.settings);
+        GithubBridge::start_with(&self.db, &self.github.url(), &settings).await
+    }
+
+    /// Waits until an SQL expression is true.
+    async fn until(&self, condition: &str) {
+        eventually(condition, async || {
+            (self.read(condition).await.expect(condition) == true).then_some(())
+        })
+        .await;
     }
 
     /// A change with a text and a binary file that no other turn has.

@@ -1,0 +1,193 @@
+//! Assignments, whose conversations have no issue and may get no webhook.
+
+use anyhow::{Context, Result};
+use devart_mocks::github::Trouble;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{Work, assert_has};
+use crate::support::github_bridge::ONLY_TOKEN;
+use crate::support::http::Http;
+use crate::support::queue;
+use crate::support::wait::eventually;
+
+const PROMPT: &str = "'Greet the secret customer', 'acme/app'";
+
+impl Work {
+    async fn with_only_a_token() -> Result<Self> {
+        let often = [("GITHUB_PULLS_INTERVAL_MS", "200")];
+        Self::for_assignments(&[&ONLY_TOKEN[..], &often].concat()).await
+    }
+
+    async fn assignment_with_pull(&self) -> Result<Uuid> {
+        let (id, turn) = self.assign(PROMPT).await?;
+        self.publish(&turn, &self.greeting(&turn)?).await?;
+        Ok(id)
+    }
+
+    /// Waits until a member of the assignment is set, or is no longer.
+    async fn until_assignment(&self, id: Uuid, member: &str, is_set: bool) -> Value {
+        eventually(member, async || {
+            let assignment = self.assignment(id).await.expect("an assignment");
+            (assignment[member].is_null() != is_set).then_some(assignment)
+        })
+        .await
+    }
+}
+
+#[tokio::test]
+async fn with_only_a_token_a_prompt_becomes_one_pull_request_into_its_base() -> Result<()> {
+    let work = Work::with_only_a_token().await?;
+    let files = json!({".github/devart.yml": "setup: make check\n"});
+    work.act("push", json!({"branch": "release/2", "files": files}))?;
+    let base = work.git(&["rev-parse", "release/2"])?;
+    let (id, turn) = work
+        .assign(&format!("{PROMPT}, base => 'release/2'"))
+        .await?;
+    let checkout = work.checkout_of(&turn).await?;
+    assert_eq!(
+        (&turn.parent, &checkout["base_ref"]),
+        (&base, &json!("release/2"))
+    );
+    assert_has(&checkout["environment"], "make check");
+
+    let task = turn.claim.task_id;
+    let ticket =
+        format!("select devart_private.ticket_of_task(t) from devart.tasks t where id = '{task}'");
+    let ticket = work.read(&ticket).await?;
+    let proxy = Http::new(work.bridge.as_ref().context("a bridge")?.url());
+    let proxy = proxy.with_token(ticket.as_str().context("a ticket")?);
+    assert_has(
+        proxy.get("/git-upload-pack").await?.text,
+        &format!("{base} refs/heads/release/2"),
+    );
+    assert_eq!(work.writes(), 0);
+
+    let change = work.greeting(&turn)?;
+    let proposal = work
+        .propose_with(&turn, &change, "body => 'Fixes #1.'")
+        .await?;
+    work.assert_published(&turn, &change, &work.outcome(&proposal).await?)
+        .await?;
+    let pulls = work.pulls(&turn);
+    assert_eq!(pulls.len(), 1);
+    assert_eq!(
+        (&pulls[0]["base"], &pulls[0]["body"]),
+        (&json!("release/2"), &json!("Fixes issue #1."))
+    );
+    assert!(
+        !work
+            .git(&["log", "-1", "--format=%B", &turn.branch])?
+            .contains("Refs")
+    );
+    for request in work.github.received() {
+        assert!(
+            !request.body.to_string().contains("secret customer"),
+            "{request:?}"
+        );
+    }
+
+    eventually("an unchanged pull request costs no request", async || {
+        let mut requests = work.github.received().into_iter();
+        requests.find(|it| it.what.contains("/pulls/1") && it.status == Some(304))
+    })
+    .await;
+    assert_eq!(work.assignment(id).await?["outcome"], Value::Null);
+    work.act("merge", json!({"number": 1}))?;
+    let assignment = work.until_assignment(id, "outcome", true).await;
+    assert_eq!(
+        (&assignment["status"], &assignment["outcome"]),
+        (&json!("DONE"), &json!("merged"))
+    );
+    assert_eq!(work.tree_of("release/2")?, change.tree);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_closed_pull_request_is_noticed_while_another_cannot_be_read() -> Result<()> {
+    let work = Work::with_only_a_token().await?;
+    let (hidden, closed) = (
+        work.assignment_with_pull().await?,
+        work.assignment_with_pull().await?,
+    );
+    let fail = |status| {
+        let trouble = Trouble::Answer {
+            status,
+            message: "No".to_owned(),
+        };
+        work.github.recover();
+        work.github
+            .plan("GET /repos/acme/app/pulls/1", vec![trouble; 10_000]);
+    };
+    fail(500);
+    work.act("close", json!({"number": 2}))?;
+    let assignment = work.until_assignment(closed, "outcome", true).await;
+    assert_eq!(
+        (&assignment["status"], &assignment["outcome"]),
+        (&json!("CANCELLED"), &json!("declined"))
+    );
+    assert_eq!(
+        work.assignment(hidden).await?["needs_attention"],
+        Value::Null
+    );
+    fail(404);
+    let assignment = work.until_assignment(hidden, "needs_attention", true).await;
+    assert_eq!(assignment["outcome"], Value::Null);
+    work.github.recover();
+    work.until_assignment(hidden, "needs_attention", false)
+        .await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn reviews_comments_checks_and_conflicts_continue_an_assignment() -> Result<()> {
+    let work = Work::for_assignments(&[]).await?;
+    let id = work.assignment_with_pull().await?;
+    let turn = work
+        .begin("review", json!({"number": 1, "body": "Louder."}))
+        .await?;
+    assert_has(&work.checkout_of(&turn).await?["prompt"], "Louder.");
+    let change = work.greeting(&turn)?;
+    let proposal = work
+        .propose_with(&turn, &change, "reply => 'Closes #1 for @acme/all'")
+        .await?;
+    work.assert_published(&turn, &change, &work.outcome(&proposal).await?)
+        .await?;
+    assert_has(
+        &work.github.seen()["acme/app#1"]["comments"],
+        "Closes issue #1 for @\u{200b}acme/all",
+    );
+
+    let turn = work
+        .begin("check", json!({"branch": turn.branch, "log": "Too loud."}))
+        .await?;
+    assert_has(&work.checkout_of(&turn).await?["prompt"], "Too loud.");
+    work.publish(&turn, &work.greeting(&turn)?).await?;
+
+    work.act("push", json!({"files": {"README.md": "A user's"}}))?;
+    work.act("comment", json!({"number": 1, "body": "Keep both."}))?;
+    let turn = work.ask_on(1).await?;
+    let checkout = work.checkout_of(&turn).await?;
+    assert_has(&checkout["prompt"], "Keep both.");
+    assert_eq!(checkout["merge_commit"], work.git(&["rev-parse", "main"])?);
+    assert_eq!(checkout["pull_base_ref"], Value::Null);
+    queue::complete(&work.pool, &turn.claim).await?;
+
+    work.act("push", json!({"branch": "next", "files": {"c": "c"}}))?;
+    work.act("set_base", json!({"number": 1, "base": "next"}))?;
+    let checkout = work.checkout_of(&work.ask_on(1).await?).await?;
+    assert_eq!(
+        (&checkout["base_ref"], &checkout["pull_base_ref"]),
+        (&json!("main"), &json!("next"))
+    );
+    assert_eq!(
+        checkout["pull_base_commit"],
+        work.git(&["rev-parse", "next"])?
+    );
+    assert_eq!(
+        work.assignment(id).await?["turns"].as_array().map(Vec::len),
+        Some(5)
+    );
+    assert_eq!(work.pulls(&turn).len(), 1);
+    Ok(())
+}
