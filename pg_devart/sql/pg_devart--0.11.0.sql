@@ -899,3 +899,17 @@ CREATE FUNCTION devart_private."wake_listeners"()
 	RETURNS TRIGGER
 	LANGUAGE c
 	AS 'MODULE_PATHNAME', 'wake_listeners_wrapper';
+
+CREATE  FUNCTION devart_private."judge_assignment"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_assignment_wrapper';
+
+CREATE  FUNCTION devart_private."judge_verification"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_verification_wrapper';

@@ -26,6 +26,7 @@ mod agents;
 mod api_keys;
 mod approvals;
 mod caller;
+mod coding;
 mod direct_writes;
 mod error;
 mod ids;

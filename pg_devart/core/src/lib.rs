@@ -17,6 +17,7 @@
 //! - Workflows: `workflow`, `template` and `cron`.
 //! - Tool calls: `policy`, which uses the expressions of `workflow`. `replay` compares calls with a
 //!   task's record.
+//! - Coding agents: `coding` decides how an assignment ends and whether a change is verified.
 //! - Input limits: `json`, `jsonb`, `moment` and `schema_references`. Invalid arguments are
 //!   reported as `argument_error`.
 //! - Knowledge and the marketplace: `passages`, `data_urls`, `feature_hashing` and `marketplace`.
@@ -31,6 +32,7 @@ pub mod candidate;
 pub mod capabilities;
 pub mod choice;
 pub mod claim_round;
+pub mod coding;
 pub mod cost;
 pub mod cron;
 pub mod cursor;

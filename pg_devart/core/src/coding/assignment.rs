@@ -1,0 +1,279 @@
+//! Decides what happens next to an assignment, and how it ends.
+
+use serde::{Deserialize, Serialize};
+
+/// The state of an assignment and of its conversation.
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Facts {
+    pub stage: Stage,
+    pub pull_request: Option<PullRequest>,
+    pub has_open_turn: bool,
+    /// The turn that finished last.
+    pub last_turn: Option<Turn>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Stage {
+    /// It waits for a dependency, a time or its own approval.
+    Held,
+    /// It is new or was retried, and nothing holds it.
+    Ready,
+    Started,
+    Done,
+    Failed,
+    Cancelled,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PullRequest {
+    Open,
+    /// It was open, and GitHub no longer shows it to the bridge.
+    Missing,
+    Closed,
+    Merged,
+}
+
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Turn {
+    pub end: TurnEnd,
+    /// Whether failed checks started it.
+    pub is_for_checks: bool,
+    /// Whether GitHub may have its commit.
+    pub is_pushed: bool,
+    /// Whether it only replied, and left a change that no pull request has.
+    pub leaves_change: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum TurnEnd {
+    Done,
+    Failed,
+    /// An approver rejected its proposal.
+    Rejected,
+    Cancelled,
+}
+
+/// The next step. Its JSON has the members `step` and `detail`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(tag = "step", content = "detail", rename_all = "snake_case")]
+pub enum Step {
+    Wait,
+    /// It stays open, but only a user can move it on, for this reason.
+    NeedsAttention(&'static str),
+    StartTurn,
+    /// Its pull request is closed, so the work gets a new branch.
+    StartConversation,
+    /// The last turn only has to open the pull request, which costs nothing.
+    RetryTurn,
+    /// It was retried, and has a turn or a pull request to wait for.
+    Follow,
+    /// It has failed, but one of its turns was retried or published since.
+    Reopen,
+    /// It was cancelled, and its pull request must say so.
+    AnnounceCancellation,
+    End(Outcome),
+    /// It fails with the error of its last turn.
+    Fail,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Outcome {
+    Merged,
+    Replied,
+    Declined,
+}
+
+pub fn decide(facts: &Facts) -> Step {
+    let is_open = matches!(
+        facts.pull_request,
+        Some(PullRequest::Open | PullRequest::Missing)
+    );
+    match (facts.stage, facts.pull_request) {
+        (Stage::Failed, pull) if facts.has_open_turn || pull.is_some() => Step::Reopen,
+        (Stage::Cancelled, Some(PullRequest::Open)) => Step::AnnounceCancellation,
+        (Stage::Held | Stage::Done | Stage::Failed | Stage::Cancelled, _) => Step::Wait,
+        (_, Some(PullRequest::Merged)) => Step::End(Outcome::Merged),
+        (Stage::Ready, Some(PullRequest::Closed)) => Step::StartConversation,
+        (Stage::Ready, _) if is_open || facts.has_open_turn => Step::Follow,
+        (Stage::Ready, _) => match facts.last_turn {
+            Some(turn) if turn.end == TurnEnd::Failed && turn.is_pushed => Step::RetryTurn,
+            _ => Step::StartTurn,
+        },
+        (Stage::Started, Some(PullRequest::Closed)) => Step::End(Outcome::Declined),
+        (Stage::Started, _) if facts.has_open_turn => Step::Wait,
+        (Stage::Started, Some(PullRequest::Missing)) => Step::NeedsAttention(
+            "GitHub no longer shows the pull request to devart. Check the access to its repository.",
+        ),
+        (Stage::Started, Some(PullRequest::Open)) => {
+            facts.last_turn.map_or(Step::Wait, with_pull_request)
+        }
+        (Stage::Started, None) => facts.last_turn.map_or(Step::Fail, before_pull_request),
+    }
+}
+
+const UNPUBLISHED: &str = "The agent only replied, and its earlier change is still unpublished.";
+
+fn before_pull_request(turn: Turn) -> Step {
+    match turn.end {
+        TurnEnd::Done if turn.leaves_change => Step::NeedsAttention(UNPUBLISHED),
+        TurnEnd::Done => Step::End(Outcome::Replied),
+        TurnEnd::Rejected => Step::End(Outcome::Declined),
+        TurnEnd::Failed | TurnEnd::Cancelled => Step::Fail,
+    }
+}
+
+fn with_pull_request(turn: Turn) -> Step {
+    match turn.end {
+        TurnEnd::Done if turn.leaves_change => Step::NeedsAttention(UNPUBLISHED),
+        TurnEnd::Done => Step::Wait,
+        // A newer commit cancels such a turn.
+        TurnEnd::Cancelled if turn.is_for_checks => Step::Wait,
+        TurnEnd::Cancelled => Step::NeedsAttention("The last turn was cancelled."),
+        TurnEnd::Rejected => Step::NeedsAttention("The last change was rejected."),
+        TurnEnd::Failed => Step::NeedsAttention("The last turn failed."),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::Outcome::{Declined, Replied};
+    use super::PullRequest::{Closed, Merged, Missing, Open};
+    use super::Stage::{Held, Ready, Started};
+    use super::Step::*;
+    use super::*;
+
+    const DONE: Turn = Turn {
+        end: TurnEnd::Done,
+        is_for_checks: false,
+        is_pushed: false,
+        leaves_change: false,
+    };
+    const FAILED: Turn = ended(TurnEnd::Failed);
+    const REJECTED: Turn = ended(TurnEnd::Rejected);
+    const CANCELLED: Turn = ended(TurnEnd::Cancelled);
+    const LEAVES: Turn = Turn {
+        leaves_change: true,
+        ..DONE
+    };
+    const PUSHED: Turn = Turn {
+        is_pushed: true,
+        ..FAILED
+    };
+    const OVERTAKEN: Turn = Turn {
+        is_for_checks: true,
+        ..CANCELLED
+    };
+    const ATTENTION: Step = NeedsAttention("");
+
+    const fn ended(end: TurnEnd) -> Turn {
+        Turn { end, ..DONE }
+    }
+
+    fn step(stage: Stage, pull: Option<PullRequest>, is_open: bool, turn: Option<Turn>) -> Step {
+        let facts = Facts {
+            stage,
+            pull_request: pull,
+            has_open_turn: is_open,
+            last_turn: turn,
+        };
+        match decide(&facts) {
+            NeedsAttention(_) => ATTENTION,
+            step => step,
+        }
+    }
+
+    #[test]
+    fn the_next_step_follows_the_table() {
+        let merged = End(Outcome::Merged);
+        for (stage, pull, has_open_turn, turn, expected) in [
+            (Held, None, false, None, Wait),
+            (Ready, None, false, None, StartTurn),
+            (Started, None, true, None, Wait),
+            (Started, None, true, Some(CANCELLED), Wait),
+            (Started, None, false, Some(DONE), End(Replied)),
+            (Started, None, false, Some(LEAVES), ATTENTION),
+            (Started, None, false, Some(REJECTED), End(Declined)),
+            (Started, None, false, Some(FAILED), Fail),
+            (Started, None, false, Some(CANCELLED), Fail),
+            (Started, None, false, None, Fail),
+            (Started, Some(Open), false, Some(DONE), Wait),
+            (Started, Some(Open), false, Some(OVERTAKEN), Wait),
+            (Started, Some(Open), true, Some(FAILED), Wait),
+            (Started, Some(Open), false, Some(FAILED), ATTENTION),
+            (Started, Some(Open), false, Some(REJECTED), ATTENTION),
+            (Started, Some(Open), false, Some(CANCELLED), ATTENTION),
+            (Started, Some(Open), false, Some(LEAVES), ATTENTION),
+            (Started, Some(Missing), false, Some(DONE), ATTENTION),
+            (Started, Some(Closed), false, Some(DONE), End(Declined)),
+            (Started, Some(Merged), false, Some(FAILED), merged),
+            (Ready, None, false, Some(FAILED), StartTurn),
+            (Ready, None, false, Some(REJECTED), StartTurn),
+            (Ready, None, false, Some(PUSHED), RetryTurn),
+            (Ready, None, true, Some(FAILED), Follow),
+            (Ready, Some(Open), false, Some(CANCELLED), Follow),
+            (Ready, Some(Closed), false, Some(DONE), StartConversation),
+            (Ready, Some(Merged), false, Some(DONE), merged),
+            (Stage::Failed, None, false, Some(FAILED), Wait),
+            (Stage::Failed, None, true, None, Reopen),
+            (Stage::Failed, Some(Open), false, Some(CANCELLED), Reopen),
+            (
+                Stage::Cancelled,
+                Some(Open),
+                false,
+                None,
+                AnnounceCancellation,
+            ),
+            (Stage::Cancelled, Some(Merged), false, None, Wait),
+            (Stage::Done, None, true, Some(DONE), Wait),
+        ] {
+            let found = step(stage, pull, has_open_turn, turn);
+            assert_eq!(
+                found, expected,
+                "{stage:?} {pull:?} {has_open_turn} {turn:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn only_a_merge_is_merged_and_only_a_ready_assignment_starts_a_turn() {
+        let turns = [DONE, FAILED, REJECTED, CANCELLED, LEAVES, PUSHED].map(Some);
+        for stage in [
+            Held,
+            Ready,
+            Started,
+            Stage::Done,
+            Stage::Failed,
+            Stage::Cancelled,
+        ] {
+            for pull in [None, Some(Open), Some(Missing), Some(Closed), Some(Merged)] {
+                for turn in turns.into_iter().chain([None]) {
+                    for has_open_turn in [false, true] {
+                        match step(stage, pull, has_open_turn, turn) {
+                            End(Outcome::Merged) => assert_eq!(pull, Some(Merged)),
+                            End(Replied) | Fail => assert!(pull.is_none() && !has_open_turn),
+                            StartTurn | RetryTurn | StartConversation => assert_eq!(stage, Ready),
+                            _ => (),
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_step_has_the_json_that_sql_reads() {
+        assert_eq!(json!(StartTurn), json!({"step": "start_turn"}));
+        assert_eq!(
+            json!(End(Replied)),
+            json!({"step": "end", "detail": "replied"})
+        );
+    }
+}

@@ -1,0 +1,4 @@
+//! The decisions about a coding agent's work, for `sql/idempotent/coding/`.
+
+pub mod assignment;
+pub mod verification;

@@ -1,0 +1,269 @@
+//! Derives the status of a proposal's verification from the runner's record. A runner reports what
+//! it ran and never a status, so one that skips a command cannot report a pass by mistake.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Facts {
+    /// The turn's scripts, if it has any.
+    pub environment: Option<Environment>,
+    pub source: Source,
+    pub record: Option<Record>,
+    /// The proposed tree.
+    pub tree: String,
+    /// Whether the bridge has derived the same tree from the proposal's files.
+    pub is_tree_confirmed: bool,
+    pub changes_only_title: bool,
+}
+
+/// Where a turn's scripts come from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Source {
+    DefaultBranch,
+    BaseBranch,
+    Assignment,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct Environment {
+    pub setup: Option<String>,
+    pub services: Option<String>,
+    pub verify: Vec<Check>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct Check {
+    pub name: String,
+    pub command: String,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct Record {
+    pub skipped: Option<String>,
+    pub tree: Option<String>,
+    pub commands: Vec<Run>,
+    /// The same scripts without the change.
+    pub parent_commands: Vec<Run>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct Run {
+    pub stage: String,
+    pub name: String,
+    pub command: String,
+    /// A whole number, which JSON may write as `0.0`.
+    pub exit_code: Option<f64>,
+    pub problem: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Status {
+    Passed,
+    Failed,
+    NotVerified,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct Verdict {
+    pub status: Status,
+    /// Why the record does not count.
+    pub reason: Option<&'static str>,
+    /// Whether every failed command also failed without the change.
+    pub also_fails_without_change: bool,
+    /// Whether there is a `verify` command that the change should pass.
+    pub is_required: bool,
+}
+
+/// A stage, a name and a command.
+type Script<'a> = (&'a str, &'a str, &'a str);
+
+/// The runner's own script, for a repository without `setup`.
+const RUNNERS_SETUP: Script = ("setup", "--setup", "");
+
+impl Environment {
+    /// In the order in which they run. Empty without `verify`.
+    fn scripts(&self) -> Vec<Script<'_>> {
+        if self.verify.is_empty() {
+            return Vec::new();
+        }
+        let preparation = [("setup", &self.setup), ("services", &self.services)]
+            .into_iter()
+            .filter_map(|(key, script)| Some((key, key, script.as_deref()?)));
+        let checks = self.verify.iter();
+        preparation
+            .chain(checks.map(|it| ("verify", it.name.as_str(), it.command.as_str())))
+            .collect()
+    }
+}
+
+impl Run {
+    fn script(&self) -> Script<'_> {
+        (&self.stage, &self.name, &self.command)
+    }
+
+    fn has_failed(&self) -> bool {
+        self.exit_code != Some(0.0) || self.problem.is_some()
+    }
+}
+
+pub fn judge(facts: &Facts) -> Verdict {
+    let expected = facts.environment.as_ref().map(Environment::scripts);
+    let expected = expected.unwrap_or_default();
+    let mut verdict = Verdict {
+        status: Status::NotVerified,
+        reason: None,
+        also_fails_without_change: false,
+        is_required: !expected.is_empty(),
+    };
+    match valid_record(facts, expected) {
+        Err(reason) => verdict.reason = Some(reason),
+        Ok(record) => match failed(&record.commands).as_slice() {
+            [] => verdict.status = Status::Passed,
+            scripts => {
+                let before = failed(&record.parent_commands);
+                verdict.status = Status::Failed;
+                verdict.also_fails_without_change = scripts.iter().all(|it| before.contains(it));
+            }
+        },
+    }
+    verdict
+}
+
+fn failed(runs: &[Run]) -> Vec<Script<'_>> {
+    let failed = runs.iter().filter(|it| it.has_failed());
+    failed.map(Run::script).collect()
+}
+
+/// Returns the record if it counts, and otherwise why it does not.
+fn valid_record<'a>(
+    facts: &'a Facts,
+    mut expected: Vec<Script<'a>>,
+) -> Result<&'a Record, &'static str> {
+    if expected.is_empty() {
+        return Err(match facts.source {
+            Source::DefaultBranch => "The default branch has no verify in .github/devart.yml.",
+            Source::BaseBranch => "The base branch has no verify in .github/devart.yml.",
+            Source::Assignment => "The assignment's environment has no verify.",
+        });
+    }
+    let record = facts
+        .record
+        .as_ref()
+        .ok_or(match facts.changes_only_title {
+            true => "Only the title changes.",
+            false => "The change comes from an SDK or an older runner, which do not run verify.",
+        })?;
+    let ran = Vec::from_iter(record.commands.iter().map(Run::script));
+    if ran.first() == Some(&RUNNERS_SETUP) && expected[0].0 != "setup" {
+        expected.insert(0, RUNNERS_SETUP);
+    }
+    if record.skipped.is_some() {
+        Err("The runner has no --sandbox.")
+    } else if record.tree.as_ref() != Some(&facts.tree) {
+        Err("The commands ran on another tree.")
+    } else if !facts.is_tree_confirmed {
+        Err("The bridge has not confirmed the proposed tree.")
+    } else if !expected.starts_with(&ran) {
+        Err("The commands that ran differ from those in .github/devart.yml.")
+    } else if ran.len() < expected.len() && failed(&record.commands).is_empty() {
+        Err("Not all commands in .github/devart.yml ran.")
+    } else {
+        Ok(record)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::Status::{Failed, NotVerified, Passed};
+    use super::*;
+
+    fn run(name: &str, exit_code: i32) -> Value {
+        let (stage, command) = match name {
+            "setup" => ("setup", "make deps"),
+            "--setup" => ("setup", ""),
+            _ => ("verify", name),
+        };
+        json!({"stage": stage, "name": name, "command": command, "exit_code": exit_code})
+    }
+
+    /// The verdict for a change that passed `setup`, `lint` and `test`, after this edit.
+    fn verdict(pointer: &str, value: Value) -> Verdict {
+        let verify = ["lint", "test"].map(|it| json!({"name": it, "command": it}));
+        let mut facts = json!({
+            "environment": {"setup": "make deps", "services": null, "verify": verify},
+            "source": "default_branch", "tree": "a", "is_tree_confirmed": true,
+            "changes_only_title": false, "record": {
+                "tree": "a", "skipped": null, "parent_commands": [run("test", 1)],
+                "commands": [run("setup", 0), run("lint", 0), run("test", 0)]}});
+        *facts.pointer_mut(pointer).expect("a member") = value;
+        judge(&serde_json::from_value(facts).expect("facts"))
+    }
+
+    #[test]
+    fn a_record_counts_only_for_the_proposed_tree_and_the_stored_commands() {
+        let commands = "/record/commands";
+        let (setup, lint, test) = (run("setup", 0), run("lint", 0), run("test", 0));
+        for (pointer, value, reason) in [
+            ("/environment", Value::Null, "has no verify"),
+            ("/environment/verify", json!([]), "has no verify"),
+            ("/record", Value::Null, "an SDK or an older runner"),
+            ("/record/skipped", json!("no_sandbox"), "no --sandbox"),
+            ("/record/tree", json!("b"), "another tree"),
+            ("/is_tree_confirmed", json!(false), "not confirmed"),
+            ("/record/commands/2/command", json!("true"), "differ"),
+            ("/environment/services", json!("redis"), "differ"),
+            (commands, json!([setup, test, lint]), "differ"),
+            (commands, json!([setup, lint, test, test]), "differ"),
+            (commands, json!([run("--setup", 0), lint, test]), "differ"),
+            (commands, json!([setup, lint]), "Not all"),
+            (commands, json!([]), "Not all"),
+        ] {
+            let found = verdict(pointer, value);
+            assert_eq!(found.status, NotVerified, "{pointer}");
+            assert!(
+                found.reason.is_some_and(|it| it.contains(reason)),
+                "{found:?}"
+            );
+            assert_eq!(found.is_required, reason != "has no verify");
+        }
+    }
+
+    #[test]
+    fn a_command_passes_only_with_status_zero_and_no_problem() {
+        let mut timed_out = run("test", 0);
+        timed_out["problem"] = json!("timed out");
+        for (pointer, value, status, also_fails) in [
+            ("/record/commands/2/exit_code", json!(0), Passed, false),
+            ("/record/commands/2/exit_code", json!(0.0), Passed, false),
+            ("/record/commands/2/exit_code", json!(1), Failed, true),
+            ("/record/commands/2/exit_code", Value::Null, Failed, true),
+            ("/record/commands/2", timed_out, Failed, true),
+            ("/record/commands/1/exit_code", json!(1), Failed, false),
+            ("/record/commands", json!([run("setup", 2)]), Failed, false),
+        ] {
+            let found = verdict(pointer, value);
+            let found = (found.status, found.also_fails_without_change, found.reason);
+            assert_eq!(found, (status, also_fails, None), "{pointer}");
+        }
+    }
+
+    #[test]
+    fn the_runners_setup_may_precede_a_file_without_one() {
+        let facts = json!({
+            "environment": {"verify": [{"name": "test", "command": "test"}]},
+            "source": "assignment", "tree": "a", "is_tree_confirmed": true,
+            "changes_only_title": false,
+            "record": {"tree": "a", "commands": [run("--setup", 0), run("test", 0)]}});
+        assert_eq!(
+            judge(&serde_json::from_value(facts).expect("facts")).status,
+            Passed
+        );
+    }
+}
