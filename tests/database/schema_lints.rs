@@ -78,7 +78,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         "devart.acts_to_approve devart.child_of_earlier_attempt devart.task_pull_request
          devart.task_activity devart.turn_texts devart.is_withheld
          devart.export_task devart.may_repeat_child devart.model_call_bodies devart.waits_for
-         devart.is_replaced devart.why devart.task_issue devart.proposal",
+         devart.is_replaced devart.why devart.task_issue devart.proposal devart.assignment",
         "answers only who may see the task, or works on it",
     ),
     (
@@ -86,7 +86,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         "devart.cancel_run devart.cancel_task devart.change_tasks devart.create_schedule
          devart.create_workflow devart.delete_schedule devart.delete_task devart.emit_event
          devart.fork_run devart.replay_task devart.retry_run devart.retry_task devart.set_workflow_activation devart.trigger_workflow
-         devart.fork_task devart.update_schedule devart.update_task",
+         devart.fork_task devart.update_schedule devart.update_task
+         devart.assign devart.continue_assignment devart.assignment_problems",
         "refuses who may not manage work, and writes a history that nobody may write by hand",
     ),
     (

@@ -29,7 +29,10 @@ begin
     customer := coalesce(v_inherited, p_customer);
     if p_conversation is not null then
         perform devart_private.check_length('conversation', p_conversation, 200);
-        if num_nonnulls(p_parent_task_id, p_concurrency_key, p_concurrency_limit) > 0 then
+        -- Only the turns that devart creates for an assignment have a parent.
+        if num_nonnulls(p_concurrency_key, p_concurrency_limit) > 0
+           or p_parent_task_id is not null and (devart_private.is_api_caller() or not exists (
+               select from devart_private.assignments a where a.task_id = p_parent_task_id)) then
             perform devart_private.refuse_argument('conversation',
                 'cannot be combined with parent_task_id, concurrency_key or concurrency_limit');
         end if;

@@ -18,7 +18,7 @@
 --
 -- A subject without handlers is an exact action that an agent requests (approval_action.sql).
 -- The questions of replay have the subject command, and a kind whose handlers take precedence
--- (approval_answers.sql). So do proposals (proposals/proposal_decisions.sql).
+-- (approval_answers.sql). So do proposals (coding/proposal_decisions.sql).
 --
 -- Handlers are looked up by a name built from the enum value. Only the owner can create functions
 -- in their schema, so a caller cannot substitute a function of their own.

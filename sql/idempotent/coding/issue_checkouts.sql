@@ -182,11 +182,13 @@ begin
     v_issue := devart_private.issue_of_task(task_id);
     if v_turn.commit_id is null and not exists (
         select from devart_private.outbox o
-        where o.topic = 'github.checkout' and o.key = v_issue.name || '#' || v_issue.number
+        where o.topic = 'github.checkout'
+          and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
           and o.buried_at is null and o.payload ->> 'id' = task_id::text
     ) then
         if not devart_private.message_about_issue(
-            'github.checkout', v_issue, jsonb_build_object('id', task_id, 'inherited_merge',
+            'github.checkout', v_issue, jsonb_build_object(
+                'id', task_id, 'base', v_issue.base, 'inherited_merge',
                 devart_private.merge_in_patch(devart_private.turn_to_continue(v_turn)))
         ) then
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
@@ -200,6 +202,8 @@ begin
         'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
+        'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
+        'has_given_environment', v_turn.has_given_environment is true,
         'accepts_verification', true,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
@@ -212,6 +216,40 @@ $$;
 drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
 drop function if exists devart_private.set_turn_commit(
     uuid, text, text, boolean, text, boolean, text, jsonb, jsonb);
+drop function if exists devart_private.set_turn_commit(
+    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
+
+-- Stores the id and the current name that GitHub has for an assignment's repository, since a name
+-- can redirect. Returns why the turn must not use that repository, or null.
+create or replace function devart_private.identify_repository(
+    p_turn devart_private.issue_turns, p_id bigint, p_name text
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue devart_private.issues := devart_private.issue_of_task(p_turn.task_id);
+    v_old_name constant text := v_issue.name;
+    v_rule devart.github_rules;
+begin
+    if v_issue.number is not null then
+        return null;
+    end if;
+    v_issue.name := devart_private.github_full_name(p_name);
+    v_rule := devart_private.rule_of_issue(v_issue);
+    if p_id is null or v_issue.name is null then
+        return 'The GitHub bridge did not identify the repository. Upgrade devart-github.';
+    elsif strpos(v_issue.repository, '/') = 0 and v_issue.repository <> p_id::text then
+        return format('%s is no longer the repository in which this work began.', v_old_name);
+    elsif v_rule.id is null or p_turn.kind = 'prompt' and not v_rule.assignable then
+        return concat(
+            case when lower(v_old_name) <> lower(p_name)
+                then format('%s is now %s. ', v_old_name, p_name) end,
+            'No work rule of this project allows assignments in ', p_name, '.');
+    end if;
+    update devart_private.issues i set repository = p_id, name = p_name where i.id = v_issue.id;
+    return null;
+end
+$$;
 
 -- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
 -- diff that approvers see is relative to it.
@@ -219,20 +257,27 @@ create or replace function devart_private.set_turn_commit(
     task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
     is_closed boolean, base_commit text default null, environment jsonb default null,
     submodules jsonb default null, merge_commit text default null, merge_problem text default null,
-    pull_request_title text default null
+    pull_request_title text default null, repository_id bigint default null,
+    repository_name text default null, pull_base_ref text default null,
+    pull_base_commit text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_turn devart_private.issue_turns;
+    v_given jsonb;
 begin
     perform devart_private.lock_task_trees(array[task_id]);
     select u.* into v_turn from devart_private.issue_turns u
     where u.task_id = task_id and u.commit_id is null;
     if not found then
         return;
-    elsif is_closed then
+    elsif commit_id is not null and problem is null then
+        problem := devart_private.identify_repository(v_turn, repository_id, repository_name);
+    end if;
+    v_given := (devart_private.assignment_of_issue(v_turn.issue_id)).payload -> 'environment';
+    if is_closed then
         perform devart_private.cancel_turns(
             array[task_id], 'The issue or its pull request is closed.');
     elsif commit_id is null or problem is not null then
@@ -243,7 +288,10 @@ begin
     else
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
-            base_commit = base_commit, environment = environment, submodules = submodules,
+            base_commit = base_commit, environment = coalesce(environment, v_given),
+            has_given_environment = environment is null and v_given is not null,
+            pull_base_ref = pull_base_ref, pull_base_commit = pull_base_commit,
+            submodules = submodules,
             merge_commit = merge_commit, merge_problem = merge_problem,
             pull_request_title = pull_request_title, continues = (
                 -- Without its merge, a patch would propose the base's changes as the agent's own.

@@ -1,6 +1,22 @@
 -- The webhook events of an issue's conversation. An event that may start a turn goes to the bridge,
 -- which checks its sender and gathers its text, and then calls start_issue_turn.
 
+-- The App may have been installed again since the conversation's last event.
+create or replace function devart_private.installation_of_issue(p_issue devart_private.issues)
+returns bigint language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(max(n.id), p_issue.installation_id) from devart_private.github_installations o
+    join devart_private.github_installations n on lower(n.account) = lower(o.account)
+    where o.id = p_issue.installation_id and o.state = 'removed' and n.state = 'active'
+$$;
+
+-- Tells a conversation apart from the others of its repository.
+create or replace function devart_private.place_of_issue(p_issue devart_private.issues)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_issue.number::text, p_issue.branch)
+$$;
+
 -- Queues a message about a conversation. Returns whether a bridge will get it.
 create or replace function devart_private.message_about_issue(
     p_topic text, p_issue devart_private.issues, p_message jsonb
@@ -11,14 +27,10 @@ declare
     v_to devart_private.pull_requests;
 begin
     v_to.name := p_issue.name;
-    -- The App may have been installed again.
-    v_to.installation_id := coalesce((
-        select max(n.id) from devart_private.github_installations o
-        join devart_private.github_installations n on lower(n.account) = lower(o.account)
-        where o.id = p_issue.installation_id and o.state = 'removed' and n.state = 'active'
-    ), p_issue.installation_id);
+    v_to.installation_id := devart_private.installation_of_issue(p_issue);
     return devart_private.message_github(
-        p_topic, p_issue.name || '#' || p_issue.number, v_to, jsonb_build_object(
+        p_topic, p_issue.name || '#' || devart_private.place_of_issue(p_issue), v_to,
+        jsonb_build_object(
             'issue_number', p_issue.number, 'branch', p_issue.branch,
             'pull_number', p_issue.pull_number) || p_message) is not null;
 end
@@ -154,15 +166,16 @@ begin
             v_issue.number := v_number;
         end if;
     end if;
-    if v_issue.number is null or v_issue.project_id <> v_rule.project_id then
+    if devart_private.place_of_issue(v_issue) is null or v_issue.project_id <> v_rule.project_id then
         return devart_private.github_answer(
             'ignored', 'devart works only on issues, and on the pull requests that it opened');
     elsif v_request ->> 'kind' <> 'checks' and (p_payload #>> '{sender,type}' = 'Bot'
         or coalesce(p_payload #>> '{sender,login}', '') !~ '^[A-Za-z0-9_-]{1,100}$') then
         return devart_private.github_answer('ignored', 'a bot cannot start work');
     end if;
-    v_subject := devart_private.github_name(
-        concat_ws(' ', v_key, v_issue.number, v_request ->> 'kind', v_request ->> 'id'));
+    v_subject := devart_private.github_name(concat_ws(
+        ' ', v_key, devart_private.place_of_issue(v_issue), v_request ->> 'kind',
+        v_request ->> 'id'));
     select u.task_id into v_task_id from devart_private.issue_turns u where u.subject = v_subject;
     if found and v_request ->> 'kind' <> 'checks' then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);

@@ -1,4 +1,4 @@
--- The issues of the current project, and their totals by repository.
+-- The issues and assignments of the current project, and their totals by repository.
 
 -- The cost of an issue's turns and their child tasks, as in task_costs, without forks and replays.
 create or replace function devart_private.cost_of_issue(p_issue_id uuid)
@@ -16,31 +16,57 @@ set max_parallel_workers_per_gather = 0 as $$
       and c.kind in ('settle', 'overage', 'adjustment')
 $$;
 
+-- p_status is that of the current turn. p_assignment has a null id for an issue.
+drop function if exists devart_private.state_of_issue(text, devart.task_status, text);
 create or replace function devart_private.state_of_issue(
-    p_pull_state text, p_status devart.task_status, p_proposal_state text
+    p_pull_state text, p_status devart.task_status, p_proposal_state text,
+    p_assignment devart.tasks
 )
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case
+        when p_assignment.result ->> 'outcome' = 'replied' then 'no_change'
+        when p_assignment.status = 'AWAITING_APPROVAL' then 'needs_approval'
+        when p_assignment.status in ('BLOCKED', 'SCHEDULED')
+            or p_assignment.status = 'WAITING' and p_status is null then 'queued'
         when p_pull_state in ('merged', 'closed') then p_pull_state
         when p_status = 'AWAITING_APPROVAL' then 'needs_approval'
         when p_status in ('IN_PROGRESS', 'WAITING') then 'working'
         when p_status <> all (devart_private.finished_statuses()) then 'queued'
-        when p_status = 'FAILED' then 'failed'
+        when p_assignment.status = 'CANCELLED' and p_assignment.result ->> 'outcome' is null
+            then 'cancelled'
+        when 'FAILED' in (p_status, p_assignment.status) then 'failed'
         when p_pull_state = 'open' then 'in_review'
         when p_status = 'DONE' then 'no_change'
         when p_proposal_state = 'rejected' then 'rejected'
         else 'cancelled' end
 $$;
 
--- task_id is the current turn: the oldest unfinished one, or else the last.
--- Errors: 22023 max_rows out of range.
+-- The oldest unfinished turn, or else the last.
+create or replace function devart_private.current_turn_of_issue(p_issue_id uuid)
+returns table (id uuid, status devart.task_status, turns bigint, first_at timestamptz)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.id, t.status, count(*) over (), min(u.created_at) over ()
+    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    where u.issue_id = p_issue_id and u.subject is not null
+    order by case when t.status <> all (devart_private.finished_statuses())
+        then u.created_at end, u.created_at desc
+    limit 1
+$$;
+
+drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();
+
+-- task_id is the current turn, or the assignment before its first turn. Assignments are listed only
+-- on request, because they have no number. Errors: 22023 max_rows out of range.
 create or replace function devart.list_issues(
-    repository text default null, before uuid default null, max_rows int default 50
+    repository text default null, before uuid default null, max_rows int default 50,
+    with_assignments boolean default false
 )
 returns table (
     id uuid, repository_name text, number int, title text, url text, state text, pull_number int,
-    pull_url text, task_id uuid, turns bigint, cost_usd numeric, created_at timestamptz
+    pull_url text, task_id uuid, turns bigint, cost_usd numeric, created_at timestamptz,
+    assignment_id uuid
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -51,16 +77,15 @@ begin
     perform devart_private.check_max_rows(max_rows);
     return query
     select i.id, i.name, i.number, i.title, i.url, devart_private.state_of_issue(
-            i.pull_state, c.status, (devart_private.last_proposal(c.id)).state),
-        i.pull_number, i.pull_url, c.id, c.turns, devart_private.cost_of_issue(i.id), c.first_at
-    from devart_private.issues i, lateral (
-        select t.id, t.status, count(*) over () as turns, min(u.created_at) over () as first_at
-        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
-        where u.issue_id = i.id and u.subject is not null
-        order by case when t.status <> all (devart_private.finished_statuses())
-            then u.created_at end, u.created_at desc
-        limit 1) c
+            i.pull_state, c.status, (devart_private.last_proposal(c.id)).state, a),
+        i.pull_number, i.pull_url, coalesce(c.id, a.id), coalesce(c.turns, 0),
+        devart_private.cost_of_issue(i.id), least(c.first_at, a.created_at),
+        -- A retry can move an assignment to a new conversation.
+        coalesce(a.id, (select t.parent_task_id from devart.tasks t where t.id = c.id))
+    from devart_private.issues i cross join devart_private.assignment_of_issue(i.id) a
+    left join devart_private.current_turn_of_issue(i.id) c on true
     where i.project_id = v_project_id and devart_private.sees_project(v_project_id)
+      and coalesce(c.id, a.id) is not null and (i.number is not null or with_assignments)
       and (repository is null or lower(i.name) = lower(repository))
       and (before is null or i.id < before)
     order by i.id desc limit max_rows;
@@ -68,7 +93,7 @@ end
 $$;
 
 -- The cost for each merge includes the work that was not merged, since that was paid for too.
-create or replace function devart.issue_totals()
+create or replace function devart.issue_totals(with_assignments boolean default false)
 returns table (
     repository text, issues bigint, pull_requests bigint, merged bigint, merged_share float8,
     cost_usd numeric, cost_per_merge_usd numeric
@@ -83,7 +108,8 @@ set search_path = pg_catalog, pg_temp as $$
             sum(devart_private.cost_of_issue(i.id)) as usd
         from devart_private.issues i
         where i.project_id = (select devart.current_project())
-          and (select devart_private.sees_project(devart.current_project())) and exists (
+          and (select devart_private.sees_project(devart.current_project()))
+          and (i.number is not null or with_assignments) and exists (
               select from devart_private.issue_turns u
               where u.issue_id = i.id and u.subject is not null)
         group by i.name) s

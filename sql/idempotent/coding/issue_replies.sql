@@ -27,7 +27,15 @@ set search_path = pg_catalog, pg_temp as $$
     order by u.created_at desc limit 1
 $$;
 
--- Posts a finished turn's reply where the request was made.
+-- Whether the request came from an assignment's user, so that GitHub has not seen it.
+create or replace function devart_private.answers_prompt(p_turn devart_private.issue_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((devart_private.answered_turn(p_turn)).kind = 'prompt', false)
+$$;
+
+-- Posts a finished turn's reply where the request was made. The reply to a prompt stays in devart,
+-- unless it was approved with a change.
 create or replace function devart_private.post_reply(p_task_id uuid, p_result jsonb)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -46,4 +54,5 @@ set search_path = pg_catalog, pg_temp as $$
             when not p.opens_pull_request or left(p.reply, 20000) <> p.body then p.reply
         end) r (body)
     where u.task_id = p_task_id and u.subject is not null and r.body ~ '[^[:space:]]'
+      and (a.kind <> 'prompt' or p.id is not null)
 $$;

@@ -1,5 +1,4 @@
--- The turns of an issue's conversation: starting and cancelling them, and the comment on the issue
--- that shows their state.
+-- The turns of a conversation: starting and cancelling them.
 
 create or replace function devart_private.issue_of_task(p_task_id uuid)
 returns devart_private.issues language sql stable
@@ -15,6 +14,14 @@ set search_path = pg_catalog, pg_temp as $$
     where u.issue_id = p_issue_id and u.subject is not null
       and (select t.status from devart.tasks t where t.id = u.task_id)
           <> all (devart_private.finished_statuses())
+$$;
+
+-- The newest assignment of a conversation. Its id is null for an issue.
+create or replace function devart_private.assignment_of_issue(p_issue_id uuid)
+returns devart.tasks language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.* from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+    where a.issue_id = p_issue_id order by a.task_id desc limit 1
 $$;
 
 -- The work rule that covers a conversation now, or null.
@@ -76,6 +83,9 @@ declare
     v_issue constant devart_private.issues :=
         (select i from devart_private.issues i where i.id = v_turn.issue_id);
     v_rule constant devart.github_rules := devart_private.rule_of_issue(v_issue);
+    v_parent constant devart.tasks := (
+        select a from devart_private.assignment_of_issue(v_issue.id) a
+        where a.status not in ('DONE', 'SKIPPED', 'CANCELLED'));
     v_task devart.tasks;
 begin
     -- A message about a change can quote its code (turn_privacy.sql).
@@ -86,15 +96,16 @@ begin
     end if;
     insert into devart.tasks as t (
         title, description, priority, required_capabilities, payload, trust, repository,
-        project_id, conversation)
+        project_id, conversation, parent_task_id)
     values (
-        left(format('%s#%s: %s', v_issue.name, v_issue.number, v_issue.title), 500),
-        p_turn ->> 'message', v_rule.priority, v_rule.required_capabilities,
+        left(format('%s%s: %s', v_issue.name, '#' || v_issue.number, v_issue.title), 500),
+        p_turn ->> 'message', coalesce(v_parent.priority, v_rule.priority),
+        v_rule.required_capabilities,
         jsonb_build_object(
             'source', 'github', 'event', 'work', 'kind', v_turn.kind, 'repository', v_issue.name,
             'issue_number', v_issue.number, 'url', v_issue.url, 'sender', v_turn.sender),
         'external', devart_private.github_name(v_issue.name), v_issue.project_id,
-        v_issue.conversation)
+        v_issue.conversation, v_parent.id)
     returning t.* into v_task;
     v_turn.task_id := v_task.id;
     v_turn.created_at := clock_timestamp();
@@ -104,7 +115,16 @@ begin
     perform devart_private.attach_log(v_task, l)
     from jsonb_array_elements(nullif(p_turn -> 'logs', 'null')) l;
     perform devart_private.inherit_logs(v_turn) where v_turn.kind <> 'checks';
-    perform devart_private.give_task_budget(v_task.id, v_rule.budget_usd);
+    perform devart_private.copy_file(f, v_task.id) from (
+        select distinct on (o.name) o.* from devart_private.assignments a
+        join devart_private.files o on o.task_id = a.task_id and o.kind = 'input'
+        where a.issue_id = v_issue.id and o.name not in (
+            select h.name from devart_private.files h where h.task_id = v_task.id)
+        order by o.name, a.task_id desc) s join devart_private.files f using (upload_id);
+    -- A task with a parent does not get the project's default by itself.
+    perform devart_private.give_task_budget(v_task.id, coalesce(v_rule.budget_usd, (
+        select p.task_budget_usd from devart.projects p
+        where p.id = v_task.project_id and v_parent.id is not null)));
     perform devart_private.report_turn(v_task);
     return to_jsonb(v_task.id);
 end
@@ -118,31 +138,47 @@ set search_path = pg_catalog, pg_temp as $$
         #>> '{}')::uuid
 $$;
 
+-- Locks a conversation's open turns for a new one, which takes over a change that awaits approval.
+create or replace function devart_private.make_way_for_turn(p_issue_id uuid, p_is_message boolean)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_task_trees(
+        array(select u.task_id from devart_private.open_turns(p_issue_id) u));
+    perform devart_private.return_to_next_turn(p.id)
+    from devart_private.open_turns(p_issue_id) u, devart_private.last_proposal(u.task_id) p
+    where p.state = 'pending' and p_is_message;
+end
+$$;
+
 -- Finds or begins the conversation of a message from request_turn. Null if it has ended.
+drop function if exists devart_private.issue_for_request(uuid, jsonb, text);
 create or replace function devart_private.issue_for_request(
-    p_project_id uuid, p_event jsonb, p_title text
+    p_rule devart.github_rules, p_event jsonb, p_title text
 )
 returns devart_private.issues language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_key constant text := p_event ->> 'repository_key';
     v_number constant int := p_event ->> 'issue_number';
-    v_issue devart_private.issues := devart_private.open_issue(p_project_id, v_key, v_number);
+    v_issue devart_private.issues :=
+        devart_private.open_issue(p_rule.project_id, v_key, v_number);
 begin
     if p_event ->> 'issue' is null then
         return (
             select i from devart_private.issues i
             where i.repository = v_key and i.branch = p_event ->> 'branch'
-              and i.project_id = p_project_id);
+              and i.project_id = p_rule.project_id);
     elsif v_issue.id is null then
         insert into devart_private.issues as i (
-            project_id, repository, name, number, title, url, conversation, branch)
+            project_id, repository, name, number, title, url, conversation, base, branch)
         values (
-            p_project_id, v_key, p_event ->> 'repository', v_number,
+            p_rule.project_id, v_key, p_event ->> 'repository', v_number,
             coalesce(p_title, 'Untitled'), p_event #>> '{issue,url}',
-            format('github:%s#%s', left(p_event ->> 'repository', 180), v_number),
+            format('github:%s#%s', left(p_event ->> 'repository', 180), v_number), p_rule.base,
             -- The random part keeps it apart from every branch of a user.
-            format('devart/issue-%s-%s', v_number, left(gen_random_uuid()::text, 6)))
+            format('%sdevart/issue-%s-%s', p_rule.branch_prefix, v_number,
+                left(gen_random_uuid()::text, 6)))
         returning i.* into v_issue;
     end if;
     return v_issue;
@@ -195,26 +231,33 @@ begin
         return devart_private.github_answer(
             'ignored', 'its rule was removed, or the project of its rule is archived');
     end if;
+    -- A cancellation of the assignment then either precedes the turn or cancels it.
+    perform from devart_private.issues i, devart_private.assignment_of_issue(i.id) a
+    join devart.tasks t on t.id = a.id
+    where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
+    for no key update of t;
     -- The bridge adds pull_state if devart has missed the end of the pull request.
     perform devart_private.set_pull_state(i.id, p_event ->> 'pull_state', null)
     from devart_private.issues i
     where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
       and p_event ->> 'pull_state' in ('closed', 'merged') and i.pull_state = 'open';
-    v_issue := devart_private.issue_for_request(v_rule.project_id, p_event, p_title);
+    v_issue := devart_private.issue_for_request(v_rule, p_event, p_title);
     v_checks := devart_private.turn_for_checks(v_issue.id, p_event);
     if v_issue.id is null then
         return devart_private.refuse_turn_request(p_event);
+    elsif v_issue.number is null and p_event ->> 'kind' <> 'comment'
+          and not devart_private.is_work_command(p_event #>> '{review,body}')
+          and coalesce((devart_private.assignment_of_issue(v_issue.id)).status, 'CANCELLED')
+              not in ('WAITING', 'FAILED') then
+        return devart_private.github_answer(
+            'ignored', 'its assignment has ended: comment /devart to start a turn');
     elsif p_event ? 'checks' and v_checks is null then
         return devart_private.github_answer('ignored', 'each failed check already has a turn');
     elsif v_is_for_checks and devart_private.checks_have_used_their_turns(v_issue.id) then
         return devart_private.github_answer(
             'ignored', 'checks have started three turns in a row: comment /devart to continue');
     end if;
-    perform devart_private.lock_task_trees(
-        array(select u.task_id from devart_private.open_turns(v_issue.id) u));
-    perform devart_private.return_to_next_turn(p.id)
-    from devart_private.open_turns(v_issue.id) u, devart_private.last_proposal(u.task_id) p
-    where p.state = 'pending' and not v_is_for_checks;
+    perform devart_private.make_way_for_turn(v_issue.id, not v_is_for_checks);
     update devart_private.issues i
     set name = p_event ->> 'repository', title = coalesce(p_title, i.title),
         installation_id = (p_event ->> 'installation_id')::bigint
@@ -258,111 +301,8 @@ begin
 end
 $$;
 
--- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
--- secrets, so only fixed words and a line number are taken from it.
-create or replace function devart_private.public_cause(p_error text)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(
-        '`.github/devart.yml` is invalid at line ' || substring(
-            p_error from '^The checkout failed: [.]github/devart[.]yml, line ([0-9]{1,5}):'),
-        '`.github/devart.yml` is ' || substring(p_error from
-            '^The checkout failed: [.]github/devart[.]yml is '
-            '(larger than 64 KiB|not a regular file)'),
-        '`' || m.parts[1] || '` in `.github/devart.yml` '
-            || coalesce(m.parts[2], 'failed'),
-        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
-            when devart_private.names_outage(p_error)
-                then 'The model''s provider was still unavailable after a day' end)
-    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
-        '(?: [(]it (changed tracked files))?') m (parts)
-$$;
-
--- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
--- it has lasted longer than the runner waits for a checkout. After an outage, the provider must
--- also have answered.
-create or replace function devart_private.may_be_declined_again(p_task devart.tasks)
-returns boolean language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select p_task.status = 'IN_PROGRESS' and exists (
-            select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
-        and (p_task.claimed_at > now() - interval '30 seconds'
-            or devart_private.outage_deadline(p_task.id) is not null and not exists (
-                select from devart.model_calls c
-                where c.task_id = p_task.id and c.attempt = p_task.attempt
-                  and c.outcome = 'succeeded' and c.replay_of is null))
-$$;
-
--- Updates the comment on the issue. It is public, so it has no costs and no errors.
-create or replace function devart_private.report_turn(p_task devart.tasks)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
-    v_state constant text := (devart_private.last_proposal(p_task.id)).state;
-    v_is_declined constant boolean :=
-        devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
-    v_text constant text := case
-        when v_is_declined and devart_private.outage_deadline(p_task.id) is not null
-            then 'The model''s provider is unavailable. devart keeps trying for up to a day.'
-        when v_is_declined then format('This issue is waiting for an agent that can work on it. '
-            '`devart why %s` has the reason.', p_task.id)
-        when p_task.status = 'TODO' and p_task.attempt = 0 then 'devart has queued this issue.'
-        when p_task.status = 'IN_PROGRESS' then 'An agent is working on this issue.'
-        when v_state = 'pending' then 'The agent''s change is waiting for approval.'
-        when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
-        when v_state = 'published' then 'The agent''s change is published.'
-        when p_task.status = 'DONE' then 'The agent finished without a change.' || case
-            when (select u.continues from devart_private.issue_turns u
-                  where u.task_id = p_task.id) is null then ''
-            when not devart_private.has_only_replied(p_task)
-                then ' It dropped its earlier, unpublished change.'
-            else ' Comment `/devart` to continue with its earlier, unpublished change.' end
-        when p_task.status = 'FAILED'
-            then coalesce(devart_private.public_cause(p_task.last_error), 'The work failed')
-                || ', and devart has the details. Comment `/devart` to try again.'
-        when p_task.status <> 'CANCELLED' then null
-        when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
-        when v_state = 'rejected' then 'The agent''s change was not approved.'
-        else 'The work was cancelled.'
-    end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
-        || coalesce(' Pull request: #' || v_issue.pull_number, '');
-begin
-    update devart_private.issue_turns u set is_declined = v_is_declined
-    where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
-    update devart_private.issue_turns u set reported = v_text
-    where u.task_id = p_task.id and v_text <> coalesce(u.reported, '') and not exists (
-        select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
-    if found then
-        perform devart_private.message_about_issue('github.comment', v_issue, jsonb_build_object(
-            'pull_number', v_issue.number, 'kind', 'devart/work', 'body', v_text));
-    end if;
-end
-$$;
-
--- For maintenance: reports the declined turns that an agent is now working on.
-create or replace function devart_private.report_accepted_turns(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_task devart.tasks;
-    v_count int := 0;
-begin
-    for v_task in
-        select t.* from devart.tasks t
-        where t.id = any (array(
-                select u.task_id from devart_private.issue_turns u where u.is_declined))
-          and t.status = 'IN_PROGRESS' and not devart_private.may_be_declined_again(t)
-        order by t.id limit p_limit for no key update skip locked
-    loop
-        perform devart_private.report_turn(v_task);
-        v_count := v_count + 1;
-    end loop;
-    return v_count;
-end
-$$;
-
--- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn.
+-- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn,
+-- or of one whose assignment cannot reopen.
 create or replace function devart_private.follow_issue_turn()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -377,7 +317,16 @@ begin
               or l.task_id in (select o.task_id from devart_private.open_turns(u.issue_id) o))
     ) then
         perform devart_private.refuse_argument('task_id', 'A later turn has continued this one, so '
-            'it cannot be retried. Comment /devart on the issue instead.', '55000');
+            'it cannot be retried. ' || case when new.payload ->> 'issue_number' is null
+                then 'Continue its assignment instead.'
+                else 'Comment /devart on the issue instead.' end, '55000');
+    elsif old.status = any (devart_private.finished_statuses()) and exists (
+        select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+        where a.task_id = new.parent_task_id and t.status <> 'WAITING'
+          and (t.status <> 'FAILED' or t.needs_approval)
+    ) then
+        perform devart_private.refuse_argument('task_id', format('The turn''s assignment has '
+            'ended. Retry or continue that instead: %s', new.parent_task_id), '55000');
     elsif new.status not in ('WAITING', 'AWAITING_APPROVAL') then
         perform devart_private.close_proposal(p.id, 'withdrawn', new.last_error)
         from devart_private.last_proposal(new.id) p
@@ -390,6 +339,10 @@ begin
     update devart_private.issue_turns u set outage_since = null
     where u.task_id = new.id and u.outage_since is not null
       and new.status not in ('TODO', 'SCHEDULED', 'IN_PROGRESS');
+    insert into devart_private.changed_assignments
+    select a.task_id from devart_private.assignments a
+    where a.task_id = new.parent_task_id
+      and array[old.status, new.status] && devart_private.finished_statuses();
     perform devart_private.report_turn(new);
     perform devart_private.post_reply(new.id, new.result) where new.status = 'DONE';
     return null;
@@ -399,21 +352,37 @@ create or replace trigger tasks_follow_issue_turn after update of status on deva
     for each row when (new.conversation ^@ 'github:')
     execute function devart_private.follow_issue_turn();
 
--- A conversation is deleted with its last turn.
+-- A conversation is deleted with its last turn and assignment. A deleted assignment's turns end.
 create or replace function devart_private.forget_issue_turns()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_ids uuid[];
+    v_assigned uuid[];
 begin
+    with deleted as (
+        delete from devart_private.assignments a
+        where a.task_id = any (array(select o.id from old_tasks o)) returning a.issue_id
+    )
+    select array_agg(d.issue_id) into v_assigned from deleted d;
     with deleted as (
         delete from devart_private.issue_turns u
         where u.task_id = any (array(select o.id from old_tasks o)) returning u.issue_id
     )
     select array_agg(d.issue_id) into v_ids from deleted d;
+    if v_ids || v_assigned is null then
+        return null;
+    end if;
+    perform devart_private.cancel_turns(
+        array(select u.task_id from devart_private.open_turns(i) u), 'Its assignment was deleted.')
+    from unnest(v_assigned) i
+    where not exists (select from devart_private.assignments a where a.issue_id = i);
+    insert into devart_private.changed_assignments
+    select a.task_id from devart_private.assignments a where a.issue_id = any (v_ids);
     delete from devart_private.issues i
-    where i.id = any (v_ids)
-      and not exists (select from devart_private.issue_turns u where u.issue_id = i.id);
+    where i.id = any (v_ids || v_assigned)
+      and not exists (select from devart_private.issue_turns u where u.issue_id = i.id)
+      and not exists (select from devart_private.assignments a where a.issue_id = i.id);
     return null;
 end
 $$;

@@ -28,7 +28,7 @@ declare
 begin
     select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id,
         (p.arguments || jsonb_build_object('digest', p.digest,
-            'verified', devart_private.verification_of(p.id) ->> 'status' = 'passed'))::text
+            'verified', devart_private.verdict_of_proposal(p.id) ->> 'status' = 'passed'))::text
     into v_call.task_id, v_call.agent_id, v_call.attempt, v_call.retry_count, v_call.project_id,
         v_call.arguments
     from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = p_id;
@@ -47,11 +47,16 @@ returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select (devart_private.rule_of_issue(i)).needs_approval is not false
         or p.edited_by is not null
-        or devart_private.commands_to_verify(p.task_id) <> '{}'
-            and devart_private.verification_of(p.id) ->> 'status' <> 'passed'
+        or (v -> 'is_required')::boolean and v ->> 'status' <> 'passed'
+        or devart_private.commands_from(p.task_id) is not distinct from 'assignment'
+        or exists (
+            select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+            where a.issue_id = i.id and t.trust = 'external')
         or devart_private.restored_at(p.task_id) is not null
         or devart_private.ends_in_doubt(p.task_id)
-    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i where p.id = p_id
+    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i,
+        devart_private.verdict_of_proposal(p.id) v
+    where p.id = p_id
 $$;
 
 -- What the inbox's rows and chat messages show. Every member of the project can read it.
@@ -59,6 +64,7 @@ create or replace function devart_private.proposal_in_short(p_id uuid)
 returns jsonb language sql
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
+        'repository', p.arguments -> 'repository',
         'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
         'verification_text', devart_private.verification_in_words(v),
         'files', jsonb_array_length(p.diff),
@@ -156,6 +162,23 @@ end
 $$;
 
 -- The handlers of a proposal's approval (approvals/approvals.sql).
+
+-- Unlike involved_in_task, it leaves out the turn's parent. An assignment's requester may approve
+-- the diff, as an approver who requests changes may.
+create or replace function devart_private.approval_involved_proposal(p_approval devart.approvals)
+returns table (id uuid, acted_at timestamptz) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with maker (id, acted_at) as (
+        select a.requested_by, a.created_at from devart.approvals a
+        where a.subject_id = p_approval.subject_id and a.requested_by is not null
+        union
+        select e.editor, e.edited_at from devart_private.task_editors e
+        where e.task_id = p_approval.subject_id
+    )
+    select m.id, m.acted_at from maker m
+    union
+    select o, m.acted_at from maker m cross join lateral devart_private.owners_of_agent(m.id) o
+$$;
 
 create or replace function devart_private.approval_is_current_proposal(p_approval devart.approvals)
 returns boolean language sql stable

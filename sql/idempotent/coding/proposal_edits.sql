@@ -52,7 +52,7 @@ begin
         e || jsonb_build_object('digest', p_new.digest),
         e || jsonb_build_object('digest', v_digest), v_approval.project_id
     from devart_private.issue_of_task(p_new.task_id) i,
-        jsonb_build_object('name', i.name || '#' || i.number, 'task_id', p_new.task_id) e;
+        jsonb_build_object('name', concat(i.name, '#' || i.number), 'task_id', p_new.task_id) e;
     perform devart_private.decide_proposal(p_new.id, null);
 end
 $$;

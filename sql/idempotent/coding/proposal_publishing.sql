@@ -72,7 +72,8 @@ begin
             'repository', i.name, 'branch', i.branch,
             'paths', jsonb_path_query_array(p.files, '$[*].path'),
             'added_lines', coalesce(l.added, 0), 'deleted_lines', coalesce(l.deleted, 0),
-            'opens_pull_request', p.opens_pull_request, 'digest', p.digest)
+            'opens_pull_request', p.opens_pull_request, 'digest', p.digest,
+            'commands_from', coalesce(devart_private.commands_from(p.task_id), 'none'))
         from devart_private.issue_of_task(p.task_id) i, (
             select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
             from jsonb_array_elements(files) f) l)

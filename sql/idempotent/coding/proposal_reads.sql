@@ -4,6 +4,7 @@ create or replace function devart_private.issue_json(p_issue devart_private.issu
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
+        'assignment_id', (devart_private.assignment_of_issue(p_issue.id)).id,
         'repository', p_issue.name, 'number', p_issue.number, 'title', p_issue.title,
         'url', p_issue.url, 'conversation', p_issue.conversation, 'branch', p_issue.branch,
         'pull_number', p_issue.pull_number, 'pull_url', p_issue.pull_url,
@@ -73,7 +74,7 @@ begin
         select jsonb_build_object(
             'id', p.id, 'task_id', t.id, 'state', p.state, 'error', p.error, 'title', p.title,
             'body', p.body, 'message', (devart_private.whole_turn(t)).description, 'issue_text', (
-                select f.description
+                select (devart_private.whole_turn(f)).description
                 from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
             'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,

@@ -36,6 +36,12 @@ begin
     from devart_private.proposals p
     where p.id = (select devart_private.revised_proposal(p_new.task_id));
     select coalesce(p_new.title, v_old.title, case
+        -- An assignment's title quotes its prompt.
+        when i.pull_number is null and i.number is null then coalesce(
+            'Change ' || (jsonb_path_query_first(p_new.files, '$.size() ? (@ > 1)') #>> '{}')
+                || ' files',
+            left(regexp_replace('Change ' || (p_new.files #>> '{0,path}'), '[[:cntrl:]]', ' ', 'g'),
+                200), 'Change')
         when i.pull_number is null then left(i.title, 200)
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
     into p_new.title

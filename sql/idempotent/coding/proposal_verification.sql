@@ -48,57 +48,30 @@ begin
 end
 $$;
 
--- The [stage, name, command] of each run in a list, or of each that did not pass.
-create or replace function devart_private.commands_among(p_runs jsonb, p_only_failed boolean)
-returns jsonb[] language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select array(
-        select jsonb_build_array(r.run -> 'stage', r.run -> 'name', r.run -> 'command')
-        from jsonb_array_elements(p_runs) with ordinality r (run, place)
-        where not p_only_failed or r.run -> 'exit_code' is distinct from '0' or r.run ? 'problem'
-        order by r.place)
-$$;
+drop function if exists devart_private.commands_among, devart_private.commands_to_verify,
+    devart_private.why_not_verified;
 
--- The same for the scripts of .github/devart.yml. It is empty if the file has no verify.
-create or replace function devart_private.commands_to_verify(p_task_id uuid)
-returns jsonb[] language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select array(
-        select c.command from devart_private.issue_turns u, lateral (
-            select jsonb_build_array(s.key, s.key, u.environment -> s.key), s.place
-            from (values ('setup', -1), ('services', 0)) s (key, place)
-            where u.environment ->> s.key is not null
-            union all
-            select jsonb_build_array('verify', v.entry -> 'name', v.entry -> 'command'), v.place
-            from jsonb_path_query(u.environment, '$.verify[*]') with ordinality v (entry, place)
-        ) c (command, place)
-        where u.task_id = p_task_id and u.environment #> '{verify,0}' is not null order by c.place)
-$$;
-
--- Why a proposal's record does not count, or null if it does.
-create or replace function devart_private.why_not_verified(p_id uuid)
+-- Whose commands a turn runs: those of the repository or of the assignment. Null without any.
+create or replace function devart_private.commands_from(p_task_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case
-        when s.stored = '{}' then 'The default branch has no verify in .github/devart.yml.'
-        when p.verification is null and p.files = '[]' and p.merge_commit is null
-            then 'Only the title changes.'
-        when p.verification is null
-            then 'The change comes from an SDK or an older runner, which do not run verify.'
-        when p.verification ? 'skipped' then 'The runner has no --sandbox.'
-        when p.verification ->> 'tree' <> p.tree then 'The commands ran on another tree.'
+    select case when u.has_given_environment then 'assignment' else 'repository' end
+    from devart_private.issue_turns u where u.task_id = p_task_id and u.environment is not null
+$$;
+
+-- The Verdict of pg_devart/core/src/coding/verification.rs.
+create or replace function devart_private.verdict_of_proposal(p_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.judge_verification(jsonb_build_object(
+        'environment', u.environment, 'record', p.verification, 'tree', p.tree,
+        'source', case when u.has_given_environment then 'assignment'
+            when i.base is null then 'default_branch' else 'base_branch' end,
         -- The bridge stores the diff only after it has derived the same tree from the files.
-        when p.diff is null then 'The bridge has not confirmed the proposed tree.'
-        when r.ran <> e.expected[:cardinality(r.ran)]
-            then 'The commands that ran differ from those in .github/devart.yml.'
-        when r.ran <> e.expected
-            and devart_private.commands_among(p.verification -> 'commands', true) = '{}'
-            then 'Not all commands in .github/devart.yml ran.' end
-    from devart_private.proposals p, devart_private.commands_to_verify(p.task_id) s (stored),
-        devart_private.commands_among(p.verification -> 'commands', false) r (ran),
-        lateral (
-            select case when r.ran[1] = '["setup", "--setup", ""]' and s.stored[1] ->> 0 <> 'setup'
-                then r.ran[:1] end || s.stored) e (expected)
+        'is_tree_confirmed', p.diff is not null,
+        'changes_only_title', p.files = '[]' and p.merge_commit is null))
+    from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
+    join devart_private.issues i on i.id = u.issue_id
     where p.id = p_id
 $$;
 
@@ -118,22 +91,18 @@ create or replace function devart_private.verification_of(
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object(
-        'status', case when w.reason is not null then 'not_verified'
-            when f.failed = '{}' then 'passed' else 'failed' end,
-        'reason', w.reason, 'tree', v.record -> 'tree',
-        'agent', (select a.name from devart.agents a where a.id = p.agent_id and w.reason is null),
+    select w.verdict - 'is_required' || jsonb_build_object(
+        'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
+        'agent', (
+            select a.name from devart.agents a where a.id = p.agent_id and v.record is not null),
         'commands',
             devart_private.verification_runs(coalesce(v.record -> 'commands', '[]'), p_has_output),
         'parent_commands',
             devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
-        'also_fails_without_change', f.failed <> '{}'
-            and f.failed <@ devart_private.commands_among(v.record -> 'parent_commands', true),
         'repairs', coalesce((v.record -> 'repairs')::int, 0),
         'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
-    from devart_private.proposals p, devart_private.why_not_verified(p.id) w (reason),
-        lateral (select case when w.reason is null then p.verification end) v (record),
-        devart_private.commands_among(v.record -> 'commands', true) f (failed)
+    from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
+        lateral (select case when w.verdict ->> 'reason' is null then p.verification end) v (record)
     where p.id = p_id
 $$;
 
@@ -143,10 +112,13 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
         'Verification ', p_verification ->> 'status', ': ',
-        left(string_agg(c ->> 1, ', '), 300), '.',
+        left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
         case when (p_verification -> 'also_fails_without_change')::boolean
             then ' It also fails without this change.' end,
-        ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.'))
-    from unnest(devart_private.commands_among(
-        jsonb_strip_nulls(p_verification -> 'commands'), p_verification ->> 'status' = 'failed')) c
+        ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
+        case when p_verification ->> 'commands_from' = 'assignment'
+            then ' The requester chose these commands.' end))
+    from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
+    where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
+       or c.run ->> 'problem' is not null
 $$;

@@ -80,6 +80,14 @@ comment on column devart.github_rules.checkout is
     'For pull requests, whether a review may fetch the repository.';
 comment on column devart.github_rules.ready is
     'For work, whether a pull request opens ready for review, unless its verification failed.';
+comment on column devart.github_rules.assignable is
+    'For work, whether the project''s supervisors and admins may start it with a prompt.';
+comment on column devart.github_rules.base is
+    'For work, the branch that takes the place of the default branch.';
+comment on column devart.github_rules.branch_prefix is
+    'For work, the text that comes before devart/ in the name of each new branch.';
+comment on column devart.task_waits.is_assignment is
+    'Whether the task is an assignment, which waits for its turns and its pull request.';
 comment on column devart.github_rules.submodules is
     'For work, the private repositories that turns may fetch as submodules, in lowercase.';
 comment on column devart.github_rules.priority is

@@ -26,7 +26,16 @@ comment on function devart.task_pull_request is
     'Returns the pull request of a task or its run, with the changed files once they are fetched.';
 comment on function devart.list_issues is
     'Lists the issues of the current project with their state, pull request and cost, newest '
-    'first.';
+    'first. with_assignments adds the conversations of assignments.';
+comment on function devart.assign is
+    'Asks a coding agent for one pull request, and returns the assignment. The repository needs an '
+    'assignable work rule.';
+comment on function devart.continue_assignment is
+    'Starts a turn with a message, and returns the assignment. After a reply, that is a new one.';
+comment on function devart.assignment is
+    'Returns an assignment with its turns, pull request and cost, or null for any other task.';
+comment on function devart.assignment_problems is
+    'Lists what an assignment in this repository would lack, each with the command that fixes it.';
 comment on function devart.issue_totals is
     'Returns the share of issues that was merged and the cost for each merge, by repository.';
 comment on function devart.is_withheld is

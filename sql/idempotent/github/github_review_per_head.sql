@@ -150,6 +150,17 @@ begin
     v_rule := devart_private.rule_of_repository(p_pull_request.name, 'pull_request');
     if devart_private.is_archived(v_rule.project_id) then
         return devart_private.github_answer('ignored', 'the project of its rule is archived');
+    elsif v_rule.id is null and exists (
+        select from devart_private.issues i
+        where i.repository = p_pull_request.repository and i.branch = p_about ->> 'head_ref'
+          and i.number is null
+    ) and not exists (
+        select from devart.agents a
+        where a.project_id = devart.default_project() and a.status <> 'DEACTIVATED'
+          and a.capabilities @> '{code-review}'
+    ) then
+        return devart_private.github_answer(
+            'ignored', 'it belongs to an assignment, and no rule or agent reviews it');
     end if;
     if not devart_private.is_from_fork(p_about) then
         perform devart_private.take_name_from_forks(p_pull_request);
@@ -233,9 +244,10 @@ set search_path = pg_catalog, pg_temp as $$
     insert into devart_private.issue_turns (
         task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues, base_ref,
         base_commit, environment, submodules, merge_commit, merge_problem, pull_request_title,
-        withheld_message)
+        withheld_message, has_given_environment, pull_base_ref, pull_base_commit)
     select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
         u.continues, u.base_ref, u.base_commit, u.environment, u.submodules, u.merge_commit,
-        u.merge_problem, u.pull_request_title, u.withheld_message
+        u.merge_problem, u.pull_request_title, u.withheld_message, u.has_given_environment,
+        u.pull_base_ref, u.pull_base_commit
     from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
 $$;

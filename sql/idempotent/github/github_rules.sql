@@ -25,7 +25,30 @@ $$;
 create or replace function devart_private.is_agents_branch(p_ref text)
 returns boolean language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(p_ref ~ '^(refs/heads/)?devart/issue-[0-9]+-[0-9a-f]{6}$', false)
+    select coalesce(p_ref ~ 'devart/(issue-[0-9]+-[0-9a-f]{6}|task-[0-9a-f]{8})$', false)
+$$;
+
+-- Whether git accepts this name for a branch.
+create or replace function devart_private.is_branch_name(p_name text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select char_length(p_name) between 1 and 200 and p_name not in ('@', 'HEAD') and p_name
+        !~ '[[:space:][:cntrl:]~^:?*[\\]|^-|^refs/|(^|/)([./]|$)|[.][.]|[.]$|[.]lock(/|$)|@[{]'
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_base(p_base text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.is_branch_name(p_base) then
+        perform devart_private.refuse_argument(
+            'base', 'must be the name of a branch, such as develop');
+    elsif devart_private.is_agents_branch(p_base) then
+        perform devart_private.refuse_argument('base',
+            'cannot be an agent''s branch, because no user has merged its commands and code');
+    end if;
+end
 $$;
 
 -- The project that a repository's event goes to: that of the event's rule, else that of the rule
@@ -46,14 +69,14 @@ $$;
 -- Sets the rule for an event of one repository (owner/name), of an owner's other repositories
 -- (owner/*), or of all others (*).
 --
--- - event: pull_request, work (issue_events.sql), or GitHub's name of an event without built-in
+-- - event: pull_request, work (../coding), or GitHub's name of an event without built-in
 --   handling, optionally with an action (issues.opened).
 -- - workflow: the workflow to start. Alternatively, required_capabilities creates a single task.
 -- - priority: for that task, or for the workflow's tasks whose templates set none. The default is
 --   CRITICAL, and MEDIUM for work.
 -- - trust: internal to trust users with push access. Events that others can cause are always
 --   external.
--- - label, budget_usd, needs_approval, checkout, submodules, ready: as in github_rules.
+-- - label and the arguments after it: as in github_rules.
 --
 -- The work is created in the current project. Only admins of the installation may call this, since
 -- a rule gives its project access to the repository.
@@ -67,12 +90,16 @@ drop function if exists devart.set_github_rule(
 drop function if exists devart.set_github_rule(
     text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
     boolean, text[]);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean, text[], boolean);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default null,
     trust devart.task_trust default 'external', label text default null,
     budget_usd numeric default null, needs_approval boolean default true,
-    checkout boolean default false, submodules text[] default null, ready boolean default false
+    checkout boolean default false, submodules text[] default null, ready boolean default false,
+    assignable boolean default false, base text default null, branch_prefix text default null
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -115,6 +142,13 @@ begin
             'submodules', 'must be at most 200 repositories, each as owner/name without .git');
     elsif ready and v_event <> 'work' then
         perform devart_private.refuse_argument('ready', 'requires the event work');
+    elsif (assignable or num_nonnulls(base, branch_prefix) > 0) and v_event <> 'work' then
+        perform devart_private.refuse_argument(
+            'event', 'must be work for a rule that is assignable, or has a base or a prefix');
+    elsif branch_prefix !~ '^[A-Za-z0-9._/-]{1,50}$'
+          or not devart_private.is_branch_name(branch_prefix || 'devart') then
+        perform devart_private.refuse_argument('branch_prefix',
+            'must be the start of a branch''s name, such as bots/, with at most 50 characters');
     elsif checkout and v_event not in ('pull_request', 'work') then
         perform devart_private.refuse_argument('checkout', 'requires the event pull_request');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
@@ -128,6 +162,7 @@ begin
                    left(set_github_rule.workflow, 100)), 'P0002');
     end if;
     perform devart_private.check_length('label', label, 50);
+    perform devart_private.check_base(base);
     if budget_usd is not null then
         budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
     end if;
@@ -138,7 +173,7 @@ begin
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
         repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
-        needs_approval, checkout, ready, submodules)
+        needs_approval, checkout, ready, assignable, base, branch_prefix, submodules)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
         coalesce(set_github_rule.priority,
@@ -147,13 +182,16 @@ begin
         case v_event when 'work' then coalesce(set_github_rule.label, 'devart') end,
         set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
         set_github_rule.checkout is true, set_github_rule.ready is true,
+        set_github_rule.assignable is true, set_github_rule.base, set_github_rule.branch_prefix,
         array(select distinct lower(s) from unnest(set_github_rule.submodules) s order by 1))
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
             trust = excluded.trust, label = excluded.label, budget_usd = excluded.budget_usd,
             needs_approval = excluded.needs_approval, checkout = excluded.checkout,
-            submodules = excluded.submodules, ready = excluded.ready, updated_at = now()
+            submodules = excluded.submodules, ready = excluded.ready,
+            assignable = excluded.assignable, base = excluded.base,
+            branch_prefix = excluded.branch_prefix, updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then

@@ -53,6 +53,7 @@ begin
     when 'slots_offered' then return devart_private.check_concurrency_keys(500);
     when 'runs_timed_out' then return devart_private.end_overdue_runs(100);
     when 'turns_reported' then return devart_private.report_accepted_turns(100);
+    when 'assignments_advanced' then return devart_private.advance_changed_assignments(100);
     when 'agents_refreshed' then return devart_private.refresh_agent_status();
     when 'approvals_expired' then return devart_private.expire_approvals();
     when 'approvals_reminded' then return devart_private.remind_of_approvals();
@@ -113,7 +114,7 @@ declare
         'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
         'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
         'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
-        'slots_offered', 'turns_reported',
+        'assignments_advanced', 'slots_offered', 'turns_reported',
         'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
     v_done jsonb;
     v_failed jsonb := '{}';

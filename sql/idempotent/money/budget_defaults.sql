@@ -27,7 +27,8 @@ drop trigger if exists tasks_get_budgets on devart.tasks;
 drop function if exists devart_private.budget_new_tasks();
 
 -- Creates the budgets of new tasks without a parent, and of their customers, for
--- tasks_after_insert. A copy gets the budget that the original was given, up to the default.
+-- tasks_after_insert. A copy gets the budget that the original was given, up to the default. An
+-- assignment gets none, because each of its turns does.
 create or replace function devart_private.create_default_budgets(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -38,7 +39,8 @@ begin
     for v_task in
         select t.id, t.project_id, t.customer, t.replay_of, p.task_budget_usd as usd
         from devart.tasks t join devart.projects p on p.id = t.project_id
-        where t.id = any (p_task_ids)
+        where t.id = any (p_task_ids) and (t.required_capabilities <> '{devart:assignment}'
+            or not exists (select from devart_private.assignments a where a.task_id = t.id))
         order by t.customer
     loop
         perform devart_private.customer_budget(v_task.project_id, v_task.customer);

@@ -355,6 +355,8 @@ grant execute on function
     devart_private.store_github_files(text, int, text, jsonb, boolean, text),
     devart_private.record_github_grants(jsonb),
     devart_private.answer_for_asker(text, text, text, text),
+    devart_private.report_github_bridge, devart_private.github_deliveries_to_read,
+    devart_private.receive_polled_delivery,
     devart_private.github_missed(jsonb), devart_private.begin_redelivery(text)
     to devart_bridge_github;
 
@@ -395,7 +397,7 @@ grant execute on function
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
 
--- Issues and proposals
+-- Issues, assignments and proposals
 grant execute on function devart.edit_proposal to authenticated;
 grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket
     to devart_agent;
@@ -404,7 +406,11 @@ grant execute on function
     devart_private.start_issue_turn, devart_private.set_turn_commit, devart_private.git_source,
     devart_private.proposal_for_bridge, devart_private.store_proposal_diff,
     devart_private.keep_proposal_commit, devart_private.finish_proposal,
-    devart_private.abandon_proposal to devart_bridge_github;
+    devart_private.abandon_proposal, devart_private.pulls_to_check, devart_private.report_pull
+    to devart_bridge_github;
+grant execute on function
+    devart.assign, devart.continue_assignment, devart.assignment, devart.assignment_problems
+    to authenticated;
 
 -- Workspaces
 grant execute on function

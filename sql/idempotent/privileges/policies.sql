@@ -26,15 +26,6 @@ begin
 end
 $$;
 
--- The output of a turn's commands is as private as its prompts. False for any other task.
-create or replace function devart.is_withheld(task_id uuid)
-returns boolean language sql stable security definer
-set search_path = pg_catalog, pg_temp as $$
-    select not devart.reads_prompts() and exists (
-        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
-        where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id))
-$$;
-
 -- Returns whether the task is assigned to the calling agent, was created by it, or is a child of a
 -- task that it is running. With a task token: whether it is that task or one of its children. This
 -- is a definer function because a policy on tasks cannot query tasks.
@@ -80,17 +71,6 @@ begin
     select t.id from devart.tasks t
     where t.status = 'IN_PROGRESS' and t.agent_id = devart.my_agent_id();
 end
-$$;
-
--- Returns whether the task is an issue's turn, and the caller a member who may not read prompts.
--- The output of a turn's commands can quote its code.
-create or replace function devart.is_withheld(task_id uuid)
-returns boolean language sql stable security definer
-set search_path = pg_catalog, pg_temp as $$
-    select exists (
-        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
-        where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id)
-    ) and not devart.reads_prompts()
 $$;
 
 -- tasks

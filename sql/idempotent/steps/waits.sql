@@ -223,10 +223,12 @@ declare
     v_approval_id uuid;
 begin
     delete from devart.task_waits w
-    -- The wait for a proposal continues when its task moves between those two.
-    where w.task_id = p_task_id and (w.proposal_id is null or not exists (
+    -- The wait for a proposal continues when its task moves between those two. That of an
+    -- assignment begins when it leaves AWAITING_APPROVAL.
+    where w.task_id = p_task_id and (w.proposal_id is null and not w.is_assignment or not exists (
         select from devart.tasks t
-        where t.id = p_task_id and t.status in ('WAITING', 'AWAITING_APPROVAL')))
+        where t.id = p_task_id
+          and (t.status = 'WAITING' or t.status = 'AWAITING_APPROVAL' and not w.is_assignment)))
     returning w.approval_id into v_approval_id;
     if not found then
         return;

@@ -7,7 +7,8 @@ drop function if exists devart.replay_task(uuid, jsonb);
 -- null, replaces the original's. The copy has no run or parent, because those already have their
 -- result. It inherits the original's trust and needs_approval, and users who were involved in the
 -- original count as involved in the copy. idempotency_key works as in create_task.
--- Errors: P0002 no such task, 22023 payload, 23505 the key was used for another request, 42501.
+-- Errors: P0002 no such task, 22023 payload, 23505 the key was used for another request, 55000 it
+-- is an assignment, 42501.
 create or replace function devart.replay_task(
     task_id uuid, payload jsonb default null, idempotency_key text default null
 )
@@ -32,7 +33,13 @@ declare
     v_task devart.tasks;
     v_old devart.approvals;
 begin
-    if p_key is not null then
+    if exists (
+        select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+        where a.task_id = p_task_id and devart_private.in_project(t.project_id)
+    ) then
+        perform devart_private.refuse_argument('task_id',
+            'An assignment cannot be copied. Retry it, continue it, or make a new one.', '55000');
+    elsif p_key is not null then
         v_digest := sha256(convert_to(concat(
             'replay ', p_task_id, p_payload::devart.task_payload), 'UTF8'));
     end if;

@@ -555,6 +555,9 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "select devart_private.store_github_files('a/b', 1, 'f', '[]', false, null),
         devart_private.github_missed('{\"a\": 1}'), devart_private.begin_redelivery('a'),
         devart_private.record_github_grants('{}'),
+        devart_private.report_github_bridge('app', false, true, null),
+        devart_private.github_deliveries_to_read('[{\"guid\": \"b\", \"event\": \"push\"}]'),
+        devart_private.receive_polled_delivery('c', 'ping', '{}', null, false),
         devart_private.answer_for_asker('1', 'a', 'write')"),
     ("authenticated", "select devart.task_pull_request(t.id), devart.github_feedback(
             'a/b', 1, '{\"body\": \"b\"}', '{\"conclusion\": \"success\"}', null, t.id)
@@ -578,6 +581,14 @@ pub const CALLS: &[(&str, &str)] = &[
         devart.edit_proposal(p.id, p.digest),
         devart_private.keep_proposal_commit(p.id, 'c'), devart_private.finish_proposal(p.id, 'c', 1, 'u'),
         devart_private.abandon_proposal(p.id, 'closed', null, false) from devart_private.proposals p"),
+    ("service_role", "select devart_private.report_github_bridge('token', false, false, null)"),
+    ("authenticated", "select devart.set_github_rule('a/c', 'work', null, '{assigned}', assignable => true)"),
+    ("authenticated", "select devart.assign('p', 'a/c', environment => '{}'), devart.assignment_problems('a/c')"),
+    ("authenticated", "select devart.continue_assignment(i.assignment_id, 'm'), devart.assignment(i.assignment_id)
+        from devart.list_issues('a/c', with_assignments => true) i"),
+    ("devart_owner", "select devart_private.pulls_to_check(0, 1)"),
+    ("devart_owner", "select devart_private.report_pull(i.id, 'merged', null, null) from devart_private.issues i"),
+    ("authenticated", "select devart.cancel_task(i.assignment_id) from devart.list_issues('a/c', with_assignments => true) i"),
     ("devart_owner", "insert into devart_private.github_changed_runs (run_id) values (gen_random_uuid())"),
     ("authenticator", "select devart_private.is_ready()"),
     ("authenticator", "select devart_private.can_grow()"),

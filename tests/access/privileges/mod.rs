@@ -236,7 +236,10 @@ impl World {
         )
         .execute(&db.owner)
         .await?;
+        let assignment = sqlx::query_scalar::<_, Uuid>(crate::support::github::ASSIGNMENT);
+        let assignment = assignment.fetch_one(&db.owner).await?;
         let replacements = vec![
+            ("{assignment}", assignment.to_string()),
             ("{task}", task.to_string()),
             ("{own}", own.to_string()),
             ("{dead}", dead.to_string()),
@@ -594,14 +597,19 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "fail_outbox",
         "finish_proposal",
         "git_source",
+        "github_deliveries_to_read",
         "github_missed",
         "is_ready",
         "keep_proposal_commit",
         "outbox_depth",
         "proposal_for_bridge",
+        "pulls_to_check",
         "readiness",
+        "receive_polled_delivery",
         "record_github_grants",
         "register_topic",
+        "report_github_bridge",
+        "report_pull",
         "return_outbox",
         "set_turn_commit",
         "start_issue_turn",

@@ -103,6 +103,19 @@ pub const MAY: &[(&str, &str)] = &[
         "----+--+---",
     ),
     ("select devart.git_ticket('{own}')", "----+--+---"),
+    (
+        "select devart.assign('p', 'assigned/default')",
+        "--++----++-",
+    ),
+    (
+        "select devart.assignment_problems('assigned/default')",
+        "--++----++-",
+    ),
+    (
+        "select devart.continue_assignment('{assignment}', 'm')",
+        "--++----++-",
+    ),
+    ("select devart.assignment('{assignment}')", "-+++----++-"),
     ("select devart.task_issue('{own}')", "-+++----++-"),
     ("select devart.edit_proposal('{own}', '')", "--++-------"),
     ("select devart.proposal('{own}')", "-+++----++-"),

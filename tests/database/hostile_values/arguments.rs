@@ -48,6 +48,14 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("create_webhook_endpoint.format", "'json'"),
     ("update_webhook_endpoint.url", "'http://hook.invalid'"),
     ("update_webhook_endpoint.events", "'{task.done}'"),
+    // assignments
+    ("assign.repository", "<assignment.repository>"),
+    ("assign.environment", "null"),
+    ("assign.files", "null"),
+    ("assign.depends_on", "null"),
+    ("assignment_problems.repository", "<assignment.repository>"),
+    ("assignment.id", "<assignment.id>"),
+    ("continue_assignment.id", "<assignment.id>"),
     // proposals
     (
         "propose_change.task_id",
@@ -186,6 +194,9 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("set_github_rule.label", "null"),
     ("set_github_rule.submodules", "null"),
     ("set_github_rule.ready", "false"),
+    ("set_github_rule.assignable", "false"),
+    ("set_github_rule.base", "null"),
+    ("set_github_rule.branch_prefix", "null"),
     ("set_github_rule.budget_usd", "null"),
     ("set_github_rule.needs_approval", "true"),
     ("set_github_rule.workflow", "null"),

@@ -143,6 +143,10 @@ with named (kind, thing) as (
     from devart.marketplace_items i
     union all
     select 'github rule', jsonb_build_object('id', r.id) from devart.github_rules r
+    where not r.assignable
+    union all
+    select 'assignment', jsonb_build_object('id', t.id, 'repository', t.payload -> 'repository')
+    from devart_private.assignments a join devart.tasks t on t.id = a.task_id
     union all
     select 'guest', jsonb_build_object('id', i.id, 'email', i.email)
     from devart_private.invitations i

@@ -18,6 +18,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/approval-grants", "", "grant"),
     ("/api/approvals/", "/decision", "approval"),
     ("/api/approvals", "", "approved action"),
+    ("/api/assignments", "", "assignment"),
     ("/api/budgets", "", "budget"),
     ("/api/charges/{charge_id}", "", "charge"),
     ("/api/charges", "", "hold"),
@@ -139,6 +140,7 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
         }
         "parent" if path.ends_with("/proposal") => json!("parent"),
         "tree" => json!("a".repeat(40)),
+        "environment" => json!("setup: make"),
         "files" if path.ends_with("/proposal") => json!([{"path": "a"}]),
         "files" if path.contains("/tool-calls") => json!({"digest": "d"}),
         "files" => json!([]),

@@ -1,5 +1,6 @@
 //! The database's rules for issues and proposals. The tests take the place of the bridge.
 
+mod assignments;
 mod comments;
 mod lists;
 mod privacy;

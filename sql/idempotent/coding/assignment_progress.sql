@@ -1,0 +1,274 @@
+-- Starts and ends assignments. Triggers only note that one has changed, and maintenance then applies
+-- the core's decision (pg_devart/core/src/coding/assignment.rs). A turn's own transaction cannot do
+-- that: it would lock the assignment after the turn, and see the gap between two turns.
+
+create or replace function devart_private.issue_of_assignment(p_task_id uuid)
+returns devart_private.issues language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select i.* from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    where a.task_id = p_task_id
+$$;
+
+create or replace function devart_private.begin_conversation(
+    p_project_id uuid, p_repository text, p_title text, p_base text
+)
+returns uuid language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.issues (
+        project_id, repository, name, title, base, conversation, branch)
+    select p_project_id, lower(p_repository), p_repository, p_title, p_base,
+        format('github:%s@task-%s', left(p_repository, 170), h),
+        concat((devart_private.rule_of_repository(p_repository, 'work')).branch_prefix,
+            'devart/task-', h)
+    from left(gen_random_uuid()::text, 8) h
+    returning id
+$$;
+
+create or replace function devart_private.add_prompt_turn(p_issue_id uuid, p_message text)
+returns uuid language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.add_issue_turn(jsonb_build_object(
+        'issue_id', p_issue_id, 'kind', 'prompt', 'subject', gen_random_uuid(),
+        'message', p_message))
+$$;
+
+-- The turn that finished last.
+create or replace function devart_private.last_finished_turn(p_issue_id uuid)
+returns devart.tasks language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.* from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    where u.issue_id = p_issue_id and u.subject is not null
+      and t.status = any (devart_private.finished_statuses())
+    order by t.finished_at desc, u.created_at desc limit 1
+$$;
+
+-- The core's Step for an assignment.
+create or replace function devart_private.step_of_assignment(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.judge_assignment(jsonb_build_object(
+        'stage', case
+            when p_task.status = 'WAITING'
+                then case when a.is_started then 'started' else 'ready' end
+            when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
+            else 'held' end,
+        'pull_request', case when i.pull_state = 'open' and i.is_pull_missing then 'missing'
+            else i.pull_state end,
+        'has_open_turn', exists (select from devart_private.open_turns(i.id)),
+        'last_turn', (
+            select jsonb_build_object(
+                'end', case when p.state = 'rejected' then 'rejected'
+                    when t.status = 'SKIPPED' then 'cancelled' else lower(t.status::text) end,
+                'is_for_checks', u.kind = 'checks', 'is_pushed', p.commit_id is not null,
+                'leaves_change', p.id is null and (
+                    u.continues is not null and devart_private.has_only_replied(t)
+                    or u.is_on_branch and i.pull_number is null) is true)
+            from devart_private.last_finished_turn(i.id) t
+            join devart_private.issue_turns u on u.task_id = t.id
+            left join devart_private.proposals p on p.id = (devart_private.last_proposal(t.id)).id)))
+    from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    where a.task_id = p_task.id
+$$;
+
+-- Makes an assignment wait again, if it has failed, without starting a turn. The caller has locked
+-- it.
+create or replace function devart_private.reopen_assignment(p_task_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tasks t set status = 'TODO', finished_at = null
+    where t.id = p_task_id and t.status = 'FAILED';
+    update devart_private.assignments a set is_started = true where a.task_id = p_task_id;
+$$;
+
+-- Ends an assignment with an outcome, or without one as failed.
+create or replace function devart_private.end_assignment(
+    p_task devart.tasks, p_outcome text, p_error text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    -- DONE would start them.
+    perform devart_private.cancel_unfinished(
+        array(select d from devart_private.dependents(p_task.id) d where devart_private.waits(d)),
+        format('depends on assignment %s, whose agent only replied', p_task.id))
+    where p_outcome = 'replied';
+    update devart.tasks t
+    set status = case when p_outcome is null then 'FAILED'
+            when p_outcome = 'declined' then 'CANCELLED' else 'DONE' end::devart.task_status,
+        finished_at = now(), last_error = p_error,
+        result = jsonb_build_object('outcome', p_outcome)
+    where t.id = p_task.id;
+end
+$$;
+
+-- Starts the first turn since the assignment was created or retried.
+create or replace function devart_private.start_assignment(
+    p_task devart.tasks, p_issue devart_private.issues
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (devart_private.rule_of_issue(p_issue)).assignable then
+        perform devart_private.add_prompt_turn(
+            p_issue.id, coalesce(p_task.description, p_task.title));
+    else
+        perform devart_private.end_assignment(p_task, null,
+            format('No work rule of this project allows assignments in %s.', p_issue.name));
+    end if;
+end
+$$;
+
+-- The caller has locked the assignment, its dependents and its turns.
+create or replace function devart_private.advance_assignment(p_task devart.tasks)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_assignment(p_task.id);
+    v_step constant jsonb := devart_private.step_of_assignment(p_task);
+    v_turn constant devart.tasks := devart_private.last_finished_turn(v_issue.id);
+begin
+    update devart_private.assignments a set is_started = true
+    where a.task_id = p_task.id and p_task.status = 'WAITING' and not a.is_started;
+    case v_step ->> 'step'
+    when 'wait', 'needs_attention' then null;
+    when 'start_turn' then perform devart_private.start_assignment(p_task, v_issue);
+    when 'start_conversation' then
+        update devart_private.assignments a
+        set issue_id = devart_private.begin_conversation(
+            v_issue.project_id, v_issue.name, v_issue.title, v_issue.base)
+        where a.task_id = p_task.id;
+        perform devart_private.start_assignment(
+            p_task, devart_private.issue_of_assignment(p_task.id));
+    when 'retry_turn' then
+        perform devart_private.as_devart(
+            'select to_jsonb((devart.retry_task(($1 ->> 0)::uuid)).id)',
+            jsonb_build_array(v_turn.id));
+    when 'reopen' then perform devart_private.reopen_assignment(p_task.id);
+    when 'follow', 'announce_cancellation' then
+        perform devart_private.report_assignment(v_issue, p_task.status = 'CANCELLED');
+    when 'end' then
+        perform devart_private.end_assignment(p_task, v_step ->> 'detail', case
+            when v_step ->> 'detail' <> 'declined' then null
+            when v_issue.pull_state = 'closed' then 'The pull request was closed.'
+            else v_turn.last_error end);
+    when 'fail' then
+        perform devart_private.end_assignment(p_task, null, case
+            when v_turn.id is null then 'Its turn was deleted.'
+            when v_turn.status = 'FAILED' then v_turn.last_error
+            else concat('Its turn was cancelled', coalesce(': ' || v_turn.last_error, '.')) end);
+        -- The inbox lists the assignment instead.
+        insert into devart_private.acknowledged_failures (id, failed_at)
+        select v_turn.id, v_turn.finished_at where v_turn.status = 'FAILED'
+        on conflict (id) do update set failed_at = excluded.failed_at;
+    end case;
+end
+$$;
+
+-- Advances those of these assignments that can be locked at once. Returns how many.
+create or replace function devart_private.advance_assignments(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+    v_all uuid[];
+    v_count int := 0;
+begin
+    foreach v_id in array p_ids loop
+        v_all := array(select t.id from devart.tasks t where t.id = any (
+            devart_private.task_trees(array[v_id]) || devart_private.dependents_of(array[v_id])));
+        continue when cardinality(v_all) > cardinality(array(
+            select t.id from devart.tasks t where t.id = any (v_all)
+            order by t.id for no key update skip locked));
+        -- A change that commits after this statement leaves its row for the next round.
+        delete from devart_private.changed_assignments c where c.task_id = v_id;
+        perform devart_private.advance_assignment(t) from devart.tasks t where t.id = v_id;
+        v_count := v_count + 1;
+    end loop;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.advance_changed_assignments(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('advance_assignments', array(
+        select distinct c.task_id from devart_private.changed_assignments c
+        where c.task_id <> all ((select devart_private.put_off('advance_assignments'))::uuid[])
+        order by c.task_id limit p_limit));
+end
+$$;
+
+-- An assignment is WAITING whenever another task would be queued, so no agent can claim it. When it
+-- ends, its result names its repository and pull request. Errors: 55000 an edit of those.
+create or replace function devart_private.hold_assignment()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_assignment(new.id);
+begin
+    if v_issue.id is null then
+        return new;
+    elsif (new.payload, new.required_capabilities, new.service_id)
+          is distinct from (old.payload, old.required_capabilities, old.service_id) then
+        perform devart_private.refuse_argument('task_id', 'The payload, capabilities and service '
+            'of an assignment cannot be changed. Make a new assignment instead.', '55000');
+    elsif new.status = old.status then
+        return new;
+    elsif new.status = any (devart_private.finished_statuses()) then
+        new.result := jsonb_build_object(
+            'outcome', new.result -> 'outcome', 'repository', v_issue.name,
+            'pull_request', devart_private.pull_request_json(v_issue));
+    elsif old.status = any (devart_private.finished_statuses()) then
+        new.result := null;
+        update devart_private.assignments a set is_started = false where a.task_id = new.id;
+    end if;
+    if new.status = 'TODO' then
+        insert into devart.task_waits (task_id, kind, expires_at, project_id, is_assignment)
+        values (new.id, 'time', '2999-01-01 00:00+00', new.project_id, true)
+        on conflict (task_id) do update set expires_at = excluded.expires_at;
+        new.status := 'WAITING';
+    end if;
+    insert into devart_private.changed_assignments values (new.id);
+    return new;
+end
+$$;
+-- Triggers fire in name order, so this one runs after those that can queue the task.
+create or replace trigger tasks_wait_as_assignment
+    before update of status, title, description, priority, payload, service_id,
+        required_capabilities, run_at, estimated_cost_usd, needs_approval
+    on devart.tasks for each row when (old.required_capabilities = '{devart:assignment}')
+    execute function devart_private.hold_assignment();
+
+create or replace function devart_private.cancel_turns_of_assignment()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.cancel_turns(array(
+        select u.task_id from devart_private.issue_of_assignment(new.id) i,
+            devart_private.open_turns(i.id) u), 'Its assignment was cancelled.')
+    where old.status = 'WAITING';
+    return null;
+end
+$$;
+create or replace trigger tasks_cancel_turns_of_assignment after update of status on devart.tasks
+    for each row
+    when (new.status = 'CANCELLED' and new.required_capabilities = '{devart:assignment}')
+    execute function devart_private.cancel_turns_of_assignment();
+
+-- It runs after task_dependencies_before_insert, which has locked the dependency. Errors: 22023.
+create or replace function devart_private.require_merged_dependency()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if exists (select from devart_private.assignments a where a.task_id = new.depends_on) then
+        perform devart_private.refuse_argument('depends_on',
+            'A task cannot depend on an assignment that has ended without a merge.')
+        from devart.tasks t where t.id = new.depends_on and t.result ->> 'outcome' = 'replied';
+    end if;
+    return new;
+end
+$$;
+create or replace trigger task_dependencies_on_assignment before insert on devart.task_dependencies
+    for each row execute function devart_private.require_merged_dependency();

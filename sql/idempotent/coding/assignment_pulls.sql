@@ -1,0 +1,83 @@
+-- The pull request of an assignment. The bridge asks GitHub about it at intervals, because there may
+-- be no webhook, or one may be lost.
+
+create or replace function devart_private.pull_request_json(p_issue devart_private.issues)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'number', p_issue.pull_number, 'url', p_issue.pull_url, 'state', p_issue.pull_state)
+    where p_issue.pull_number is not null
+$$;
+
+-- Whether devart hears of reviews and failed checks. A repository can have a webhook without an App.
+create or replace function devart_private.gets_webhooks(p_issue devart_private.issues)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (select from devart_private.github_bridge b where b.credential = 'app')
+        or exists (
+            select from devart_private.pull_requests p where p.repository = p_issue.repository)
+$$;
+
+-- Tells an open pull request that its assignment was cancelled, or was retried after that.
+create or replace function devart_private.report_assignment(
+    p_issue devart_private.issues, p_is_cancelled boolean
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.message_about_issue('github.comment', p_issue, jsonb_build_object(
+        'kind', 'devart/assignment', 'body', case when p_is_cancelled then concat(
+            'The assignment was cancelled, so devart no longer works on this pull request.',
+            case when devart_private.gets_webhooks(p_issue)
+                then ' A user with write access can still comment `/devart` to ask for a change.'
+            end)
+            else 'The assignment was cancelled, and has been resumed.' end))
+    where p_issue.pull_state = 'open'
+$$;
+
+create or replace function devart_private.note_pull_state()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.changed_assignments
+    select a.task_id from devart_private.assignments a where a.issue_id = new.id;
+    return null;
+end
+$$;
+create or replace trigger issues_note_pull_state after update of pull_state
+    on devart_private.issues
+    for each row when (new.number is null and new.pull_state is distinct from old.pull_state)
+    execute function devart_private.note_pull_state();
+
+-- For the bridge: the open pull requests that it has not asked about for this many seconds.
+create or replace function devart_private.pulls_to_check(seconds float8, max_rows int)
+returns table (id uuid, repository text, installation_id bigint, pull_number int, etag text)
+language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.issues i set pull_checked_at = now()
+    where i.id = any (array(
+        select o.id from devart_private.issues o
+        where o.number is null and o.pull_state = 'open' and o.pull_number is not null
+          and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds)
+        order by o.pull_checked_at nulls first limit max_rows for no key update skip locked))
+    returning i.id, i.name, devart_private.installation_of_issue(i), i.pull_number, i.pull_etag
+$$;
+
+-- For the bridge. state is open, closed, merged, or missing if GitHub does not show it.
+create or replace function devart_private.report_pull(
+    id uuid, state text, updated_at timestamptz, etag text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.set_pull_state(id, state, updated_at) from devart_private.issues i
+    where i.id = id and i.number is null and state in ('closed', 'merged')
+      and (state = 'merged' or i.pull_state = 'open'
+          and (i.pull_updated_at > updated_at) is not true);
+    update devart_private.issues i
+    set is_pull_missing = state is not distinct from 'missing',
+        -- After a response that was not applied, a 304 would hide the state.
+        pull_etag = case when state = 'open' then left(etag, 200) end
+    where i.id = id and i.number is null;
+end
+$$;
