@@ -49,6 +49,13 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
         let task = create(&db.owner, json!({"title": "waiting"})).await?;
         things.push(("{task}", task.to_string()));
     }
+    if names(&["{assignment}"]) {
+        let assign = sqlx::query_scalar::<_, Uuid>(crate::support::github::ASSIGNMENT);
+        things.push((
+            "{assignment}",
+            assign.fetch_one(&db.owner).await?.to_string(),
+        ));
+    }
     if names(&["{erasure}"]) {
         let erase = sqlx::query_scalar("select devart.erase('nobody')::text");
         things.push(("{erasure}", erase.fetch_one(&db.owner).await?));

@@ -1,5 +1,10 @@
 //! GitHub, Slack, Telegram, RabbitMQ, webhooks, the outbox, and the realtime and PostgREST proxies.
 
+mod assignments {
+    mod data;
+    mod model;
+    pub mod routes;
+}
 pub mod broker {
     mod data;
     pub mod model;
@@ -21,7 +26,7 @@ mod issue_reports {
 }
 mod issues {
     mod data;
-    mod model;
+    pub mod model;
     pub mod routes;
     mod verification;
 }
@@ -75,6 +80,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         github::routes::router,
         issues::routes::router,
         issue_reports::routes::router,
+        assignments::routes::router,
         broker::routes::router,
     ])
 }

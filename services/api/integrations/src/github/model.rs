@@ -267,6 +267,12 @@ pub struct GithubRule {
     pub submodules: Vec<String>,
     /// For `work`: whether a pull request opens ready for review, unless its verification failed.
     pub ready: bool,
+    /// For `work`: whether the project's supervisors and admins may start it with a prompt.
+    pub assignable: bool,
+    /// For `work`: the branch that takes the place of the default branch.
+    pub base: Option<String>,
+    /// For `work`: the text that comes before `devart/` in the name of each new branch.
+    pub branch_prefix: Option<String>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
 }
@@ -308,6 +314,12 @@ pub struct NewGithubRule {
     pub submodules: Option<Vec<String>>,
     /// For `work`: whether a pull request opens ready for review, unless its verification failed.
     pub ready: Option<bool>,
+    /// For `work`: whether the project's supervisors and admins may start it with a prompt.
+    pub assignable: Option<bool>,
+    /// For `work`: the branch that takes the place of the default branch.
+    pub base: Option<String>,
+    /// For `work`: the text that comes before `devart/` in the name of each new branch.
+    pub branch_prefix: Option<String>,
 }
 
 /// Deserializes a count, treating null as 0.

@@ -27,12 +27,14 @@ pub async fn list(
         .push_bind(filter.cursor)
         .push(", ")
         .push_bind(limit.rows() as i32)
+        .push(", ")
+        .push_bind(filter.with_assignments.unwrap_or_default())
         .push(") where true");
     page(db, query, None, limit).await
 }
 
-pub async fn totals(db: &mut PgConnection) -> sqlx::Result<IssueTotals> {
-    let query = sqlx::query_as("select * from devart.issue_totals()");
+pub async fn totals(db: &mut PgConnection, with_assignments: bool) -> sqlx::Result<IssueTotals> {
+    let query = sqlx::query_as("select * from devart.issue_totals($1)").bind(with_assignments);
     let items = query.fetch_all(db).await?;
     Ok(IssueTotals { items })
 }

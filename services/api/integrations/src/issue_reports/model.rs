@@ -16,19 +16,32 @@ use uuid::Uuid;
 pub struct IssueFilter {
     /// As `owner/name`.
     pub repository: Option<String>,
+    /// Also list assignments, which have no `number`.
+    pub with_assignments: Option<bool>,
     /// The `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
 }
 
-/// The work on an issue. Work that follows the end of its pull request is listed separately.
+/// Which work the totals count.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct TotalsFilter {
+    /// Count each assignment's conversation as an issue.
+    pub with_assignments: Option<bool>,
+}
+
+/// The work on an issue or an assignment. Work that follows the end of its pull request is listed separately.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct ListedIssue {
     pub id: Uuid,
     #[sqlx(rename = "repository_name")]
     pub repository: String,
-    pub number: i32,
+    /// Null for an assignment.
+    pub number: Option<i32>,
+    /// The newest assignment of the conversation. Null for an issue.
+    pub assignment_id: Option<Uuid>,
     pub title: String,
     pub url: Option<String>,
     /// `queued`, `working`, `needs_approval`, `in_review`, `merged`, `closed`, `no_change`,
@@ -36,7 +49,7 @@ pub struct ListedIssue {
     pub state: String,
     pub pull_number: Option<i32>,
     pub pull_url: Option<String>,
-    /// The oldest unfinished turn, or else the last one.
+    /// The oldest unfinished turn, or else the last one. Before any turn, the assignment.
     pub task_id: Uuid,
     pub turns: i64,
     /// The cost of all turns.

@@ -11,7 +11,7 @@ use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
-use super::model::{IssueFilter, IssueTotals, ListedIssue, TurnTexts};
+use super::model::{IssueFilter, IssueTotals, ListedIssue, TotalsFilter, TurnTexts};
 
 pub fn router() -> OpenApiRouter<AppState> {
     routes![list_issues, issue_totals, turn_texts]
@@ -37,11 +37,15 @@ async fn list_issues(
 ///
 /// The share that was merged and the cost for each merge, by repository.
 #[utoipa::path(
-    get, path = "/api/issues/totals", tag = "github",
+    get, path = "/api/issues/totals", tag = "github", params(TotalsFilter),
     responses((status = 200, body = IssueTotals), Problems),
 )]
-async fn issue_totals(session: Session) -> ApiResult<Json<IssueTotals>> {
-    let totals = data::totals(&mut *session.begin().await?).await?;
+async fn issue_totals(
+    session: Session,
+    UrlQuery(filter): UrlQuery<TotalsFilter>,
+) -> ApiResult<Json<IssueTotals>> {
+    let with_assignments = filter.with_assignments.unwrap_or_default();
+    let totals = data::totals(&mut *session.begin().await?, with_assignments).await?;
     Ok(Json(totals))
 }
 

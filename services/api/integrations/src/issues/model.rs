@@ -24,6 +24,7 @@ pub struct Checkout {
     /// Null until the bridge has fetched it. It is the same in every attempt.
     pub commit: Option<String>,
     pub branch: Option<String>,
+    /// Null for a review and for an assignment.
     pub issue_number: Option<i32>,
     /// False for a review.
     pub is_turn: bool,
@@ -32,11 +33,18 @@ pub struct Checkout {
     /// The issue, the earlier turns and this turn's message.
     pub prompt: Option<String>,
     pub patch: Option<EarlierPatch>,
-    /// For a turn: the name of the default branch.
+    /// For a turn: the name of the base branch, which is usually the default branch.
     pub base_ref: Option<String>,
-    /// For a turn: the head of the default branch when `commit` was fixed.
+    /// For a turn: the head of the base branch when `commit` was fixed.
     pub base_commit: Option<String>,
+    /// The pull request's base, if a maintainer has chosen another than `base_ref`.
+    pub pull_base_ref: Option<String>,
+    /// The head of that branch when `commit` was fixed.
+    pub pull_base_commit: Option<String>,
     pub environment: Option<RepositoryEnvironment>,
+    /// Whether `environment` comes from the assignment, because the repository has no file.
+    #[serde(default)]
+    pub has_given_environment: bool,
     /// For a turn: the submodules of `base_commit`. Fetch entry N, counted from 0, from the git
     /// remote `/api/tasks/{id}/git/submodules/N`.
     #[serde(default)]
@@ -177,11 +185,14 @@ pub struct StoredProposal {
     pub error: Option<String>,
 }
 
-/// An issue with its pull request and the turns of their conversation.
+/// An issue or an assignment, with its pull request and the turns of their conversation.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Issue {
+    /// The newest assignment of the conversation. Null for an issue.
+    pub assignment_id: Option<Uuid>,
     pub repository: String,
-    pub number: i32,
+    /// Null for an assignment.
+    pub number: Option<i32>,
     pub title: String,
     pub url: Option<String>,
     pub conversation: String,
@@ -200,7 +211,7 @@ pub struct Issue {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct IssueTurn {
     pub task_id: Uuid,
-    /// Its cause: `label`, `comment`, `review`, `checks`, `revision` or `outdated`.
+    /// Its cause: `label`, `prompt`, `comment`, `review`, `checks`, `revision` or `outdated`.
     pub kind: String,
     pub sender: Option<String>,
     pub status: TaskStatus,

@@ -57,6 +57,9 @@ pub struct Verification {
     pub status: VerificationStatus,
     /// Why it is not verified. The fields below are then empty.
     pub reason: Option<String>,
+    /// Whose commands apply: those of the `repository`, or those that the requester of the
+    /// `assignment` chose. Null without any.
+    pub commands_from: Option<String>,
     /// The name of the agent whose runner ran the commands.
     pub agent: Option<String>,
     pub tree: Option<String>,
