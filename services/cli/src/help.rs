@@ -36,6 +36,7 @@ const JOBS: &[(&str, &[&str])] = &[
             "tool ask 'github/create_*'",
             "policy test devart.yaml --since 30d",
             "task create 'Summarize the report' --capability summarize --follow",
+            "assign 'Round totals to cents' --repo acme/shop --follow",
             "workflow run research --var 'question=What is a lease?' --follow",
             "schedule add nightly --workflow report --cron '0 3 * * *'",
             "knowledge import docs",

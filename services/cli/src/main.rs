@@ -14,7 +14,7 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, audit, backup, budget, call, config, costs, erase, github, group, key,
+    agent, approval, assign, audit, backup, budget, call, config, costs, erase, github, group, key,
     knowledge, limit, login, marketplace, migrate, model, outbox, policy, project, recovery,
     restore, retention, sandbox, schedule, service, service_account, settings, slack, stop, task,
     telegram, token, tool, user, webhook, whoami, why, workflow,
@@ -72,6 +72,8 @@ enum Command {
     Whoami(Format),
     /// Print a completion script for a shell
     Completion { shell: clap_complete::Shell },
+    /// Ask a coding agent for a pull request
+    Assign(Box<assign::Assign>),
     /// Create, list, inspect, cancel and retry tasks
     #[command(subcommand)]
     Task(task::Task),
@@ -246,6 +248,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Logout => login::logout().await,
         Command::Whoami(format) => whoami::run(format).await,
         Command::Completion { shell } => print_completion(shell),
+        Command::Assign(it) => assign::run(&it).await,
         Command::Task(command) => task::run(command).await,
         Command::Service(command) => service::run(command).await,
         Command::Budget(command) => budget::run(command).await,

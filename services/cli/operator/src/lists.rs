@@ -223,10 +223,14 @@ pub const GITHUB_RULES: List = List {
         ("CHECKOUT", "checkout"),
         ("SUBMODULES", "submodules"),
         ("READY", "ready"),
+        ("ASSIGNABLE", "assignable"),
+        ("BASE", "base"),
+        ("PREFIX", "branch_prefix"),
     ],
     sql: as_json!(
         "select id, repository, event, workflow, required_capabilities, priority, trust, label,
-                budget_usd, needs_approval, checkout, submodules, ready
+                budget_usd, needs_approval, checkout, submodules, ready, assignable, base,
+                branch_prefix
          from devart.github_rules where project_id = (select devart.current_project())
          order by lower(repository), event"
     ),

@@ -105,6 +105,15 @@ pub struct SetRule {
     /// With --event work: open pull requests ready for review, unless their verification failed
     #[arg(long)]
     ready: bool,
+    /// With --event work: let the project's supervisors and admins start work with `devart assign`
+    #[arg(long)]
+    assignable: bool,
+    /// With --event work: the branch to change, instead of the default branch
+    #[arg(long, value_name = "BRANCH")]
+    base: Option<String>,
+    /// With --event work: text to put before devart/ in the name of each new branch, such as bots/
+    #[arg(long, value_name = "PREFIX")]
+    branch_prefix: Option<String>,
     /// With --event work: a private repository that turns may fetch as a submodule; may be repeated
     #[arg(long = "submodule", value_name = "OWNER/NAME", value_parser = names::name)]
     submodules: Vec<String>,
@@ -173,6 +182,9 @@ struct Rule {
     budget_usd: Option<Decimal>,
     needs_approval: bool,
     ready: bool,
+    assignable: bool,
+    base: Option<String>,
+    branch_prefix: Option<String>,
     submodules: Vec<String>,
     checkout: bool,
 }
@@ -201,6 +213,9 @@ impl Rule {
             };
         }
         line.extend(self.ready.then_some("  ready for review"));
+        line.extend(self.assignable.then_some("  assignable"));
+        line.extend(self.base.iter().map(|it| format!("  base {it}")));
+        line.extend(self.branch_prefix.iter().map(|it| format!("  prefix {it}")));
         line.extend(self.submodules.iter().map(|it| format!("  submodule {it}")));
         line.extend(self.checkout.then_some("  with a checkout"));
         output::one_line(&line)
@@ -210,7 +225,8 @@ impl Rule {
 async fn list_rules(db: &mut PgConnection) -> Result<()> {
     let rules: Vec<Rule> = sqlx::query_as(
         "select repository, event, workflow, required_capabilities, priority::text, trust::text,
-                label::text, budget_usd::numeric, needs_approval, checkout, submodules, ready
+                label::text, budget_usd::numeric, needs_approval, checkout, submodules, ready,
+                assignable, base, branch_prefix
          from devart.github_rules where project_id = (select devart.current_project())
          order by lower(repository), event",
     )
@@ -227,12 +243,14 @@ async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
     let capabilities = it.workflow.is_none().then_some(&it.capabilities);
     let rule: Rule = sqlx::query_as(
         "select repository, event, workflow, required_capabilities, priority::text, trust::text,
-                label::text, budget_usd::numeric, needs_approval, checkout, submodules, ready
+                label::text, budget_usd::numeric, needs_approval, checkout, submodules, ready,
+                assignable, base, branch_prefix
          from devart.set_github_rule(
             repository => $1, event => $2, workflow => $3, required_capabilities => $4,
             priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust,
             label => $7, budget_usd => $8, needs_approval => $9, checkout => $10,
-            submodules => $11, ready => $12)",
+            submodules => $11, ready => $12, assignable => $13, base => $14,
+            branch_prefix => $15)",
     )
     .bind(&it.repository)
     .bind(&it.event)
@@ -246,6 +264,9 @@ async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
     .bind(it.checkout)
     .bind(&it.submodules)
     .bind(it.ready)
+    .bind(it.assignable)
+    .bind(&it.base)
+    .bind(&it.branch_prefix)
     .fetch_one(db)
     .await
     .map_err(refusal)?;

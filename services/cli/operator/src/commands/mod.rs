@@ -2,6 +2,7 @@
 
 pub mod agent;
 pub mod approval;
+pub mod assign;
 pub mod audit;
 pub mod backup;
 pub mod budget;

@@ -12,10 +12,14 @@ use crate::table::{self, Format, decimal, plain};
 
 /// The issue that a task works on, if any.
 pub(super) async fn issue_of(remote: &Remote, task_id: Uuid) -> Result<Option<Value>> {
+    find(remote, &format!("/api/tasks/{task_id}/issue")).await
+}
+
+async fn find(remote: &Remote, path: &str) -> Result<Option<Value>> {
     let is_absent = |it: &Refusal| matches!(it.status, 403 | 404);
-    match remote.get(&format!("/api/tasks/{task_id}/issue")).await {
+    match remote.get(path).await {
         Err(error) if error.downcast_ref().is_some_and(is_absent) => Ok(None),
-        issue => issue.map(Some),
+        found => found.map(Some),
     }
 }
 
@@ -24,12 +28,22 @@ pub(super) fn turn_of(issue: &Value, task_id: Uuid) -> Option<&Value> {
     turns.find(|it| it["task_id"] == task_id.to_string())
 }
 
+/// The last proposal of a turn, or of an assignment's turns.
+async fn last_proposal(remote: &Remote, id: Uuid) -> Result<Option<String>> {
+    let proposal_of = |turn: &Value| turn["proposal_id"].as_str().map(str::to_owned);
+    if let Some(issue) = issue_of(remote, id).await? {
+        return Ok(turn_of(&issue, id).and_then(proposal_of));
+    }
+    let assignment = find(remote, &format!("/api/assignments/{id}")).await?;
+    let turns = assignment.as_ref().and_then(|it| it["turns"].as_array());
+    Ok(turns.and_then(|it| it.iter().rev().find_map(proposal_of)))
+}
+
 /// `devart task diff`
 pub(super) async fn of_task(given: &GivenId, format: Format) -> Result<()> {
     let remote = Remote::to_read().await?;
     let id = remote.resolve(given, &["task"]).await?;
-    let issue = issue_of(&remote, id).await?.unwrap_or_default();
-    let proposal_id = turn_of(&issue, id).and_then(|it| it["proposal_id"].as_str());
+    let proposal_id = last_proposal(&remote, id).await?;
     let proposal_id = proposal_id.with_context(|| {
         format!("the task has no proposal; `devart task download {id}` gets any changed files")
     })?;
@@ -47,7 +61,11 @@ pub(super) fn print(proposal: &Value) {
     let [repository, number, title, url, branch, pull_url] =
         ["repository", "number", "title", "url", "branch", "pull_url"]
             .map(|it| one_line(&plain(&issue[it])));
-    say!("{repository}#{number}: {title}\n{url}");
+    let is_assigned = number.is_empty();
+    match is_assigned {
+        true => say!("{repository}: {title}"),
+        false => say!("{repository}#{number}: {title}\n{url}"),
+    }
     say!("proposal for {branch}: {}", plain(&proposal["state"]));
     if !pull_url.is_empty() {
         say!("pull request: {pull_url}");
@@ -57,7 +75,12 @@ pub(super) fn print(proposal: &Value) {
     say!("cost: ${own} for this turn, ${all} for all turns");
     print_verification(&proposal["verification"]);
     print_text("error", &proposal["error"]);
-    print_text("the issue", &proposal["issue_text"]);
+    let request = if is_assigned {
+        "the prompt"
+    } else {
+        "the issue"
+    };
+    print_text(request, &proposal["issue_text"]);
     if proposal["message"] != proposal["issue_text"] {
         print_text("this turn's message", &proposal["message"]);
     }
@@ -118,6 +141,9 @@ fn print_verification(verification: &Value) {
         return say!("\nNot verified. {reason}");
     }
     say!("\nVerification {status}, run by {agent} on the tree {tree}");
+    if verification["commands_from"] == "assignment" {
+        say!("The requester chose these commands, because the repository has no devart.yml.");
+    }
     let runs = verification["commands"].as_array();
     runs.into_iter().flatten().for_each(print_run);
     if verification["also_fails_without_change"] == true {
@@ -154,7 +180,7 @@ fn print_paths(label: &str, paths: &Value) {
 }
 
 /// The text is quoted, so that it cannot pass for a part of the diff.
-fn print_text(label: &str, text: &Value) {
+pub(super) fn print_text(label: &str, text: &Value) {
     if let Some(text) = text.as_str().filter(|it| !it.trim().is_empty()) {
         say!("\n{label}:");
         text.trim_end()

@@ -1,8 +1,8 @@
 //! `devart task`: create, inspect, cancel and retry tasks.
 
-mod activity;
-mod files;
-mod logs;
+pub(super) mod activity;
+pub(super) mod files;
+pub(super) mod logs;
 mod question;
 mod record;
 mod workspace;
@@ -60,6 +60,7 @@ const CUSTOMER_FIELDS: &[Column] = &[("customer", "customer"), ("conversation", 
 
 const ISSUE_FIELDS: &[Column] = &[
     ("issue", "issue_url"),
+    ("assignment", "assignment"),
     ("pull request", "pull_request"),
     ("proposal", "proposal"),
     ("all turns cost", "all_turns_usd"),
@@ -79,7 +80,7 @@ pub enum Task {
         #[command(flatten)]
         format: Format,
     },
-    /// Print the change that a task has proposed for a GitHub issue
+    /// Print the change that a task has proposed for an issue or an assignment
     Diff {
         /// Task ID or its last 8 characters
         id: GivenId,
@@ -244,6 +245,9 @@ pub async fn run(command: Task) -> Result<()> {
                     false => add_issue_fields(&mut task, id, &issue),
                 }
             }
+            if !format.json && task["required_capabilities"] == json!(["devart:assignment"]) {
+                task["assignment"] = format!("see `devart assign --show {id}`").into();
+            }
             show(&task, format);
             Ok(())
         }
@@ -348,6 +352,7 @@ fn show(task: &Value, format: Format) {
 
 fn add_issue_fields(task: &mut Value, id: Uuid, issue: &Value) {
     task["issue_url"] = issue["url"].clone();
+    task["assignment"] = issue["assignment_id"].clone();
     task["all_turns_usd"] = issue["cost_usd"].clone();
     if let Some(url) = issue["pull_url"].as_str() {
         task["pull_request"] = format!("{url} ({})", table::plain(&issue["pull_state"])).into();

@@ -1,11 +1,11 @@
-//! `devart github issues`: the issues that agents have worked on, and their totals.
+//! `devart github issues`: the issues and assignments that agents have worked on, and their totals.
 
 use anyhow::Result;
 use clap::Args;
 use serde_json::json;
 
 use crate::names;
-use crate::remote::Remote;
+use crate::remote::{Refusal, Remote};
 use crate::table::{self, Column, Format, plain};
 
 const COLUMNS: &[Column] = &[
@@ -37,15 +37,28 @@ pub struct Issues {
     /// Maximum number of issues; the totals count all of them
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
     limit: u32,
+    /// Include assignments in the JSON; the table always has them
+    #[arg(long)]
+    assignments: bool,
     #[command(flatten)]
     format: Format,
 }
 
 pub(super) async fn list(it: &Issues) -> Result<()> {
     let remote = Remote::to_read().await?;
-    let filter = json!({"repository": it.repository, "limit": it.limit});
-    let issues = remote.list("/api/issues", &filter).await?;
-    let response = remote.get("/api/issues/totals").await?;
+    // A program that reads the JSON expects each row to have a number.
+    let with_assignments = (it.assignments || !it.format.json).then_some(true);
+    let mut filter = json!({"repository": it.repository, "limit": it.limit, "with_assignments": with_assignments});
+    let mut issues = match remote.list("/api/issues", &filter).await {
+        // A server before 0.11.0 refuses the parameter.
+        Err(error) if Refusal::is_final(&error) && !it.assignments => {
+            filter["with_assignments"].take();
+            remote.list("/api/issues", &filter).await?
+        }
+        issues => issues?,
+    };
+    let filter = json!({"with_assignments": filter["with_assignments"]});
+    let response = remote.get_filtered("/api/issues/totals", &filter).await?;
     let mut totals = response["items"].as_array().cloned().unwrap_or_default();
     if let Some(name) = &it.repository {
         totals.retain(|row| plain(&row["repository"]).eq_ignore_ascii_case(name));
@@ -53,6 +66,12 @@ pub(super) async fn list(it: &Issues) -> Result<()> {
     if it.format.json {
         table::print_json(&json!({"issues": issues, "totals": totals}));
         return Ok(());
+    }
+    for row in issues.iter_mut().filter(|it| it["number"].is_null()) {
+        row["number"] = "assignment".into();
+        if row["assignment_id"].is_string() {
+            row["task_id"] = row["assignment_id"].take();
+        }
     }
     let if_empty = "There are no issues. Work on one needs a rule with `--event work`.";
     it.format.list(issues, COLUMNS, if_empty);

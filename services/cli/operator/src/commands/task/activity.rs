@@ -6,10 +6,11 @@ use anyhow::{Context, Result};
 use clap::Args;
 use devart_common::output;
 use serde_json::Value;
+use uuid::Uuid;
 
 use crate::ids::GivenId;
 use crate::remote::Remote;
-use crate::table::plain;
+use crate::table::{Format, plain};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -29,32 +30,55 @@ pub struct Activity {
 pub(super) async fn run(it: &Activity) -> Result<()> {
     let remote = Remote::to_read().await?;
     let id = remote.resolve(&it.id, &["task"]).await?;
-    let (mut query, mut printer) = (String::new(), Printer::default());
+    let mut reader = Reader::new(id, Format { json: it.json });
     loop {
         // The status is read first, so that no call made before the end is missed.
         let task = remote.poll(&format!("/api/tasks/{id}")).await?;
-        let page = remote
-            .poll(&format!("/api/tasks/{id}/activity{query}"))
-            .await?;
-        let calls = page["items"]
-            .as_array()
-            .context("the activity has no items")?;
-        for call in calls {
-            match it.json {
-                true => say!("{}", output::json_text(&call.to_string())),
-                false => printer.print(call),
-            }
-        }
-        match calls.last() {
-            Some(last) => query = format!("?after={}", plain(&last["call_id"])),
-            None if !it.follow || task["finished_at"].is_string() => break,
-            None => tokio::time::sleep(POLL_INTERVAL).await,
+        match reader.print_next(&remote).await? {
+            true => {}
+            false if !it.follow || task["finished_at"].is_string() => break,
+            false => tokio::time::sleep(POLL_INTERVAL).await,
         }
     }
-    if query.is_empty() {
+    if reader.query.is_empty() {
         warn!("The task has no model calls through the gateway. See `devart task logs {id}`.");
     }
     Ok(())
+}
+
+/// Prints a task's activity from where it last stopped.
+pub(crate) struct Reader {
+    task_id: Uuid,
+    format: Format,
+    query: String,
+    printer: Printer,
+}
+
+impl Reader {
+    pub(crate) fn new(task_id: Uuid, format: Format) -> Self {
+        Self {
+            task_id,
+            format,
+            query: String::new(),
+            printer: Printer::default(),
+        }
+    }
+
+    /// Prints a page, and returns whether it had any calls.
+    pub(crate) async fn print_next(&mut self, remote: &Remote) -> Result<bool> {
+        let path = format!("/api/tasks/{}/activity{}", self.task_id, self.query);
+        let page = remote.poll(&path).await?;
+        let calls = page["items"].as_array();
+        let calls = calls.context("the activity has no items")?;
+        for call in calls {
+            match self.format.json {
+                true => say!("{}", output::json_text(&call.to_string())),
+                false => self.printer.print(call),
+            }
+            self.query = format!("?after={}", plain(&call["call_id"]));
+        }
+        Ok(!calls.is_empty())
+    }
 }
 
 /// Numbers the commands, so that the results of parallel ones can be told apart.

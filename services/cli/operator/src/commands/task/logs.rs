@@ -30,7 +30,7 @@ pub struct Logs {
 }
 
 /// Prints a log from where it last stopped.
-struct Reader {
+pub(crate) struct Reader {
     task_id: Uuid,
     format: Format,
     seq: i64,
@@ -61,7 +61,7 @@ pub(super) async fn follow(remote: &Remote, task_id: Uuid, format: Format) -> Re
     loop {
         // The status is read first, so that no line written before the end is missed.
         let task = remote.poll(&format!("/api/tasks/{task_id}")).await?;
-        while reader.print(&remote.poll(&reader.path()).await?)? {}
+        reader.print_new(remote).await?;
         let status = plain(&task["status"]);
         if matches!(status.as_str(), "DONE" | "FAILED" | "CANCELLED" | "SKIPPED") {
             return Ok(task);
@@ -76,13 +76,18 @@ pub(super) async fn follow(remote: &Remote, task_id: Uuid, format: Format) -> Re
 }
 
 impl Reader {
-    fn new(task_id: Uuid, format: Format) -> Self {
+    pub(crate) fn new(task_id: Uuid, format: Format) -> Self {
         Self {
             task_id,
             format,
             seq: 0,
             attempt: 1,
         }
+    }
+
+    pub(crate) async fn print_new(&mut self, remote: &Remote) -> Result<()> {
+        while self.print(&remote.poll(&self.path()).await?)? {}
+        Ok(())
     }
 
     fn path(&self) -> String {

@@ -1,0 +1,219 @@
+//! Prints an assignment's progress, and what its user can do next.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Result, bail, ensure};
+use devart_common::output::one_line;
+use serde_json::Value;
+
+use crate::api;
+use crate::commands::proposal;
+use crate::commands::task::{activity, logs};
+use crate::remote::{Refusal, Remote};
+use crate::table::{Format, decimal, plain};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How many polls a task may spend in one waiting status before the reason is printed.
+const POLLS_BEFORE_REASON: u32 = 3;
+
+pub async fn page(remote: &Remote, id: &str) -> Result<String> {
+    let api = remote.api().await?;
+    let project = crate::project::selected().map(|it| format!("/p/{it}"));
+    Ok(format!(
+        "{}{}/assignments/{id}",
+        api.url,
+        project.unwrap_or_default()
+    ))
+}
+
+/// Prints the unfinished turns until only a user can move the assignment on. Fails unless that is
+/// because of a reply, a pull request or a diff that has not failed its verification.
+pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
+    let id = api::text(first, "id")?;
+    let mut readers: BTreeMap<String, Option<Reader>> = turns(first)
+        .filter(|it| is_finished(it))
+        .map(|it| (plain(&it["task_id"]), None))
+        .collect();
+    let (mut waiting, mut polls) = (String::new(), 0);
+    let assignment = loop {
+        // The state is read first, so that nothing written before the end is missed.
+        let it = remote.poll(&format!("/api/assignments/{id}")).await?;
+        for turn in turns(&it) {
+            let task_id = plain(&turn["task_id"]);
+            let new = Reader::new(&task_id)?;
+            let slot = readers.entry(task_id).or_insert(Some(new));
+            if let Some(reader) = slot {
+                reader.print(remote).await?;
+            }
+            slot.take_if(|_| is_finished(turn));
+        }
+        if is_at_rest(&it) {
+            break it;
+        }
+        let (task_id, status) = match open_turn(&it) {
+            Some(turn) => (plain(&turn["task_id"]), plain(&turn["status"])),
+            None => (id.clone(), plain(&it["status"])),
+        };
+        let now = format!("{task_id} {status}");
+        polls = if now == waiting { polls + 1 } else { 0 };
+        waiting = now;
+        if polls == POLLS_BEFORE_REASON && status != "IN_PROGRESS" {
+            print_reason(remote, &task_id).await?;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    };
+    say!("");
+    print_state(remote, &assignment).await?;
+    let status = plain(&assignment["status"]);
+    if matches!(status.as_str(), "FAILED" | "CANCELLED") {
+        bail!("the assignment is {status}");
+    }
+    ensure!(
+        assignment["needs_attention"].is_null(),
+        "the assignment needs attention"
+    );
+    let change = waiting_change(remote, &assignment).await?;
+    let has_failed = change.is_some_and(|it| it["verification"]["status"] == "failed");
+    ensure!(!has_failed, "the diff failed its verification");
+    Ok(())
+}
+
+pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
+    let id = api::text(it, "id")?;
+    if let Some(change) = waiting_change(remote, it).await? {
+        let approval = plain(&change["approval_id"]);
+        proposal::print(&change);
+        say!(
+            "\nThe diff waits for approval. Decide at {}, or:",
+            page(remote, &id).await?
+        );
+        say!("    devart approve {approval}");
+        say!("    devart revise {approval} WHAT");
+        say!("    devart reject {approval}");
+        say!("To see what happens next: devart assign --show {id} --follow");
+        return Ok(());
+    }
+    let [repository, title, state] =
+        ["repository", "title", "state"].map(|name| one_line(&plain(&it[name])));
+    let state = it["outcome"]
+        .as_str()
+        .map_or(state.replace('_', " "), str::to_owned);
+    let cost = decimal(&it["cost_usd"]).unwrap_or_default().normalize();
+    say!("{repository}: {title}\n{state}, ${cost} so far");
+    let (pull, last) = (
+        &it["pull_request"],
+        turns(it).last().unwrap_or(&Value::Null),
+    );
+    if pull.is_object() {
+        say!(
+            "pull request: {} ({})",
+            one_line(&plain(&pull["url"])),
+            plain(&pull["state"])
+        );
+    }
+    if last["proposal_id"].is_null() {
+        proposal::print_text("the agent's reply", &last["reply"]);
+    }
+    proposal::print_text("error", &it["error"]);
+    if let Some(reason) = it["needs_attention"].as_str() {
+        say!("\nIt needs attention. {reason}");
+        proposal::print_text("error", &last["error"]);
+    }
+    if let Some(next) = it["next_id"].as_str() {
+        say!("\nIt was continued: devart assign --show {next}");
+    } else if !is_at_rest(it) {
+        let task_id = open_turn(it).map_or(id, |turn| plain(&turn["task_id"]));
+        print_reason(remote, &task_id).await?;
+    } else if it["can_continue"] == true {
+        if pull.is_object() && it["gets_webhooks"] == false {
+            say!("\nWithout webhooks, reviews and failed checks start no turn.");
+        }
+        say!("\nTo send the agent a message: devart assign --continue {id} MESSAGE");
+        if it["status"] == "FAILED" {
+            say!("To try again: devart task retry {id}");
+        }
+    }
+    Ok(())
+}
+
+async fn print_reason(remote: &Remote, task_id: &str) -> Result<()> {
+    let why = remote.poll(&format!("/api/tasks/{task_id}/why")).await?;
+    say!("{}", one_line(&plain(&why["why"])));
+    if let Some(approval) = why["approval_id"].as_str() {
+        say!("    devart inbox {approval}");
+    }
+    Ok(())
+}
+
+async fn waiting_change(remote: &Remote, assignment: &Value) -> Result<Option<Value>> {
+    match open_turn(assignment).filter(|it| it["proposal_state"] == "pending") {
+        Some(turn) => {
+            let path = format!("/api/proposals/{}", plain(&turn["proposal_id"]));
+            remote.poll(&path).await.map(Some)
+        }
+        None => Ok(None),
+    }
+}
+
+/// Whether it has ended, or waits for a decision about a diff, for a merge or for a message.
+fn is_at_rest(it: &Value) -> bool {
+    match open_turn(it) {
+        Some(turn) => turn["proposal_state"] == "pending",
+        None => {
+            is_finished(it)
+                || it["needs_attention"].is_string()
+                || it["status"] == "WAITING" && it["pull_request"]["state"] == "open"
+        }
+    }
+}
+
+fn turns(assignment: &Value) -> impl Iterator<Item = &Value> {
+    assignment["turns"].as_array().into_iter().flatten()
+}
+
+fn open_turn(assignment: &Value) -> Option<&Value> {
+    turns(assignment).find(|it| !is_finished(it))
+}
+
+fn is_finished(task: &Value) -> bool {
+    matches!(
+        task["status"].as_str(),
+        Some("DONE" | "FAILED" | "CANCELLED" | "SKIPPED")
+    )
+}
+
+/// Prints a turn's model calls and its log, which has the checkout and the verification.
+struct Reader {
+    activity: Option<activity::Reader>,
+    log: logs::Reader,
+}
+
+impl Reader {
+    fn new(task_id: &str) -> Result<Self> {
+        let (task_id, format) = (task_id.parse()?, Format { json: false });
+        Ok(Self {
+            activity: Some(activity::Reader::new(task_id, format)),
+            log: logs::Reader::new(task_id, format),
+        })
+    }
+
+    async fn print(&mut self, remote: &Remote) -> Result<()> {
+        while let Some(activity) = &mut self.activity {
+            match activity.print_next(remote).await {
+                Ok(true) => {}
+                Ok(false) => break,
+                Err(error)
+                    if error
+                        .downcast_ref()
+                        .is_some_and(|it: &Refusal| it.status == 403) =>
+                {
+                    warn!("note: your role may not read the agent's activity");
+                    self.activity = None;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        self.log.print_new(remote).await
+    }
+}
