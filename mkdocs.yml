@@ -60,6 +60,7 @@ nav:
       - guides/config.md
   - Connect other systems:
       - guides/github.md
+      - guides/assignments.md
       - guides/issues.md
       - guides/pull-requests.md
       - guides/repositories.md
