@@ -40,7 +40,8 @@ declare
         devart_private.rule_of_repository(repository, 'work');
     v_rule constant devart.github_rules :=
         case when v_any_rule.project_id = v_project_id then v_any_rule end;
-    v_bridge constant devart_private.github_bridge := (select b from devart_private.github_bridge b);
+    v_bridge constant devart_private.github_bridge :=
+        (select b from devart_private.github_bridge b);
     v_needs constant text[] := coalesce(v_rule.required_capabilities, '{coding}');
     v_runners constant uuid[] := array(
         select a.id from devart.agents a
@@ -81,8 +82,9 @@ begin
         (v_model.health = 'no_gateway', 'model', false, 'No model gateway is running.', 'make up'),
         (v_model.health = 'no_provider', 'model', false,
             format('The gateway has no key for the provider %s.', v_model.provider),
-            format('echo %s >>.env && make up', case when v_model.provider in ('openai', 'anthropic')
-                then upper(v_model.provider) || '_API_KEY=YOUR_KEY'
+            format('echo %s >>.env && make up', case
+                when v_model.provider in ('openai', 'anthropic')
+                    then upper(v_model.provider) || '_API_KEY=YOUR_KEY'
                 else 'GATEWAY_PROVIDER_' || upper(v_model.provider) || '_URL=YOUR_URL' end)),
         (v_runners = '{}', 'runner', false,
             format('No runner with the capabilities %s is online.', array_to_string(v_needs, ', ')),

@@ -1,4 +1,4 @@
--- Starts and ends assignments. Triggers only note that one has changed, and maintenance then applies
+-- Starts and ends assignments. Triggers only note that one has changed, and maintenance applies
 -- the core's decision (pg_devart/core/src/coding/assignment.rs). A turn's own transaction cannot do
 -- that: it would lock the assignment after the turn, and see the gap between two turns.
 
@@ -65,7 +65,8 @@ set search_path = pg_catalog, pg_temp as $$
                     or u.is_on_branch and i.pull_number is null) is true)
             from devart_private.last_finished_turn(i.id) t
             join devart_private.issue_turns u on u.task_id = t.id
-            left join devart_private.proposals p on p.id = (devart_private.last_proposal(t.id)).id)))
+            left join devart_private.proposals p
+                on p.id = (devart_private.last_proposal(t.id)).id)))
     from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
     where a.task_id = p_task.id
 $$;

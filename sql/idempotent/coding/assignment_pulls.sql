@@ -1,5 +1,5 @@
--- The pull request of an assignment. The bridge asks GitHub about it at intervals, because there may
--- be no webhook, or one may be lost.
+-- The pull request of an assignment. The bridge asks GitHub about it at intervals, because there
+-- may be no webhook, or one may be lost.
 
 create or replace function devart_private.pull_request_json(p_issue devart_private.issues)
 returns jsonb language sql immutable
@@ -9,7 +9,7 @@ set search_path = pg_catalog, pg_temp as $$
     where p_issue.pull_number is not null
 $$;
 
--- Whether devart hears of reviews and failed checks. A repository can have a webhook without an App.
+-- Whether devart hears of reviews and failed checks. A webhook can exist without an App.
 create or replace function devart_private.gets_webhooks(p_issue devart_private.issues)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -31,8 +31,11 @@ $$;
 
 -- The turns of its conversation, and its own in an earlier one. Their texts are as in turn_texts.
 create or replace function devart_private.turns_of_assignment(p_task_id uuid, p_issue_id uuid)
-returns jsonb language sql stable
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turns jsonb;
+begin
     select coalesce(jsonb_agg(jsonb_build_object(
         'task_id', t.id, 'assignment_id', t.parent_task_id, 'kind', u.kind, 'sender', u.sender,
         'status', t.status, 'created_at', t.created_at, 'cost_usd', coalesce(c.total_usd, 0),
@@ -44,7 +47,7 @@ set search_path = pg_catalog, pg_temp as $$
         'reply', case when r.has_texts then devart_private.reply_of_turn(w) end,
         'error', case when t.status in ('FAILED', 'CANCELLED', 'SCHEDULED')
             then (case when r.has_output then w else t end).last_error end
-    ) order by u.created_at), '[]')
+    ) order by u.created_at), '[]') into v_turns
     from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
     cross join devart_private.whole_turn(t) w cross join devart_private.last_proposal(t.id) p
     left join devart.task_costs(t.id) c on true,
@@ -53,7 +56,9 @@ set search_path = pg_catalog, pg_temp as $$
     where u.subject is not null and u.task_id = any (array(
         select o.task_id from devart_private.issue_turns o where o.issue_id = p_issue_id
         union
-        select o.id from devart.tasks o where o.parent_task_id = p_task_id))
+        select o.id from devart.tasks o where o.parent_task_id = p_task_id));
+    return v_turns;
+end
 $$;
 
 -- Null for any other task. Errors: those of visible_task.

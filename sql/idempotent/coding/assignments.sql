@@ -167,8 +167,8 @@ exception when unique_violation then
 end
 $$;
 
--- Starts a turn, as a /devart comment does. A failed assignment reopens. One whose agent has replied
--- is followed by a new one with the same settings. id can be any assignment of the conversation.
+-- Starts a turn, as a /devart comment does. A failed assignment reopens. After a reply, a new
+-- assignment with the same settings follows. id can be any assignment of the conversation.
 -- Errors: P0002, 22023 message, 55000 it cannot continue, 42501.
 create or replace function devart.continue_assignment(id uuid, message text)
 returns jsonb language plpgsql security definer

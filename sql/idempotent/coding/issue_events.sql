@@ -166,7 +166,8 @@ begin
             v_issue.number := v_number;
         end if;
     end if;
-    if devart_private.place_of_issue(v_issue) is null or v_issue.project_id <> v_rule.project_id then
+    if devart_private.place_of_issue(v_issue) is null
+       or v_issue.project_id <> v_rule.project_id then
         return devart_private.github_answer(
             'ignored', 'devart works only on issues, and on the pull requests that it opened');
     elsif v_request ->> 'kind' <> 'checks' and (p_payload #>> '{sender,type}' = 'Bot'

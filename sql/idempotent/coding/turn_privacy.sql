@@ -7,17 +7,6 @@ set search_path = pg_catalog, pg_temp as $$
     select p.prompt_role <> 'viewer' from devart.projects p where p.id = p_project_id
 $$;
 
--- Returns whether the task is an issue's turn, and the caller a member who may not read prompts.
--- The output of a turn's commands can quote its code.
-create or replace function devart.is_withheld(task_id uuid)
-returns boolean language sql stable security definer
-set search_path = pg_catalog, pg_temp as $$
-    select exists (
-        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
-        where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id)
-    ) and not devart.reads_prompts()
-$$;
-
 -- Takes the place of a withheld text. Stored tasks contain it, so it must not change.
 create or replace function devart_private.withheld_mark()
 returns text language sql immutable

@@ -73,6 +73,17 @@ begin
 end
 $$;
 
+-- Returns whether the task is an issue's turn, and the caller a member who may not read prompts.
+-- The output of a turn's commands can quote its code.
+create or replace function devart.is_withheld(task_id uuid)
+returns boolean language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+        where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id)
+    ) and not devart.reads_prompts()
+$$;
+
 -- tasks
 create policy tasks_read on devart.tasks for select to authenticated
     using ((select devart.get_my_role()) is not null);
