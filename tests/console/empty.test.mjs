@@ -13,7 +13,7 @@ const places = {
   "/": ["No recent activity"],
   "/inbox": ["Your inbox is empty", "Say hello"],
   "/tasks": ["No tasks yet", "Say hello"],
-  "/issues": ["No issues yet"],
+  "/issues": ["No issues or assignments yet"],
   "/workflows": ["No workflows yet", "research"],
   "/runs": ["No runs yet"],
   "/schedules": ["No schedules yet", "mornings"],

@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
+import { makeAssignment } from "./assigned.mjs";
 import { faults, SCREENSHOTS } from "./inspection.mjs";
 import {
   account,
@@ -42,6 +43,7 @@ const WHOLE = ["/", "/inbox", "/issues", "/tools", "/models", "/keys", "/budgets
 
 makeHistory();
 makeThings();
+const assignment = makeAssignment();
 await startRealtime();
 await startGrafana();
 
@@ -146,6 +148,7 @@ test("axe finds nothing serious on any page, in either theme", async (t) => {
     if (thing) await visit(t, thing, `${name}-details`);
   }
   if (isLast) await visit(t, "/tasks?view=table", "tasks-table");
+  if (isLast) await visit(t, assignment, "assignment");
 });
 
 test("Grafana's panels are shown in the console's theme", onlyOnce, async () => {

@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { makeAssignment } from "./assigned.mjs";
 import { inspect } from "./inspection.mjs";
 import { allPages, goTo, isLoaded, makeThings, member, sql, startRealtime } from "./surroundings.mjs";
 
@@ -11,6 +12,7 @@ sql(`select devart.create_project('support');
   select devart.set_member_budget(50);
   insert into devart.budgets (scope, budget_usd, period) values ('project', 500, 'month')`);
 makeThings("support");
+const assignment = makeAssignment("support");
 await startRealtime();
 
 for (const role of ["admin", "viewer"]) {
@@ -33,6 +35,9 @@ for (const role of ["admin", "viewer"]) {
         await look(`${tab ?? entry} ${await inner.innerText()}`);
       }
     }
+    await page.goto(`/p/support${assignment}`);
+    await main.getByRole("region", { name: "Diff" }).waitFor();
+    await look("assignment");
     assert.deepEqual([...refused], []);
     await page.close();
   });

@@ -1180,6 +1180,161 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/assignments": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Assign a prompt */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewAssignment"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Assignment"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/assignments/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get an assignment */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Assignment"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/assignments/{id}/messages": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Continue an assignment */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["AssignmentMessage"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Assignment"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/assignments/problems": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Check before assigning */
+        get: {
+            parameters: {
+                query: {
+                    /** @description As `owner/name`. */
+                    repository: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["AssignmentProblem"][];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/audit": {
         parameters: {
             query?: never;
@@ -2631,6 +2786,8 @@ export interface paths {
                     limit?: number;
                     /** @description As `owner/name`. */
                     repository?: string;
+                    /** @description Also list assignments, which have no `number`. */
+                    with_assignments?: boolean;
                 };
                 header?: never;
                 path?: never;
@@ -2666,7 +2823,10 @@ export interface paths {
         /** Get the totals of issues */
         get: {
             parameters: {
-                query?: never;
+                query?: {
+                    /** @description Count each assignment's conversation as an issue. */
+                    with_assignments?: boolean;
+                };
                 header?: never;
                 path?: never;
                 cookie?: never;
@@ -12601,6 +12761,102 @@ export interface components {
             /** Format: uuid */
             user_id: string | null;
         };
+        /** @description A task that asks a coding agent for one pull request. */
+        Assignment: {
+            /** @description Null for the default branch. */
+            base: string | null;
+            branch: string;
+            budget_usd: components["schemas"]["Usd"] | null;
+            /** @description Whether it takes a message. */
+            can_continue: boolean;
+            /** @description The cost of all `turns`. */
+            cost_usd: components["schemas"]["Usd"];
+            created_at: components["schemas"]["Timestamp"];
+            /** @description Why it failed or was cancelled. */
+            error: string | null;
+            finished_at: components["schemas"]["Timestamp"] | null;
+            /** @description Whether reviews and failed checks reach devart, and so start turns. */
+            gets_webhooks: boolean;
+            has_environment: boolean;
+            /**
+             * Format: uuid
+             * @description The id of its task.
+             */
+            id: string;
+            /** @description Why only a user can move it on, although it is open. */
+            needs_attention: string | null;
+            /**
+             * Format: uuid
+             * @description The assignment that followed its reply.
+             */
+            next_id: string | null;
+            /**
+             * @description `merged`, `replied` or `declined`. Null while it is open, and if it failed or a user
+             *     cancelled it.
+             */
+            outcome: string | null;
+            prompt: string;
+            pull_request: components["schemas"]["AssignmentPullRequest"] | null;
+            repository: string;
+            /** @description As in the list of issues. */
+            state: string;
+            status: components["schemas"]["TaskStatus"];
+            title: string;
+            /** @description The whole conversation, oldest first. */
+            turns: components["schemas"]["AssignmentTurn"][];
+        };
+        /** @description A message to the agent. */
+        AssignmentMessage: {
+            /** @description At most 100,000 bytes. */
+            message: string;
+        };
+        /** @description Something that an assignment would lack. */
+        AssignmentProblem: {
+            /** @description `rule`, `bridge`, `credential`, `model`, `runner` or `self_approval`. */
+            code: string;
+            /** @description The command that fixes it. */
+            fix: string;
+            /** @description Whether it prevents an assignment from being created. */
+            is_blocking: boolean;
+            problem: string;
+        };
+        /** @description The pull request of an assignment. */
+        AssignmentPullRequest: {
+            /** Format: int32 */
+            number: number;
+            /** @description `open`, `closed` or `merged`. */
+            state: string;
+            url: string | null;
+        };
+        /** @description A turn of an assignment's conversation, with its last proposal. */
+        AssignmentTurn: {
+            /**
+             * Format: uuid
+             * @description Its pending approval: for its proposal, for more budget or for a tool call.
+             */
+            approval_id: string | null;
+            /**
+             * Format: uuid
+             * @description Null for a turn that a `/devart` comment started after a cancellation.
+             */
+            assignment_id: string | null;
+            cost_usd: components["schemas"]["Usd"];
+            created_at: components["schemas"]["Timestamp"];
+            error: string | null;
+            /** @description Its cause: `prompt`, `comment`, `review`, `checks`, `revision` or `outdated`. */
+            kind: string;
+            message: string | null;
+            /** Format: uuid */
+            proposal_id: string | null;
+            proposal_state: components["schemas"]["ProposalState"] | null;
+            /** @description The agent's last words. Null for a caller who may neither approve nor read prompts. */
+            reply: string | null;
+            /** @description The GitHub user who started it. */
+            sender: string | null;
+            status: components["schemas"]["TaskStatus"];
+            /** Format: uuid */
+            task_id: string;
+        };
         /** @description The cost of one attempt at a task. */
         AttemptCosts: {
             /**
@@ -12896,9 +13152,9 @@ export interface components {
         Checkout: {
             /** @description Whether a proposal can have `verification`. */
             accepts_verification: boolean;
-            /** @description For a turn: the head of the default branch when `commit` was fixed. */
+            /** @description For a turn: the head of the base branch when `commit` was fixed. */
             base_commit: string | null;
-            /** @description For a turn: the name of the default branch. */
+            /** @description For a turn: the name of the base branch, which is usually the default branch. */
             base_ref: string | null;
             branch: string | null;
             /** @description False for a review, a fork and a replay. */
@@ -12906,9 +13162,14 @@ export interface components {
             /** @description Null until the bridge has fetched it. It is the same in every attempt. */
             commit: string | null;
             environment: components["schemas"]["RepositoryEnvironment"] | null;
+            /** @description Whether `environment` comes from the assignment, because the repository has no file. */
+            has_given_environment: boolean;
             /** @description False for a review. */
             is_turn: boolean;
-            /** Format: int32 */
+            /**
+             * Format: int32
+             * @description Null for a review and for an assignment.
+             */
             issue_number: number | null;
             /**
              * Format: int64
@@ -12925,6 +13186,10 @@ export interface components {
             patch: components["schemas"]["EarlierPatch"] | null;
             /** @description The issue, the earlier turns and this turn's message. */
             prompt: string | null;
+            /** @description The head of that branch when `commit` was fixed. */
+            pull_base_commit: string | null;
+            /** @description The pull request's base, if a maintainer has chosen another than `base_ref`. */
+            pull_base_ref: string | null;
             /** @description The current title. Null without a pull request. */
             pull_request_title: string | null;
             repository: string;
@@ -13714,6 +13979,12 @@ export interface components {
         };
         /** @description A rule that turns repository events into tasks or runs. */
         GithubRule: {
+            /** @description For `work`: whether the project's supervisors and admins may start it with a prompt. */
+            assignable: boolean;
+            /** @description For `work`: the branch that takes the place of the default branch. */
+            base: string | null;
+            /** @description For `work`: the text that comes before `devart/` in the name of each new branch. */
+            branch_prefix: string | null;
             budget_usd: components["schemas"]["Usd"] | null;
             /** @description For `pull_request`: whether a review may fetch the repository. */
             checkout: boolean;
@@ -13917,14 +14188,22 @@ export interface components {
             is_mailed: boolean;
             role: components["schemas"]["AppRole"] | null;
         };
-        /** @description An issue with its pull request and the turns of their conversation. */
+        /** @description An issue or an assignment, with its pull request and the turns of their conversation. */
         Issue: {
+            /**
+             * Format: uuid
+             * @description The newest assignment of the conversation. Null for an issue.
+             */
+            assignment_id: string | null;
             branch: string;
             conversation: string;
             /** @description The cost of all turns. */
             cost_usd: components["schemas"]["Usd"];
-            /** Format: int32 */
-            number: number;
+            /**
+             * Format: int32
+             * @description Null for an assignment.
+             */
+            number: number | null;
             /** Format: int32 */
             pull_number: number | null;
             /** @description `open`, `closed` or `merged`. */
@@ -13961,7 +14240,7 @@ export interface components {
         IssueTurn: {
             cost_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
-            /** @description Its cause: `label`, `comment`, `review`, `checks`, `revision` or `outdated`. */
+            /** @description Its cause: `label`, `prompt`, `comment`, `review`, `checks`, `revision` or `outdated`. */
             kind: string;
             /** Format: uuid */
             proposal_id: string | null;
@@ -14156,15 +14435,23 @@ export interface components {
              */
             type: "recovery" | "invite" | "signup" | "email_change";
         };
-        /** @description The work on an issue. Work that follows the end of its pull request is listed separately. */
+        /** @description The work on an issue or an assignment. Work that follows the end of its pull request is listed separately. */
         ListedIssue: {
+            /**
+             * Format: uuid
+             * @description The newest assignment of the conversation. Null for an issue.
+             */
+            assignment_id?: string | null;
             /** @description The cost of all turns. */
             cost_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             id: string;
-            /** Format: int32 */
-            number: number;
+            /**
+             * Format: int32
+             * @description Null for an assignment.
+             */
+            number?: number | null;
             /** Format: int32 */
             pull_number?: number | null;
             pull_url?: string | null;
@@ -14176,7 +14463,7 @@ export interface components {
             state: string;
             /**
              * Format: uuid
-             * @description The oldest unfinished turn, or else the last one.
+             * @description The oldest unfinished turn, or else the last one. Before any turn, the assignment.
              */
             task_id: string;
             title: string;
@@ -14568,6 +14855,29 @@ export interface components {
             /** Format: uuid */
             task_id: string;
         };
+        /** @description A prompt for a coding agent. */
+        NewAssignment: {
+            /** @description The branch to change. Defaults to the rule's base, or else to the default branch. */
+            base?: string | null;
+            budget_usd?: components["schemas"]["Usd"] | null;
+            /** @description Tasks that must be DONE or SKIPPED first. An assignment among them must be merged. */
+            depends_on?: string[] | null;
+            /** @description The text of a `devart.yml`, which counts only if the repository has none. */
+            environment?: string | null;
+            /** @description Input files for each turn: ids from `POST /api/files`. */
+            files?: string[] | null;
+            /** @description A user must approve it before its first turn. */
+            needs_approval?: boolean | null;
+            priority?: components["schemas"]["TaskPriority"] | null;
+            /** @description At most 100,000 bytes. It is never posted on GitHub. */
+            prompt: string;
+            /** @description As `owner/name`. It needs an assignable work rule. */
+            repository: string;
+            /** @description Defaults to the prompt's first line. */
+            title?: string | null;
+            /** @description The prompt has untrusted input, so each proposal needs approval whatever the rule says. */
+            untrusted?: boolean | null;
+        };
         /** @description A budget to create; one per scope and id. */
         NewBudget: {
             alert_thresholds?: number[];
@@ -14663,6 +14973,12 @@ export interface components {
         };
         /** @description A rule. Replaces any rule for the same repositories and event. */
         NewGithubRule: {
+            /** @description For `work`: whether the project's supervisors and admins may start it with a prompt. */
+            assignable?: boolean | null;
+            /** @description For `work`: the branch that takes the place of the default branch. */
+            base?: string | null;
+            /** @description For `work`: the text that comes before `devart/` in the name of each new branch. */
+            branch_prefix?: string | null;
             budget_usd?: components["schemas"]["Usd"] | null;
             /** @description For `pull_request`: true lets a review fetch the repository. */
             checkout?: boolean | null;
@@ -15769,6 +16085,12 @@ export interface components {
         Page_GithubRule: {
             /** @description At most `limit` items; fewer if they are large. */
             items: {
+                /** @description For `work`: whether the project's supervisors and admins may start it with a prompt. */
+                assignable: boolean;
+                /** @description For `work`: the branch that takes the place of the default branch. */
+                base: string | null;
+                /** @description For `work`: the text that comes before `devart/` in the name of each new branch. */
+                branch_prefix: string | null;
                 budget_usd: components["schemas"]["Usd"] | null;
                 /** @description For `pull_request`: whether a review may fetch the repository. */
                 checkout: boolean;
@@ -16003,13 +16325,21 @@ export interface components {
         Page_ListedIssue: {
             /** @description At most `limit` items; fewer if they are large. */
             items: {
+                /**
+                 * Format: uuid
+                 * @description The newest assignment of the conversation. Null for an issue.
+                 */
+                assignment_id: string | null;
                 /** @description The cost of all turns. */
                 cost_usd: components["schemas"]["Usd"];
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
                 id: string;
-                /** Format: int32 */
-                number: number;
+                /**
+                 * Format: int32
+                 * @description Null for an assignment.
+                 */
+                number: number | null;
                 /** Format: int32 */
                 pull_number: number | null;
                 pull_url: string | null;
@@ -16021,7 +16351,7 @@ export interface components {
                 state: string;
                 /**
                  * Format: uuid
-                 * @description The oldest unfinished turn, or else the last one.
+                 * @description The oldest unfinished turn, or else the last one. Before any turn, the assignment.
                  */
                 task_id: string;
                 title: string;
@@ -19592,6 +19922,11 @@ export interface components {
             /** @description Whether every failed command also failed without the change. */
             also_fails_without_change: boolean;
             commands: components["schemas"]["VerificationRun"][];
+            /**
+             * @description Whose commands apply: those of the `repository`, or those that the requester of the
+             *     `assignment` chose. Null without any.
+             */
+            commands_from: string | null;
             /** @description The same scripts without the change. They run only after a failure. */
             parent_commands: components["schemas"]["VerificationRun"][] | null;
             /** @description Why it is not verified. The fields below are then empty. */

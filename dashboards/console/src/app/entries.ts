@@ -25,7 +25,8 @@ export function useEntries(): Entry[] {
   const path = usePath();
   if (!me) return [];
   const hasAgents = overview?.agents.some((it) => it.agents > 0) || overview?.queue.some((it) => it.tasks > 0);
-  const isHere = (page: PageDefinition) => path === page.path || path.startsWith(`${page.path}/`);
+  const isHere = (page: PageDefinition) =>
+    path === page.path || Object.values(page.details ?? {}).some((it) => path.startsWith(it.path.replace("$id", "")));
   const isUseful = ({ listed }: PageDefinition) => me.role !== "viewer" || !listed || (listed === "with-agents" && hasAgents);
   const entries = new Map<string, Entry>();
   for (const page of pages.filter((it) => isUseful(it) || isHere(it))) {

@@ -1,4 +1,6 @@
+export { AssignButton } from "./assign";
 export { type Command, useCommands } from "./commands";
+export { Embedded } from "./embedded";
 export {
   choice,
   entity,
@@ -16,7 +18,7 @@ export { Account, Actor } from "@/routing/actor";
 export { EntityName, findNamed, useNames } from "@/routing/names";
 export { useOpen } from "@/routing/open";
 export { useOverview } from "./overview";
-export { Details, Page, Section } from "./page";
+export { Details, Page, Section, usePlace } from "./page";
 export { config } from "@/lib/config";
 export { definePage, type DetailsProps } from "@/routing/registry";
 export { useStops } from "./stop";

@@ -41,6 +41,7 @@ export function Page({ title, actions, narrow = false, bare = false, children }:
 /** Where details are drawn. */
 export type Place = "drawer" | "page";
 export const PlaceContext = createContext<Place>("page");
+export const usePlace = () => use(PlaceContext);
 
 interface DetailsProps<T> {
   query: { data: T | undefined; error: unknown; isError: boolean; refetch: () => unknown };
@@ -55,7 +56,7 @@ interface DetailsProps<T> {
 
 /** One thing, in the drawer and on its own page. */
 export function Details<T>({ query, ...parts }: DetailsProps<T>) {
-  const place = use(PlaceContext);
+  const place = usePlace();
   const { data } = query;
   useTitle(place === "page" && data !== undefined ? parts.title(data) : undefined);
   const isGone = query.error instanceof ApiError && query.error.status === 404;
@@ -92,7 +93,7 @@ export function Details<T>({ query, ...parts }: DetailsProps<T>) {
           {place === "drawer" && <DrawerButtons />}
         </div>
         {data !== undefined && parts.actions && (
-          <div className="flex flex-wrap items-center gap-2">{parts.actions(data)}</div>
+          <div className="flex flex-wrap items-center gap-2 empty:hidden">{parts.actions(data)}</div>
         )}
       </header>
       <div className="flex flex-col gap-5 px-5 py-4">

@@ -127,6 +127,12 @@ export function devartCommand(...words: readonly string[]): string {
   return [program, ...project, ...words].map(shellWord).join(" ");
 }
 
+/** A repository's name, also if the user pasted its address. */
+export function repositoryName(text: string): string {
+  const [, path] = /^(?:https?:\/\/[^/]+\/|git@[^:]+:)(.*?)(?:\.git)?\/?$/.exec(text.trim()) ?? [];
+  return path ?? text.trim().replace(/\/$/, "");
+}
+
 /** A workflow file for a suggested command. Only a clone has the example. */
 export function workflowFile(): string {
   return config().is_clone ? "agents/examples/research/workflow.yaml" : "workflow.yaml";

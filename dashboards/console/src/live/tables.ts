@@ -24,11 +24,11 @@ interface Shown {
 }
 
 export const shownBy: Record<LiveTable, Shown> = {
-  tasks: { rows: "tasks", derived: ["inbox", "overview", "workflow-runs", "agents"] },
+  tasks: { rows: "tasks", derived: ["inbox", "overview", "workflow-runs", "agents", "assignments"] },
   agents: { rows: "agents", derived: ["overview"] },
   service_registry: { rows: "services", derived: ["overview", "models"] },
   budgets: { rows: "budgets", derived: ["overview"] },
-  approvals: { rows: "approvals", derived: ["inbox", "overview"] },
+  approvals: { rows: "approvals", derived: ["inbox", "overview", "assignments"] },
   stops: { rows: "stop", derived: ["overview", "inbox"] },
   user_roles: { rows: "users", derived: ["me"] },
   workflow_runs: { rows: "workflow-runs", derived: ["inbox", "overview"] },
@@ -47,6 +47,7 @@ export function tableOf(resource: Resource): LiveTable | null {
  */
 const followedFor: Record<Resource, readonly LiveTable[]> = {
   tasks: ["tasks"],
+  assignments: ["tasks", "approvals"],
   inbox: ["approvals", "stops", "tasks", "agents"],
   overview: ["approvals", "stops", "service_registry"],
   "workflow-runs": ["workflow_runs", "tasks"],

@@ -33,6 +33,8 @@ interface EntityLinkProps {
   isTitle?: boolean;
   /** It is what the drawer shows. */
   isOpen?: boolean;
+  /** Opens its page instead of the drawer. */
+  asPage?: boolean;
   children?: ReactNode;
 }
 
@@ -43,8 +45,8 @@ export function wantsTab(event: Pick<MouseEvent, "ctrlKey" | "metaKey" | "shiftK
 
 /** A thing's name: opens it over this page, or as a page of its own with Ctrl. */
 export function EntityLink({ kind, id, children, ...more }: EntityLinkProps) {
-  const { open } = useOpen();
-  const { className, tabIndex, isTitle, isOpen } = more;
+  const { open, openPage } = useOpen();
+  const { className, tabIndex, isTitle, isOpen, asPage } = more;
   const path = pathOf(kind, id);
   const label = children ?? <EntityName kind={kind} id={id} />;
   if (path === null) return <span className={className}>{label}</span>;
@@ -59,7 +61,7 @@ export function EntityLink({ kind, id, children, ...more }: EntityLinkProps) {
         if (wantsTab(event)) return;
         event.preventDefault();
         event.stopPropagation();
-        open(kind, id);
+        (asPage ? openPage : open)(kind, id);
       }}
     >
       {label}

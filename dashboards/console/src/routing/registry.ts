@@ -36,6 +36,8 @@ export interface PageDefinition {
   load: () => Promise<{ default: ComponentType }>;
   /** The things that it shows one by one, by kind: "task", "agent". */
   details?: Record<string, DetailsDefinition>;
+  /** The things that other pages can show inside themselves with `Embedded`, by kind. */
+  embeds?: Record<string, DetailsDefinition["load"]>;
 }
 
 export function definePage(page: PageDefinition): PageDefinition {

@@ -92,6 +92,7 @@ export const texts = {
     `You will be signed out in ${seconds} seconds because of inactivity.`,
   stay: "Stay signed in",
   paletteIds: "Matching ID",
+  assign: "New assignment",
   kinds: {
     run: "Run",
     agent: "Agent",

@@ -2,7 +2,7 @@ import { formatCount } from "@/lib/format";
 
 export const texts = {
   title: "Issues",
-  issue: "Issue",
+  issue: "Issue or assignment",
   repository: "Repository",
   state: "State",
   states: {
@@ -22,15 +22,17 @@ export const texts = {
   turns: "Turns",
   cost: "Cost",
   started: "Started",
+  count: "Issues and assignments",
   totals: "Totals by repository",
   merged: "Merged",
   share: (merged: number, share: number) => `${formatCount(merged)} (${Math.round(100 * share)}%)`,
   perMerge: "Cost per merge",
-  none: "No issues yet",
-  noneBody: "Set a work rule, and add the label devart to an issue on GitHub.",
+  none: "No issues or assignments yet",
+  noneBody: "Set a work rule. Then assign a prompt, or add the label devart to an issue on GitHub.",
 
   cannotPublish: "The new task cannot publish",
-  cannotPublishBody: "It keeps its change as a patch. For a change that can be published, comment /devart on the issue.",
+  cannotPublishBody: (isAssigned: boolean) =>
+    `It keeps its change as a patch. For a change that can be published, ${isAssigned ? "continue the assignment" : "comment /devart on the issue"}.`,
 
   activity: {
     title: "Activity",

@@ -13,7 +13,7 @@ export const texts = {
   inbox: { title: "Inbox", about: "Approvals, questions and failures that need a decision" },
   overview: { title: "Overview" },
   tasks: { title: "Tasks", about: "Units of work for agents" },
-  issues: { title: "Issues", about: "GitHub issues that agents turn into pull requests" },
+  issues: { title: "Issues", about: "GitHub issues and assignments that agents turn into pull requests" },
   workflows: { title: "Workflows", about: "Reusable graphs of task templates" },
   runs: { title: "Runs", about: "Workflow runs, with their progress and cost" },
   schedules: { title: "Schedules", about: "Start workflows on a cron schedule" },

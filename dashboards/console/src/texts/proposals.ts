@@ -36,6 +36,7 @@ export const texts = {
   activity: "Activity",
   openReview: "Review in the inbox",
   details: "Issue and approval",
+  assignmentDetails: "Assignment and approval",
 
   summary: "Summary",
   summaryAndReply: "Summary and reply",
@@ -67,6 +68,8 @@ export const texts = {
   verdicts: { passed: "Verification passed", failed: "Verification failed" } as Record<string, string>,
   notVerified: "Not verified",
   alsoFails: "Also fails without this change",
+  requestersCommands: "Requester's commands",
+  requestersCommandsHint: "The repository has no .github/devart.yml, so the user who assigned this chose the commands. Check that they test the change.",
   withoutChange: "Without this change",
   ranOn: (agent: string | null, tree: string) => `Run${agent ? ` by ${agent}` : ""} in a fresh checkout of tree ${tree}.`,
   repairs: (count: number) => (count === 1 ? "After 1 repair" : `After ${count} repairs`),
@@ -95,6 +98,8 @@ export const texts = {
     `The comments and their code have ${formatCount(length)} characters, and the limit is ${formatCount(most)}. Shorten or delete some.`,
 
   issue: "Issue",
+  assignment: "Assignment",
+  prompt: "Prompt",
   issueText: "Text of the issue",
   message: "Message of this turn",
   pull: "Pull request",

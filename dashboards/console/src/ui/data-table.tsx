@@ -45,7 +45,7 @@ export interface DataTableProps<T extends { id: string }> {
   list: List<T>;
   columns: readonly Column<T>[];
   /** The kind of thing that a row is: "task". Its drawer opens by click and Enter. */
-  opens?: string;
+  opens?: string | ((row: T) => string);
   /** The buttons for selected rows, all of them for supervisors. `clear` ends the selection. */
   bulk?: (rows: T[], clear: () => void) => ReactNode;
   /** When there is nothing, and no filter is on. */
@@ -73,7 +73,8 @@ export function DataTable<T extends { id: string }>(props: DataTableProps<T>) {
   );
   const { rows, sort, setSort } = useSorted(list, columns);
   const selection = useSelection(rows);
-  const active = useActive(rows, opens, scroller);
+  const kindOf = (row: T) => (typeof opens === "function" ? opens(row) : opens);
+  const active = useActive(rows, kindOf, scroller);
   // Who could do nothing with a selection makes none.
   const isSelectable = useCan()("supervisor") && bulk !== undefined && !isPhone;
 
@@ -177,7 +178,7 @@ export function DataTable<T extends { id: string }>(props: DataTableProps<T>) {
                   height={item.size}
                   columns={shown}
                   template={isPhone ? null : template}
-                  opens={opens}
+                  opens={kindOf(row)}
                   tone={rowTone?.(row)}
                   isActive={isActive}
                   isSelected={selection.ids.has(row.id)}
@@ -482,18 +483,24 @@ function useSelection(rows: readonly { id: string }[]) {
 }
 
 /** The row that keys speak of. An open drawer goes along with it. */
-function useActive(
-  rows: readonly { id: string }[],
-  opens: string | undefined,
+function useActive<T extends { id: string }>(
+  rows: readonly T[],
+  kindOf: (row: T) => string | undefined,
   scroller: { current: HTMLElement | null },
 ) {
   const { current, open, openPage } = useOpen();
   const [chosen, setChosen] = useState<string | null>(null);
-  const opened = current?.kind === opens ? (current?.id ?? null) : null;
+  const kindAt = (id: string) => {
+    // A row that has left the list can still be open.
+    const row = rows.find((it) => it.id === id) ?? rows[0];
+    return row && kindOf(row);
+  };
+  const opened = current && current.kind === kindAt(current.id) ? current.id : null;
   const id = opened ?? chosen;
   const choose = (next: string) => {
     setChosen(next);
-    if (opens) open(opens, next);
+    const kind = kindAt(next);
+    if (kind) open(kind, next);
   };
   /** Who comes by Tab has chosen none yet: the row with the focus is meant. */
   const meant = () => document.activeElement?.closest<HTMLElement>("[data-row]")?.dataset.row ?? id;
@@ -520,8 +527,8 @@ function useActive(
     },
     enter: () => {
       const next = meant();
-      if (next === null || !opens) return;
-      if (opened === next) openPage(opens, next);
+      if (next === null) return;
+      if (current && opened === next) openPage(current.kind, next);
       else choose(next);
     },
   };

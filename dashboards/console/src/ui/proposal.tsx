@@ -5,6 +5,7 @@ import { apiQuery } from "@/api/queries";
 import type { Schemas } from "@/api/types";
 import { safeUrl } from "@/lib/format";
 import { spelledOut } from "@/lib/hidden";
+import { EntityLink } from "@/routing/links";
 import { texts } from "@/texts/proposals";
 import { Badge } from "./badge";
 import { KeyValues } from "./card";
@@ -34,30 +35,23 @@ export function ProposedChange({ proposal, Review }: NonNullable<ReturnType<type
   return <Review proposal={proposal} />;
 }
 
-/** An issue, its pull request, and the cost of all its turns. */
+/** An issue or an assignment, its pull request, and the cost of all its turns. */
 export function IssueFacts({ issue, opensPull = false }: { issue: Schemas["Issue"]; opensPull?: boolean }) {
-  const { pull_number: pull, pull_state: state } = issue;
   return (
     <KeyValues
       items={[
         [
-          texts.issue,
+          issue.number ? texts.issue : texts.assignment,
           <span>
-            <Link to={issue.url}>
-              {issue.repository}#{issue.number}
-            </Link>{" "}
-            {spelledOut(issue.title)}
+            <IssueLink issue={issue} /> {spelledOut(issue.title)}
           </span>,
         ],
         [
           texts.pull,
           opensPull ? (
             texts.opensPull
-          ) : pull ? (
-            <span className="flex flex-wrap items-center gap-2">
-              <Link to={issue.pull_url}>#{pull}</Link>
-              {state && <Badge tone={state === "merged" ? "green" : "neutral"}>{texts.pullStates[state] ?? state}</Badge>}
-            </span>
+          ) : issue.pull_number ? (
+            <PullLink number={issue.pull_number} url={issue.pull_url} state={issue.pull_state} />
           ) : (
             texts.noPull
           ),
@@ -74,7 +68,27 @@ export function IssueFacts({ issue, opensPull = false }: { issue: Schemas["Issue
   );
 }
 
-export function Link({ to, children }: { to: string | null | undefined; children: ReactNode }) {
+/** Leads to the issue on GitHub, or to the assignment. */
+export function IssueLink({ issue: { repository, number, url, assignment_id } }: { issue: Schemas["Issue"] }) {
+  if (number) return <Link to={url}>{`${repository}#${number}`}</Link>;
+  if (!assignment_id) return repository;
+  return (
+    <EntityLink kind="assignment" id={assignment_id} asPage className="text-accent-ink underline">
+      {repository}
+    </EntityLink>
+  );
+}
+
+export function PullLink({ number, url, state }: { number: number; url: string | null; state: string | null }) {
+  return (
+    <span className="flex flex-wrap items-center gap-2">
+      <Link to={url}>#{number}</Link>
+      {state && <Badge tone={state === "merged" ? "green" : "neutral"}>{texts.pullStates[state] ?? state}</Badge>}
+    </span>
+  );
+}
+
+function Link({ to, children }: { to: string | null | undefined; children: ReactNode }) {
   const href = safeUrl(to);
   if (!href) return children;
   return (

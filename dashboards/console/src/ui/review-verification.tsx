@@ -19,8 +19,10 @@ const hasFailed = ({ exit_code, problem }: Run) => exit_code !== 0 || problem !=
 export function Verification({ verification }: { verification: Result }) {
   const { status, reason, agent, tree, commands, parent_commands, repairs } = verification;
   const named = commands.filter(status === "failed" ? hasFailed : (it) => it.stage === "verify");
+  const isRequesters = verification.commands_from === "assignment";
   const aside = (
     <>
+      {isRequesters && <Badge tone="amber">{texts.requestersCommands}</Badge>}
       {verification.also_fails_without_change && <Badge>{texts.alsoFails}</Badge>}
       {repairs > 0 && <Badge>{texts.repairs(repairs)}</Badge>}
     </>
@@ -28,6 +30,7 @@ export function Verification({ verification }: { verification: Result }) {
   return (
     <Fold title={<Verdict status={status} />} preview={reason ?? named.map((it) => it.name).join(", ")} aside={aside}>
       {reason && <p>{spelledOut(reason)}</p>}
+      {isRequesters && <p>{texts.requestersCommandsHint}</p>}
       {tree && commands.length > 0 && <p className="text-muted">{texts.ranOn(agent, tree.slice(0, 7))}</p>}
       <Runs runs={commands} opensFailed />
       {!!parent_commands?.length && <p className="font-medium">{texts.withoutChange}</p>}

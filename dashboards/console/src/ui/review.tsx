@@ -15,7 +15,7 @@ import { Callout } from "./callout";
 import { FilesDiff } from "./diff";
 import { ExactText } from "./exact-text";
 import { Money } from "./money";
-import { IssueFacts, Link } from "./proposal";
+import { IssueFacts, IssueLink } from "./proposal";
 import { Size } from "./proposal-marks";
 import { Fold, Paths, Prose } from "./review-parts";
 import { Verification } from "./review-verification";
@@ -30,7 +30,7 @@ type Proposal = Schemas["Proposal"];
 interface ReviewProps {
   proposal: Proposal;
   /** The parts that the inbox adds. */
-  request?: { edit: ReactNode; votes: ReactNode; notices: ReactNode; facts: ReactNode; mayComment: boolean };
+  request?: { edit: ReactNode; votes: ReactNode; notices: ReactNode; facts: ReactNode; mayComment: boolean; isEmbedded: boolean };
 }
 
 /** Everything that a proposal would publish. Each part above the diff takes one line until it is opened. */
@@ -72,17 +72,13 @@ function Head({ proposal, request }: ReviewProps) {
   return (
     <header className="flex flex-col gap-1">
       <div className="flex items-center gap-1">
-        <h2 className={cx("grow font-medium wrap-anywhere", request && "sm:text-xl")}>{spelledOut(pull_request_title ?? proposal.title)}</h2>
+        <h2 className={cx("grow font-medium wrap-anywhere", request && !request.isEmbedded && "sm:text-xl")}>{spelledOut(pull_request_title ?? proposal.title)}</h2>
         {request?.edit}
         {file && <IconButton size="sm" icon={Download} label={texts.download} isBusy={download.isBusy} onClick={() => download.start()} />}
       </div>
       <div className="flex flex-wrap items-center gap-x-3 text-sm text-muted">
         {pull_request_title && !proposal.opens_pull_request && <Badge tone="blue">{texts.newTitle}</Badge>}
-        {request && (
-          <Link to={issue.url}>
-            {issue.repository}#{issue.number}
-          </Link>
-        )}
+        {request && !request.isEmbedded && <IssueLink issue={issue} />}
         {files && <Size files={files.length} additions={proposal.additions} deletions={proposal.deletions} />}
         <Money usd={proposal.cost_usd} />
         {request?.votes}
@@ -156,9 +152,9 @@ function BeyondDiff({ files, left_out, merge_commit, dropped_paths, changed_path
 /** The request that the agent was given. */
 function Origin({ proposal, facts }: { proposal: Proposal; facts: ReactNode }) {
   const { issue, issue_text, message } = proposal;
-  const given = { [texts.issueText]: issue_text, [texts.message]: message !== issue_text && message };
+  const given = { [issue.number ? texts.issueText : texts.prompt]: issue_text, [texts.message]: message !== issue_text && message };
   return (
-    <Fold title={texts.details} preview={issue.title}>
+    <Fold title={issue.number ? texts.details : texts.assignmentDetails} preview={issue.title}>
       <IssueFacts issue={issue} opensPull={proposal.opens_pull_request} />
       {facts}
       {Object.entries(given).map(

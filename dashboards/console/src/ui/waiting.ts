@@ -53,6 +53,8 @@ export function proposalOf({ approval }: Pick<InboxItem, "approval">): string | 
 
 interface ProposalFacts {
   title: string;
+  /** Since 0.11.0. */
+  repository?: string;
   verification: string;
   files: number;
   additions: number;
@@ -63,6 +65,12 @@ interface ProposalFacts {
 /** A proposal in brief. Approvals from before 0.10.0 do not have it. */
 export function proposalFactsOf({ approval }: Pick<InboxItem, "approval">): ProposalFacts | undefined {
   return ((approval?.detail ?? {}) as { proposal?: ProposalFacts }).proposal;
+}
+
+/** The repository that an approval would publish to. Before 0.11.0, only devart's summary named it. */
+export function repositoryOf(item: Pick<InboxItem, "approval">): string | undefined {
+  if (!proposalOf(item)) return undefined;
+  return proposalFactsOf(item)?.repository ?? /^Publish a change to (\S+)\. /.exec(item.approval?.summary ?? "")?.[1];
 }
 
 /** The policies that ask in a request, as they were when it was made. Empty for any other request. */

@@ -30,13 +30,14 @@ export interface DecideProps {
   /** Why nothing can be approved yet. */
   blocked: string | null;
   review: Review;
+  hasKeys: boolean;
   choose: (choice: Choice | null) => void;
   answer: (answer: Answer) => void;
 }
 
 /** The decisions, each with its key; or what has to be said with one. */
 export function Decide(props: DecideProps) {
-  const { item, choices, open, isBusy, blocked, review, choose } = props;
+  const { item, choices, open, isBusy, blocked, review, hasKeys, choose } = props;
   if (open) return <Said key={open.wish} {...props} choice={open} />;
   // Where two answers are as likely, none is suggested.
   const primary = choices.some(({ wish }) => wish === "happened") ? null : item.question ? "answer" : "yes";
@@ -53,9 +54,11 @@ export function Decide(props: DecideProps) {
         >
           {choice.label}
           {choice.wish === "back" && review.comments.length > 0 && <Badge tone="amber">{review.comments.length}</Badge>}
-          <span aria-hidden className={choice.wish === primary ? onPrimary : "max-sm:hidden"}>
-            <Keys keys={choice.keys} />
-          </span>
+          {hasKeys && (
+            <span aria-hidden className={choice.wish === primary ? onPrimary : "max-sm:hidden"}>
+              <Keys keys={choice.keys} />
+            </span>
+          )}
         </Button>
       ))}
       {objectionsTo(item, choices).map((text) => (

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef } from "react";
 import { texts } from "@/texts/inbox";
 import { Badge, cx, Mark, Money, Time, useNow } from "@/ui";
 import { Size, Verdict } from "@/ui/proposal-marks";
-import { type InboxItem, itemTitle, matterMark, matterWord, proposalFactsOf } from "@/ui/waiting";
+import { type InboxItem, itemTitle, matterMark, matterWord, proposalFactsOf, repositoryOf } from "@/ui/waiting";
 import { type Day, endsSoon } from "./order";
 
 interface ItemListProps {
@@ -19,11 +19,12 @@ type Entry = { day: Day["at"]; item?: undefined } | { day?: undefined; item: Inb
 
 const DAY_HEIGHT = 32;
 const ITEM_HEIGHT = 60;
-const PROPOSAL_HEIGHT = 84;
+const FACTS_HEIGHT = 24;
+const REPOSITORY_HEIGHT = 20;
 
 function heightOf(item: InboxItem | undefined): number {
   if (!item) return DAY_HEIGHT;
-  return proposalFactsOf(item) ? PROPOSAL_HEIGHT : ITEM_HEIGHT;
+  return ITEM_HEIGHT + (proposalFactsOf(item) ? FACTS_HEIGHT : 0) + (repositoryOf(item) ? REPOSITORY_HEIGHT : 0);
 }
 
 export function ItemList({ days, chosen, outcomes, hasMore, choose }: ItemListProps) {
@@ -118,6 +119,7 @@ interface RowProps {
 function Row({ item, isChosen, isReached, outcome, choose }: RowProps) {
   const isDecided = outcome !== undefined;
   const proposal = proposalFactsOf(item);
+  const repository = repositoryOf(item);
   const cost = proposal?.cost_usd ?? item.cost_usd;
   return (
     <button
@@ -137,6 +139,7 @@ function Row({ item, isChosen, isReached, outcome, choose }: RowProps) {
         </span>
         {!!cost && <Money usd={cost} className="text-sm" />}
       </span>
+      {repository && <span className="w-full truncate pl-6 text-xs text-muted">{repository}</span>}
       {proposal && (
         <span className="flex w-full min-w-0 items-center gap-2 pl-6 text-xs text-muted">
           <Verdict status={proposal.verification} />

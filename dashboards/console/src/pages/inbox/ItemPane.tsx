@@ -1,10 +1,11 @@
 import { ArrowDown, ChevronLeft, Maximize2 } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
-import { Account, useCommands, useOpen } from "@/app";
+import { Account, useCommands, useOpen, usePlace } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
+import { isAssignment } from "@/ui/is-assignment";
 import { callLimitOf, type InboxItem, itemTitle, matterMark, matterWord, policiesOf, proposalOf, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
@@ -24,15 +25,20 @@ interface ItemPaneProps {
   item: InboxItem;
   isBusy: boolean;
   answer: (answer: Answer, isOnePress?: boolean) => void;
+  /** On another page, which does the scrolling. It can appear there at any moment, so no single key decides. */
+  isEmbedded?: boolean;
 }
 
 /** One thing that waits: what somebody has to know about it, and what they can do. */
-export function ItemPane({ item, isBusy, answer: send }: ItemPaneProps) {
+export function ItemPane({ item, isBusy, answer: send, isEmbedded = false }: ItemPaneProps) {
   const scroller = useRef<HTMLDivElement>(null);
   const [open, setOpen] = useState<Choice | null>(null);
   const can = useCan();
-  const choices = choicesOf(item, can("supervisor"));
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
+  const hasFixedPayload = !!task && isAssignment(task);
+  const choices = choicesOf(item, can("supervisor")).filter(
+    ({ wish, asks }) => !(isEmbedded && wish.endsWith("snooze")) && !(hasFixedPayload && asks === "payload"),
+  );
   const proposalId = proposalOf(item);
   const review = useReview(item, send);
   const answer = proposalId ? review.answer : send;
@@ -43,8 +49,9 @@ export function ItemPane({ item, isBusy, answer: send }: ItemPaneProps) {
   const warnings = tool && !question && item.approval ? warningsOf(item.approval) : [];
   const noApprovers = item.lacks_approvers && <NoApprovers quorum={item.approval?.quorum ?? 1} />;
   const drawer = useOpen();
+  const place = usePlace();
   // What lies over it hides what would be decided.
-  const isInSight = drawer.current === null;
+  const isInSight = drawer.current === null || (isEmbedded && place === "drawer");
 
   function choose(choice: Choice | null): void {
     if (choice?.asks === "nothing") answer({ item, wish: choice.wish }, true);
@@ -58,11 +65,11 @@ export function ItemPane({ item, isBusy, answer: send }: ItemPaneProps) {
       const isBlocked = !!choice.objection || (needsTask(choice) && blocked !== null);
       // What is half written is not overtaken by a key that sends at once.
       const isOn = !isBlocked && (open === null || choice.asks !== "nothing");
-      return isInSight && isOn && { title: choice.label, keys: choice.keys, run: () => choose(choice) };
+      return isInSight && isOn && { title: choice.label, keys: isEmbedded ? undefined : choice.keys, run: () => choose(choice) };
     }),
-    task && { title: texts.openTask, keys: "o", run: () => drawer.open("task", task.id) },
-    { title: texts.scrollDown, keys: "pagedown", run: () => scroll(1) },
-    { title: texts.scrollUp, keys: "pageup", run: () => scroll(-1) },
+    !isEmbedded && task && { title: texts.openTask, keys: "o", run: () => drawer.open("task", task.id) },
+    !isEmbedded && { title: texts.scrollDown, keys: "pagedown", run: () => scroll(1) },
+    !isEmbedded && { title: texts.scrollUp, keys: "pageup", run: () => scroll(-1) },
   ]);
 
   const notices = (
@@ -82,9 +89,9 @@ export function ItemPane({ item, isBusy, answer: send }: ItemPaneProps) {
   const facts = item.approval && <Facts item={{ ...item, cost_usd }} approval={item.approval} task={task} />;
   return (
     <article aria-label={itemTitle(item)} className="flex min-h-0 grow flex-col">
-      <div ref={scroller} className="scroll-slim min-h-0 grow overflow-y-auto">
+      <div ref={scroller} className={cx(!isEmbedded && "scroll-slim min-h-0 grow overflow-y-auto")}>
         {proposalId ? (
-          <ProposalAsked item={item} query={review.query} notices={notices} facts={facts} />
+          <ProposalAsked item={item} query={review.query} notices={notices} facts={facts} isEmbedded={isEmbedded} />
         ) : (
           <div className="flex max-w-3xl flex-col gap-6 px-4 py-5 sm:px-6">
             <Head item={item} />
@@ -99,7 +106,7 @@ export function ItemPane({ item, isBusy, answer: send }: ItemPaneProps) {
           </div>
         )}
       </div>
-      <footer className="relative shrink-0 border-t bg-surface px-4 py-3 sm:px-6">
+      <footer className={cx("shrink-0 border-t py-3", isEmbedded ? "sticky bottom-0 bg-[var(--ground,var(--surface))]" : "relative bg-surface px-4 sm:px-6")}>
         {!proposalId && <MoreBelow scroller={scroller} onPress={() => scroll(1)} />}
         <div className={cx((!proposalId || open !== null) && "max-w-3xl")}>
           {!question && open === null && noApprovers}
@@ -111,6 +118,7 @@ export function ItemPane({ item, isBusy, answer: send }: ItemPaneProps) {
             isBusy={isBusy}
             blocked={blocked}
             review={review}
+            hasKeys={!isEmbedded}
             choose={choose}
             answer={answer}
           />

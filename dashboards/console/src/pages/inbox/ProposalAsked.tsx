@@ -13,6 +13,7 @@ interface ProposalAskedProps {
   /** Warnings and the policies that ask. */
   notices: ReactNode;
   facts: ReactNode;
+  isEmbedded: boolean;
 }
 
 const warning = (
@@ -25,10 +26,10 @@ const warning = (
 );
 
 /** A change to a repository that waits for approval. */
-export function ProposalAsked({ item, query, notices, facts }: ProposalAskedProps) {
+export function ProposalAsked({ item, query, notices, facts, isEmbedded }: ProposalAskedProps) {
   const quorum = item.approval?.quorum ?? 1;
   return (
-    <div className="px-3 pt-2 pb-4 sm:px-6 sm:pt-4">
+    <div className={isEmbedded ? "pb-4" : "px-3 pt-2 pb-4 sm:px-6 sm:pt-4"}>
       <Async query={query} skeleton={<Skeleton height={240} />}>
         {({ proposal, Review }) => (
           <Review
@@ -43,6 +44,7 @@ export function ProposalAsked({ item, query, notices, facts }: ProposalAskedProp
                 </>
               ),
               facts,
+              isEmbedded,
               mayComment: item.decisions.includes("revise"),
             }}
           />

@@ -1,10 +1,12 @@
 import type { ReactNode } from "react";
 import { apiQuery, isSameJson, type Schemas, useQuery, writeJson } from "@/api";
 import { Account, EntityLink, EntityName, Section } from "@/app";
+import { texts as assignments } from "@/texts/assignments";
 import { texts } from "@/texts/inbox";
 import { Badge, Json, KeyValues, Money } from "@/ui";
 import { CustomerLink } from "@/ui/customer-link";
 import { ExactText } from "@/ui/exact-text";
+import { isAssignment } from "@/ui/is-assignment";
 
 interface TaskContentProps {
   task: Schemas["Task"];
@@ -18,12 +20,13 @@ interface TaskContentProps {
 /** All that a task says and would do. */
 export function TaskContent({ task, title, known, isExact = false }: TaskContentProps) {
   const hasPayload = task.payload !== null && !isSameJson(task.payload, {});
+  const isAssigned = isAssignment(task);
   return (
     <Section
       title={title}
       actions={
-        <EntityLink kind="task" id={task.id} className="text-xs text-accent-ink hover:underline">
-          {texts.openTask}
+        <EntityLink kind={isAssigned ? "assignment" : "task"} id={task.id} className="text-xs text-accent-ink hover:underline">
+          {isAssigned ? assignments.open : texts.openTask}
         </EntityLink>
       }
     >
@@ -36,7 +39,7 @@ export function TaskContent({ task, title, known, isExact = false }: TaskContent
             texts.estimate,
             <Money usd={task.estimated_cost_usd} />,
           ],
-          task.required_capabilities.length > 0 && [
+          task.required_capabilities.length > 0 && !isAssigned && [
             texts.capabilities,
             <span className="flex flex-wrap gap-1">
               {task.required_capabilities.map((name) => (

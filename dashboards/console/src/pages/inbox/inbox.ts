@@ -28,6 +28,28 @@ export function inboxQuery(isSnoozed: boolean) {
   };
 }
 
+/** One approval with the user's decisions, even if they have snoozed it. Null unless it is pending. */
+export function approvalQuery(id: string) {
+  return {
+    queryKey: ["inbox", "approval", { id }],
+    gcTime: 0,
+    queryFn: async ({ signal }: { signal: AbortSignal }): Promise<InboxItem | null> => {
+      for (const snoozed of [false, true]) {
+        const query = { kind: "approval", cursor: idBefore(id), limit: 1, snoozed } as const;
+        const [item] = (await api.get("/api/inbox", { query, signal })).items;
+        if (item?.id === id) return item;
+      }
+      return null;
+    },
+  };
+}
+
+/** The inbox is ordered by id, and its cursor is the id after which a page starts. */
+function idBefore(id: string): string {
+  const digits = (BigInt(`0x${id.replaceAll("-", "")}`) - 1n).toString(16).padStart(32, "0");
+  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}
+
 async function oldest(isSnoozed: boolean, signal: AbortSignal, kind?: "approval" | "task"): Promise<Waiting> {
   const items: InboxItem[] = [];
   let cursor: string | undefined;

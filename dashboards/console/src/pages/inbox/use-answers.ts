@@ -36,7 +36,7 @@ export function useAnswers(onAnswered: (item: InboxItem, outcomes: ReadonlySet<s
       setLast(`${text}: ${itemTitle(item)}`);
       openedAt.current = performance.now();
       onAnswered(item, new Set(next.keys()));
-      void refetch(["inbox", "overview", "approvals", "tasks", "stop", "services"]);
+      void refetch(["inbox", "overview", "approvals", "tasks", "stop", "services", "assignments"]);
     },
   });
 

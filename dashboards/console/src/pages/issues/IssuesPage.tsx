@@ -1,37 +1,30 @@
-import { type ComponentProps, useMemo } from "react";
+import { useMemo } from "react";
 import { apiQuery, type Schemas, useQuery } from "@/api";
-import { FilterBar, Page, PageLink, useFilters, value } from "@/app";
+import { AssignButton, FilterBar, Page, PageLink, useFilters, value } from "@/app";
 import { devartCommand, safeUrl } from "@/lib/format";
 import { useList } from "@/live";
 import { texts } from "@/texts/issues";
 import { Async, type Column, Count, DataTable, EmptyState, Mark, Money, Table, Time } from "@/ui";
+import { issueMark } from "@/ui/issue-state";
 
 type Issue = Schemas["ListedIssue"];
 
 const TOTALS_POLL_MS = 60_000;
-const MARKS: Record<string, ComponentProps<typeof Mark>["state"]> = {
-  queued: "queued",
-  working: "working",
-  needs_approval: "person",
-  in_review: "waiting",
-  merged: "done",
-  failed: "failed",
-};
 
-/** The issues that agents have worked on. A row opens its current turn. */
+/** The issues and assignments that agents have worked on. A row opens its assignment, or an issue's current turn. */
 export default function IssuesPage() {
   const filters = useFilters({ repository: value(texts.repository) });
-  const issues = useList("/api/issues", { query: filters.values });
-  const rows = useMemo(() => issues.rows.map((it) => ({ ...it, id: it.task_id })), [issues.rows]);
-  const rule = devartCommand("github", "rules", "set", "acme/app", "--event", "work", "--capability", "coding");
+  const issues = useList("/api/issues", { query: { ...filters.values, with_assignments: true } });
+  const rows = useMemo(() => issues.rows.map((it) => ({ ...it, id: it.assignment_id ?? it.task_id })), [issues.rows]);
+  const rule = devartCommand("github", "rules", "set", "acme/app", "--event", "work", "--capability", "coding", "--assignable");
   return (
-    <Page title={texts.title}>
+    <Page title={texts.title} actions={<AssignButton isPrimary repository={filters.values.repository} />}>
       <Totals />
       <FilterBar filters={filters} />
       <DataTable
-        list={{ ...issues, rows }}
+        list={{ ...issues, rows, isFiltered: filters.isOn }}
         columns={columns}
-        opens="task"
+        opens={(it) => (it.assignment_id ? "assignment" : "task")}
         label={texts.title}
         empty={
           <EmptyState title={texts.none} command={rule}>
@@ -44,7 +37,7 @@ export default function IssuesPage() {
 }
 
 function Totals() {
-  const totals = useQuery({ ...apiQuery("/api/issues/totals"), refetchInterval: TOTALS_POLL_MS });
+  const totals = useQuery({ ...apiQuery("/api/issues/totals", { query: { with_assignments: true } }), refetchInterval: TOTALS_POLL_MS });
   return (
     <Async query={totals}>
       {({ items }) =>
@@ -68,14 +61,14 @@ function PullLink({ issue: { pull_number, pull_url } }: { issue: Issue }) {
 }
 
 const columns: Column<Issue>[] = [
-  { id: "issue", header: texts.issue, width: "minmax(200px, 1fr)", phone: "title", cell: (it) => <span className="truncate">{`#${it.number} ${it.title}`}</span> },
+  { id: "issue", header: texts.issue, width: "minmax(200px, 1fr)", phone: "title", cell: (it) => <span className="truncate">{it.number ? `#${it.number} ${it.title}` : it.title}</span> },
   { id: "repository", header: texts.repository, width: "180px", from: 820, phone: "detail", cell: (it) => <span className="truncate">{it.repository}</span> },
   {
     id: "state",
     header: texts.state,
     width: "150px",
     phone: "detail",
-    cell: ({ state }) => <Mark state={MARKS[state] ?? "off"} label={texts.states[state] ?? state} />,
+    cell: ({ state }) => <Mark {...issueMark(state)} />,
   },
   { id: "pull", header: texts.pull, width: "100px", cell: (it) => <PullLink issue={it} /> },
   { id: "turns", header: texts.turns, width: "70px", from: 1000, align: "right", cell: (it) => <Count value={it.turns} /> },
@@ -97,7 +90,7 @@ const totalColumns: Column<Schemas["RepositoryTotals"]>[] = [
       </PageLink>
     ),
   },
-  { ...figure, id: "issues", header: texts.title, cell: (it) => <Count value={it.issues} /> },
+  { ...figure, id: "issues", header: texts.count, cell: (it) => <Count value={it.issues} /> },
   { ...figure, id: "pulls", header: texts.pulls, cell: (it) => <Count value={it.pull_requests} /> },
   { ...figure, id: "merged", header: texts.merged, phone: "detail", cell: (it) => texts.share(it.merged, it.merged_share) },
   { ...figure, id: "cost", header: texts.cost, cell: (it) => <Money usd={it.cost_usd} /> },

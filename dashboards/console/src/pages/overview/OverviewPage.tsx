@@ -1,5 +1,5 @@
 import { apiQuery, useCan, useQuery } from "@/api";
-import { Page, PageLink } from "@/app";
+import { AssignButton, Page, PageLink } from "@/app";
 import { config } from "@/lib/config";
 import { useLive } from "@/live";
 import { texts } from "@/texts/overview";
@@ -20,7 +20,7 @@ export default function OverviewPage() {
   useLive("budgets");
   const overview = useQuery(apiQuery("/api/overview"));
   return (
-    <Page title={texts.title}>
+    <Page title={texts.title} actions={<AssignButton />}>
       <Async query={overview} skeleton={<Loading />}>
         {(overview) => (isNew(overview) ? <WithoutTasks overview={overview} /> : <Sight overview={overview} />)}
       </Async>

@@ -2,7 +2,7 @@ import { apiQuery, useQuery } from "@/api";
 import { PageLink } from "@/app";
 import { texts } from "@/texts/overview";
 import { Async, Badge, Card, cx, idOf, Mark, Money, News, Skeleton, Time, useSteady } from "@/ui";
-import { type InboxItem, itemTitle, matterMark, matterWord } from "@/ui/waiting";
+import { type InboxItem, itemTitle, matterMark, matterWord, repositoryOf } from "@/ui/waiting";
 
 const MOST_ITEMS = 6;
 
@@ -61,7 +61,7 @@ function Row({ item }: { item: InboxItem }) {
       <Mark state={matterMark(item)} title={matterWord(item)} />
       <span className="min-w-0 truncate font-medium">{itemTitle(item)}</span>
       {item.trust === "external" && <Badge tone="amber">{texts.external}</Badge>}
-      <span className="shrink-0 text-xs text-muted max-xl:hidden">{matterWord(item)}</span>
+      <span className="shrink-0 text-xs text-muted max-xl:hidden">{repositoryOf(item) ?? matterWord(item)}</span>
       <span className="ml-auto flex shrink-0 items-center gap-3">
         {!!item.cost_usd && <Money usd={item.cost_usd} className="max-xl:hidden" />}
         <Time at={item.since} className="w-16 text-right text-xs text-muted" />

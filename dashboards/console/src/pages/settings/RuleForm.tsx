@@ -36,7 +36,7 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
     () => [...capabilities].map(([value, label]) => ({ value, label })),
     [capabilities],
   );
-  const flag = (name: "isTrusted" | "needs_approval" | "checkout" | "ready", label: string, hint: string) => (
+  const flag = (name: "isTrusted" | "needs_approval" | "checkout" | "ready" | "assignable", label: string, hint: string) => (
     <div className="flex flex-col gap-1">
       <Checkbox label={label} value={form.values[name]} onChange={(value) => form.set({ [name]: value })} />
       <p className="text-xs text-muted">{hint}</p>
@@ -75,6 +75,12 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
           <Field form={form} name="budget_usd" label={words.budget} optional>
             {(bind) => <MoneyInput {...bind} />}
           </Field>
+          <Field form={form} name="base" label={words.base} hint={words.baseHint} optional>
+            {(bind) => <Input {...bind} className="font-mono" />}
+          </Field>
+          <Field form={form} name="branch_prefix" label={words.prefix} hint={words.prefixHint} optional>
+            {(bind) => <Input {...bind} className="font-mono" />}
+          </Field>
           <Field form={form} name="submodules" label={words.submodules} hint={words.submodulesHint} optional>
             {(bind) => <Combobox {...bind} many free options={noOptions} placeholder="" />}
           </Field>
@@ -107,6 +113,7 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
         {(bind) => <Select {...bind} options={priorities} />}
       </Field>
       {isWork(form.values) ? flag("needs_approval", words.approval, words.approvalHint) : flag("isTrusted", words.trust, words.trustHint)}
+      {isWork(form.values) && flag("assignable", words.assignable, words.assignableHint)}
       {isWork(form.values) && flag("ready", words.ready, words.readyHint)}
       {form.values.event.trim() === "pull_request" && flag("checkout", words.checkout, words.checkoutHint)}
     </FormDialog>

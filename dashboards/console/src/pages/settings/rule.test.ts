@@ -15,6 +15,9 @@ const rule = (changes: Partial<Rule>): Rule => ({
   checkout: false,
   submodules: [],
   ready: false,
+  assignable: false,
+  base: null,
+  branch_prefix: null,
   created_at: "2026-01-31T12:00:00Z",
   updated_at: "2026-01-31T12:00:00Z",
   ...changes,
@@ -42,6 +45,9 @@ test("a rule that is edited is sent as it was", () => {
 test("an edit keeps the options of work and checkouts", () => {
   const work = { event: "work", label: "agent", budget_usd: 2, needs_approval: false, submodules: ["acme/data"], ready: true };
   expect(bodyOf(valuesOf(rule({ ...work, workflow: null })))).toMatchObject(work);
+  const branches = { assignable: true, base: "develop", branch_prefix: "bots/" };
+  expect(bodyOf(valuesOf(rule({ ...work, ...branches })))).toMatchObject(branches);
+  expect(bodyOf(valuesOf(rule(work)))).toMatchObject({ assignable: false, base: null, branch_prefix: null });
   expect(bodyOf(valuesOf(rule({ checkout: true }))).checkout).toBe(true);
 });
 

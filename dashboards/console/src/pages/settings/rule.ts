@@ -1,4 +1,5 @@
 import type { Schemas } from "@/api";
+import { repositoryName } from "@/lib/format";
 import { texts } from "@/texts/settings";
 
 export type Rule = Schemas["GithubRule"];
@@ -18,6 +19,9 @@ export interface RuleValues {
   checkout: boolean;
   submodules: string[];
   ready: boolean;
+  assignable: boolean;
+  base: string;
+  branch_prefix: string;
 }
 
 export function valuesOf(rule: Rule | null): RuleValues {
@@ -35,6 +39,9 @@ export function valuesOf(rule: Rule | null): RuleValues {
     checkout: rule?.checkout ?? false,
     submodules: rule?.submodules ?? [],
     ready: rule?.ready ?? false,
+    assignable: rule?.assignable ?? false,
+    base: rule?.base ?? "",
+    branch_prefix: rule?.branch_prefix ?? "",
   };
 }
 
@@ -69,13 +76,21 @@ export function gapsOf(values: RuleValues) {
 export function bodyOf(values: RuleValues): Schemas["NewGithubRule"] {
   const { event, becomes, workflow, required_capabilities, priority, isTrusted, label, budget_usd, needs_approval, checkout } = values;
   return {
-    // People paste the address that their browser shows.
-    repository: values.repository.trim().replace(/^https?:\/\/[^/]+\//, "").replace(/\/$/, ""),
+    repository: repositoryName(values.repository),
     event: event.trim(),
     ...(becomes === "workflow" ? { workflow } : { required_capabilities }),
     priority,
     trust: isTrusted ? "internal" : "external",
-    ...(isWork(values) && { label: label.trim(), budget_usd, needs_approval, submodules: values.submodules, ready: values.ready }),
+    ...(isWork(values) && {
+      label: label.trim(),
+      budget_usd,
+      needs_approval,
+      submodules: values.submodules,
+      ready: values.ready,
+      assignable: values.assignable,
+      base: values.base.trim() || null,
+      branch_prefix: values.branch_prefix.trim() || null,
+    }),
     ...(event.trim() === "pull_request" && checkout && { checkout }),
   };
 }

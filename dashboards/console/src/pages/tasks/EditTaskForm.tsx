@@ -2,9 +2,10 @@ import { useState } from "react";
 import { api } from "@/api";
 import { texts } from "@/texts/tasks";
 import { FormDialog, useForm } from "@/ui";
+import { isAssignment } from "@/ui/is-assignment";
 import { changesOf, valuesOf } from "./fields";
 import type { Task } from "./task";
-import { TaskFields } from "./TaskFields";
+import { TaskFields, TextFields } from "./TaskFields";
 
 interface EditTaskFormProps {
   task: Task;
@@ -25,7 +26,7 @@ export function EditTaskForm({ task, onClose }: EditTaskFormProps) {
   });
   return (
     <FormDialog open onOpenChange={onClose} form={form} title={texts.editTitle} action={texts.save}>
-      <TaskFields form={form} isWhole />
+      {isAssignment(task) ? <TextFields form={form} /> : <TaskFields form={form} isWhole />}
     </FormDialog>
   );
 }

@@ -4,7 +4,7 @@ import { texts } from "@/texts/tasks";
 import { Callout, Field, FormDialog, JsonInput, useForm } from "@/ui";
 import { RepeatWarning } from "./RepeatWarning";
 import type { Task } from "./task";
-import { isIssueTurn } from "./use-issue";
+import { isIssueTurn, useIssue } from "./use-issue";
 import { useTaskActions } from "./use-task-actions";
 
 interface RunAgainFormProps {
@@ -15,6 +15,7 @@ interface RunAgainFormProps {
 /** The same task again, with another payload if need be. */
 export function RunAgainForm({ task, onClose }: RunAgainFormProps) {
   const { announce } = useTaskActions();
+  const { issue } = useIssue(task);
   const form = useForm({
     initial: { payload: task.payload },
     submit: (values, key) => {
@@ -39,7 +40,7 @@ export function RunAgainForm({ task, onClose }: RunAgainFormProps) {
     >
       {isIssueTurn(task) && (
         <Callout tone="person" title={issues.cannotPublish}>
-          {issues.cannotPublishBody}
+          {issues.cannotPublishBody(!!issue?.assignment_id)}
         </Callout>
       )}
       <RepeatWarning taskId={task.id} />

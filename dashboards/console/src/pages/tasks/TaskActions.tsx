@@ -1,9 +1,11 @@
 import { Copy, Ellipsis, Flame, Pause, Pencil, Play, RotateCcw, ShieldCheck, Trash2, X } from "lucide-react";
 import { useState } from "react";
 import { useCommands, useStops } from "@/app";
+import { texts as assignments } from "@/texts/assignments";
 import { texts } from "@/texts/tasks";
 import { Button, IconButton, Menu } from "@/ui";
 import { EraseLink } from "@/ui/erase-link";
+import { isAssignment } from "@/ui/is-assignment";
 import { EditTaskForm } from "./EditTaskForm";
 import { RunAgainForm } from "./RunAgainForm";
 import { obstacles, type Task } from "./task";
@@ -17,15 +19,13 @@ export function TaskActions({ task }: { task: Task }) {
   const isPaused = stops.data?.stops.some((stop) => stop.scope_id === task.id) ?? false;
   const blocked = obstacles(task);
   const canRetry = blocked.retry === null;
+  const canCopy = !isAssignment(task);
+  const cancel = () => void actions.cancel(task, isAssignment(task) ? assignments.cancelBody : undefined);
   useCommands([
     !blocked.edit && { title: texts.edit, keys: "e", needs: "supervisor", run: () => setDialog("edit") },
     canRetry && { title: texts.retry, keys: "r", needs: "supervisor", run: () => actions.retry(task) },
-    { title: texts.runAgain, keys: "shift+r", needs: "supervisor", run: () => setDialog("again") },
-    !blocked.cancel && {
-      title: texts.cancelAction,
-      needs: "supervisor",
-      run: () => void actions.cancel(task),
-    },
+    canCopy && { title: texts.runAgain, keys: "shift+r", needs: "supervisor", run: () => setDialog("again") },
+    !blocked.cancel && { title: texts.cancelAction, needs: "supervisor", run: cancel },
   ]);
   return (
     <>
@@ -47,21 +47,17 @@ export function TaskActions({ task }: { task: Task }) {
             icon={X}
             needs="supervisor"
             isBusy={actions.isBusy}
-            onClick={() => void actions.cancel(task)}
+            onClick={cancel}
           >
             {texts.cancel}
           </Button>
         )
       )}
-      <Button
-        size="sm"
-        icon={Copy}
-        needs="supervisor"
-        keys="shift+r"
-        onClick={() => setDialog("again")}
-      >
-        {texts.runAgain}
-      </Button>
+      {canCopy && (
+        <Button size="sm" icon={Copy} needs="supervisor" keys="shift+r" onClick={() => setDialog("again")}>
+          {texts.runAgain}
+        </Button>
+      )}
       <EraseLink kind="task" id={task.id} />
       <Menu
         trigger={<IconButton size="sm" icon={Ellipsis} label={texts.fields.more} />}

@@ -5,7 +5,9 @@ import { texts as proposals } from "@/texts/proposals";
 import { texts } from "@/texts/tasks";
 import { Badge, Callout, Code, Cost, Json, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
 import { CustomerLink } from "@/ui/customer-link";
+import { isAssignment } from "@/ui/is-assignment";
 import { Activity } from "./Activity";
+import { AssignmentLink } from "./assignment/AssignmentLink";
 import { Conversation } from "./Conversation";
 import { Costs } from "./Costs";
 import { Data } from "./Data";
@@ -56,6 +58,7 @@ export default function TaskDetails({ id }: DetailsProps) {
     >
       {(found) => (
         <>
+          <AssignmentLink task={found} />
           <WhyNotDone task={found} />
           <Errors task={found} />
           <Body task={found} />
@@ -207,7 +210,7 @@ function Facts({ task }: { task: Task }) {
           texts.estimate,
           <Money key="" usd={task.estimated_cost_usd} />,
         ],
-        task.required_capabilities.length > 0 && [
+        task.required_capabilities.length > 0 && !isAssignment(task) && [
           texts.capabilities,
           <span key="" className="flex flex-wrap gap-1">
             {task.required_capabilities.map((name) => (

@@ -32,12 +32,7 @@ export function TaskFields({ form, isWhole = false, isNew = false, children }: T
   const capabilities = useOptions("capability");
   return (
     <>
-      <Field form={form} name="title" label={fields.title}>
-        {(bind) => <Input autoFocus maxLength={500} {...bind} />}
-      </Field>
-      <Field form={form} name="description" label={fields.description} optional>
-        {(bind) => <Textarea rows={2} {...bind} />}
-      </Field>
+      <TextFields form={form} />
       <div className="grid gap-4 sm:grid-cols-2">
         <Field form={form} name="priority" label={texts.priority}>
           {(bind) => <Select options={priorities} {...bind} />}
@@ -64,6 +59,20 @@ export function TaskFields({ form, isWhole = false, isNew = false, children }: T
         </Button>
       )}
       {children}
+    </>
+  );
+}
+
+/** The title and the description. An assignment has nothing else to edit. */
+export function TextFields({ form }: { form: Form<TaskValues> }) {
+  return (
+    <>
+      <Field form={form} name="title" label={texts.fields.title}>
+        {(bind) => <Input autoFocus maxLength={500} {...bind} />}
+      </Field>
+      <Field form={form} name="description" label={texts.fields.description} optional>
+        {(bind) => <Textarea rows={2} {...bind} />}
+      </Field>
     </>
   );
 }

@@ -2,6 +2,7 @@ import { Columns3, Plus, Rows3 } from "lucide-react";
 import { useState } from "react";
 import { api } from "@/api";
 import {
+  AssignButton,
   choice,
   entity,
   FilterBar,
@@ -76,15 +77,12 @@ export default function TasksPage() {
     <Page
       title={texts.title}
       actions={
-        <Button
-          kind="primary"
-          icon={Plus}
-          needs="supervisor"
-          keys="c"
-          onClick={() => setCreating(true)}
-        >
-          {texts.create}
-        </Button>
+        <>
+          <AssignButton />
+          <Button kind="primary" icon={Plus} needs="supervisor" keys="c" onClick={() => setCreating(true)}>
+            {texts.create}
+          </Button>
+        </>
       }
     >
       <FilterBar filters={filters} views="tasks">

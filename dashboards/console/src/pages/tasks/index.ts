@@ -9,5 +9,8 @@ export const tasks = definePage({
   go: "t",
   listed: "with-agents",
   load: () => import("./TasksPage"),
-  details: { task: { path: "/tasks/$id", load: () => import("./TaskDetails") } },
+  details: {
+    task: { path: "/tasks/$id", load: () => import("./TaskDetails") },
+    assignment: { path: "/assignments/$id", load: () => import("./assignment/AssignmentDetails") },
+  },
 });

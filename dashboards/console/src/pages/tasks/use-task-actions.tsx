@@ -5,7 +5,7 @@ import { texts } from "@/texts/tasks";
 import { Cost, toast, useAction, useConfirm } from "@/ui";
 import type { Task } from "./task";
 
-const touches = ["tasks", "inbox", "overview", "workflow-runs"];
+const touches = ["tasks", "inbox", "overview", "workflow-runs", "assignments"];
 
 /** What becomes of a task, and what it has cost. */
 async function withCost(body: string, id: string): Promise<ReactNode> {
@@ -35,16 +35,16 @@ export function useTaskActions() {
 
   return {
     isBusy: post.isBusy,
-    retry: ({ id }: Task) =>
+    retry: ({ id }: Pick<Task, "id">) =>
       run((key) => api.post("/api/tasks/{id}/retry", { path: { id }, key }), texts.retried),
     pause: ({ id }: Task) =>
       run((key) => api.post("/api/tasks/{id}/pause", { path: { id }, body: {}, key }), texts.paused),
     resume: ({ id }: Task) =>
       run((key) => api.post("/api/tasks/{id}/resume", { path: { id }, key }), texts.resumed),
-    cancel: async ({ id, title }: Task) => {
+    cancel: async ({ id, title }: Pick<Task, "id" | "title">, effect = texts.cancelBody) => {
       const sure = await confirm({
         title: texts.cancelTitle(title),
-        body: await withCost(texts.cancelBody, id),
+        body: await withCost(effect, id),
         action: texts.cancelAction,
         ask: { label: texts.reason, optional: true },
       });

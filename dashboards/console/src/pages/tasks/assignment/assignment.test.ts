@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { type Assignment, effectOfMessage, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
+
+const assignment = (changes: Partial<Assignment>, ...turns: Partial<Turn>[]) =>
+  ({ status: "WAITING", state: "working", outcome: null, pull_request: null, can_continue: true, turns, ...changes }) as Assignment;
+
+const returned = { task_id: "returned", status: "CANCELLED", proposal_id: "1", proposal_state: "returned" } as const;
+const pending = { task_id: "pending", status: "AWAITING_APPROVAL", proposal_id: "2", proposal_state: "pending" } as const;
+const running = { task_id: "running", status: "IN_PROGRESS", proposal_id: null } as const;
+
+test("an assignment that has ended shows its own outcome, whatever its conversation does", () => {
+  const label = (changes: Partial<Assignment>) => markOf(assignment(changes)).label;
+  expect(label({})).toBe("Working");
+  expect(label({ status: "DONE", outcome: "replied" })).toBe("Replied");
+  expect(label({ status: "CANCELLED", state: "in_review" })).toBe("Cancelled");
+  expect(label({ status: "CANCELLED", outcome: "declined" })).toBe("Declined");
+  expect(label({ status: "FAILED" })).toBe("Failed");
+  expect(label({ status: "AWAITING_APPROVAL", state: "queued" })).toBe("Needs approval");
+});
+
+test("the diff stays while the next turn runs, until that has its own", () => {
+  expect(turnWithDiff(assignment({}, running))).toBeUndefined();
+  expect(turnWithDiff(assignment({}, returned, running))?.task_id).toBe("returned");
+  expect(turnWithDiff(assignment({}, returned, pending))?.task_id).toBe("pending");
+});
+
+test("the box says what a message will do", () => {
+  expect(effectOfMessage(assignment({}, returned))).toBe("next");
+  expect(effectOfMessage(assignment({}, returned, running))).toBe("queued");
+  expect(effectOfMessage(assignment({}, pending))).toBe("pending");
+  expect(effectOfMessage(assignment({ status: "DONE", outcome: "replied" }))).toBe("replied");
+  expect(effectOfMessage(assignment({ can_continue: false }, pending))).toBe("ended");
+});
+
+test("a cancelled assignment is followed while its pull request is open", () => {
+  const pull = (state: string) => ({ status: "CANCELLED", pull_request: { number: 1, url: "", state } }) as const;
+  expect(isActive(assignment(pull("open")))).toBe(true);
+  expect(isActive(assignment(pull("closed"), returned))).toBe(false);
+});

@@ -1,0 +1,21 @@
+import { expect, test } from "vitest";
+import { bodyOf, gapsOf, noValues, repositoryIn } from "./assign";
+
+test("a repository is a name or a pasted address", () => {
+  for (const text of [" acme/app ", "https://github.com/acme/app/", "https://github.com/acme/app.git", "git@github.com:acme/app.git"]) {
+    expect(repositoryIn(text)).toBe("acme/app");
+  }
+  for (const text of ["", "acme", "acme/", "acme/*", "https://github.com/acme/app/pull/3"]) expect(repositoryIn(text)).toBeNull();
+});
+
+test("only the prompt and the repository are required", () => {
+  expect(Object.values(gapsOf({ ...noValues, prompt: " \n" })).filter(Boolean)).toHaveLength(2);
+  expect(Object.values(gapsOf({ ...noValues, prompt: "Fix it", repository: "acme/app" })).filter(Boolean)).toEqual([]);
+});
+
+test("empty fields are left out, and a devart.yml keeps its indentation", () => {
+  const values = { ...noValues, prompt: "Fix it\n", repository: "acme/app", base: " ", environment: "\n" };
+  expect(bodyOf(values)).toEqual({ prompt: "Fix it", repository: "acme/app" });
+  const options = { base: "develop", budget_usd: 0, environment: "  setup: make\n  verify: make test\n" };
+  expect(bodyOf({ ...values, ...options })).toMatchObject(options);
+});

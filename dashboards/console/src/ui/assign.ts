@@ -1,0 +1,38 @@
+import type { Schemas } from "@/api/types";
+import { repositoryName } from "@/lib/format";
+import { texts } from "@/texts/assignments";
+
+/** An assignment while it is written. The names are the API's, so that an error finds its field. */
+export interface AssignValues {
+  prompt: string;
+  repository: string;
+  base: string;
+  budget_usd: number | null;
+  environment: string;
+}
+
+export const noValues: AssignValues = { prompt: "", repository: "", base: "", budget_usd: null, environment: "" };
+
+/** The owner/name in a name or in a pasted address, or null. */
+export function repositoryIn(text: string): string | null {
+  const name = repositoryName(text);
+  return /^[\w.-]+\/[\w.-]+$/.test(name) ? name : null;
+}
+
+export function gapsOf({ prompt, repository }: AssignValues) {
+  return {
+    prompt: prompt.trim() ? undefined : texts.form.promptMissing,
+    repository: repositoryIn(repository) ? undefined : texts.form.repositoryMissing,
+  };
+}
+
+/** Empty fields are left out, so that the work rule's defaults apply. */
+export function bodyOf({ prompt, repository, base, budget_usd, environment }: AssignValues): Schemas["NewAssignment"] {
+  return {
+    prompt: prompt.trim(),
+    repository: repositoryName(repository),
+    ...(base.trim() && { base: base.trim() }),
+    ...(budget_usd !== null && { budget_usd }),
+    ...(environment.trim() && { environment }),
+  };
+}
