@@ -32,4 +32,9 @@ for (const [path, operations] of Object.entries(paths)) {
   described.paths[path] = operations;
   takeReferences(operations);
 }
+// Prism limits int64 to the safe integers of JavaScript, which the ids of deliveries exceed.
+const { schemas, parameters } = described.components;
+delete schemas["hook-delivery"].properties.id.format;
+delete schemas["hook-delivery-item"].properties.id.format;
+delete parameters["delivery-id"].schema.format;
 writeFileSync(to, JSON.stringify(described));
