@@ -5,6 +5,7 @@ mod chromium;
 mod coding_agents;
 mod deploy;
 mod deployment;
+mod first_files;
 mod frameworks;
 mod gateway;
 mod issues;

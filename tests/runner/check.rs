@@ -1,12 +1,16 @@
 //! `devart agent check`, which needs no server.
 
+use std::path::Path;
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
+use tokio::net::TcpListener;
 
 use super::workspace::shell;
-use crate::support::cli::Folder;
+use crate::sandboxes::local::egress::{address, serve};
+use crate::support::cli::{self, Folder};
+use crate::support::hosts::Hosts;
 use crate::support::{cluster, program};
 
 /// A home folder with the clone `app`.
@@ -17,23 +21,25 @@ fn home_with(script: &str) -> Result<Folder> {
     Ok(folder)
 }
 
+/// Runs `devart agent check` in a subfolder of the clone.
+fn run(mut devart: Command, home: &Folder, folder: &str, options: &[&str]) -> Result<cli::Ran> {
+    devart
+        .args(["agent", "check"])
+        .args(options)
+        .current_dir(home.path(folder))
+        .env_clear()
+        .env("PATH", home.path("app/.venv/bin:/usr/bin:/bin"))
+        .envs(["HOME", "TMPDIR"].map(|it| (it, home.path(""))));
+    cli::run(&mut devart)
+}
+
 /// Returns the error, which is empty after a success.
 fn check(home: &Folder, file: &Value, options: &[&str]) -> Result<String> {
     home.write("app/.github/devart.yml", file.to_string())?;
-    let output = Command::new(program::path("devart")?)
-        .args(["agent", "check"])
-        .args(options)
-        .current_dir(home.path("app/.github"))
-        .env_clear()
-        .env("PATH", home.path("app/.venv/bin:/usr/bin:/bin"))
-        .envs(["HOME", "TMPDIR"].map(|it| (it, home.path(""))))
-        .output()?;
-    assert_eq!(
-        output.status.success(),
-        output.stderr.is_empty(),
-        "{output:?}"
-    );
-    Ok(String::from_utf8(output.stderr)?)
+    let devart = Command::new(program::path("devart")?);
+    let ran = run(devart, home, "app/.github", options)?;
+    assert_eq!(ran.is_success, ran.stderr.is_empty(), "{}", ran.stderr);
+    Ok(ran.stderr)
 }
 
 #[test]
@@ -128,5 +134,101 @@ fn toolchains_on_path_are_complete_and_their_credentials_are_hidden() -> Result<
     let script =
         format!("cd $RUSTUP_HOME/..; ls {shown}; for it in {hidden}; do test ! -e $it; done");
     assert_eq!(check(&home, &json!({"setup": script}), &[&path])?, "");
+    Ok(())
+}
+
+#[test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+fn init_writes_a_file_once_and_that_runs_every_test() -> Result<()> {
+    let home = home_with("mkdir member")?;
+    let toolchain = Path::new(env!("CARGO")).parent().context("a folder")?;
+    let path = format!("--env=PATH={}:/usr/bin:/bin", toolchain.display());
+    let init = || {
+        shell(&home.path("app"), "git add -- . ':!.github'")?;
+        let devart = Command::new(program::path("devart")?);
+        run(devart, &home, "app/member", &["--init", &path])
+    };
+    let file = home.path("app/.github/devart.yml");
+    home.write("app/package.json", r#"{"scripts": {"test": "echo none"}}"#)?;
+    init()?.refused("\"test\" of package.json runs no test");
+    assert!(!Path::new(&file).exists());
+
+    home.write("app/Cargo.toml", "workspace.members = ['member']")?;
+    home.write("app/member/Cargo.toml", "package.name = 'member'")?;
+    let test = |code| home.write("app/member/tests/a.rs", code);
+    test("#[test] fn a() {}")?;
+    let printed = init()?.ok().stdout;
+    let end = "Not covered: the script \"test\" of package.json runs no test\n\
+        .github/devart.yml works, and every verify command passed.\n\
+        Next, without pushing it: devart assign 'PROMPT' --environment ../.github/devart.yml\n";
+    assert!(printed.ends_with(end), "{printed}");
+
+    let edited = std::fs::read_to_string(&file)? + "# Edited\n";
+    std::fs::write(&file, &edited)?;
+    test("#[test] fn a() { panic!() }")?;
+    let failed = init()?.refused("verify.rust in .github/devart.yml failed (exit status: 101)");
+    assert!(
+        failed.stdout.contains("already exists"),
+        "{}",
+        failed.stdout
+    );
+    assert_eq!(std::fs::read_to_string(&file)?, edited);
+    test("#[test] #[ignore] fn a() {}")?;
+    init()?.refused("No test ran.");
+    Ok(())
+}
+
+/// The only server is the test's own. Its address is this machine's, so it counts as private.
+#[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn discovery_prints_every_host_and_reaches_no_unlisted_private_address() -> Result<()> {
+    let address = address().context("this machine has no address but loopback")?;
+    let listener = TcpListener::bind("0.0.0.0:0").await?;
+    let port = listener.local_addr()?.port();
+    tokio::spawn(serve(listener));
+    let hosts = Hosts::new(&format!("{address} a.example b.example"))?;
+    let home = home_with("true")?;
+    let check = |file: Value, options: &[&str]| {
+        home.write("app/.github/devart.yml", file.to_string())?;
+        run(
+            hosts.apply_to(&program::path("devart")?),
+            &home,
+            "app",
+            options,
+        )
+    };
+    let get = |host: &str| format!("curl -fsS --noproxy '' http://{host}:{port}/");
+
+    let all = ["a.example", "localhost", "127.0.0.1", &address];
+    let setup = all.map(|it| format!("if {}; then exit 1; fi", get(it)));
+    let printed = check(json!({"setup": setup.join("\n")}), &["--discover-egress"])?.ok();
+    for text in [
+        format!("refused a.example:{port}: a.example resolves to {address}, which is not a public"),
+        format!("refused localhost:{port}"),
+        format!("--egress {address}:{port}"),
+        "reached no host".to_owned(),
+    ] {
+        assert!(printed.stdout.contains(&text), "{}", printed.stdout);
+    }
+
+    let own = format!("--egress={address}:{port}");
+    let file = |last| json!({"setup": get("a.example"), "verify": {"a": get("B.example") + last}});
+    check(file(""), &[&own])?.refused(&format!("add --egress a.example:{port}"));
+    let failed = check(file("; exit 3"), &[&own, "--discover-egress"])?.refused("status: 3");
+    let flags =
+        format!("--egress {address}:{port} --egress a.example:{port} --egress b.example:{port}");
+    assert!(failed.stdout.contains(&flags), "{}", failed.stdout);
+    check(file(""), &Vec::from_iter(flags.split(' ')))?.ok();
+
+    check(file(""), &["--discover-egress", "--secret=A=12345678"])?.refused("cannot be used with");
+    let runner = [
+        "agent",
+        "run",
+        "--sandbox",
+        "--discover-egress",
+        "--",
+        "true",
+    ];
+    cli::run(&mut cli::without_database(&home, &runner)?)?.refused("unexpected argument");
     Ok(())
 }

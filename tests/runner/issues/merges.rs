@@ -106,3 +106,28 @@ async fn the_turn_after_a_failure_has_its_files() -> Result<()> {
     assert_eq!(team.git("show BRANCH:code")?, "bug\nhalf\nrest");
     Ok(())
 }
+
+#[tokio::test]
+async fn the_agent_can_read_another_base_that_a_maintainer_has_chosen() -> Result<()> {
+    let team = Team::start().await?;
+    team.push("release", json!({"of-release": "1\n"})).await?;
+    team.push("main", json!({"of-main": "1\n"})).await?;
+    let script = r"
+        if grep 'git diff release'; then
+            git diff --name-only release; git show origin/release:of-release
+        else
+            echo agent >>code
+        fi";
+    let _runner = team.run(&[], script)?;
+    team.label("It crashes.").await?;
+    team.publish(team.task(1).await).await?;
+    team.act(json!({"action": "set_base", "number": 2, "base": "release"}))
+        .await?;
+    team.act(json!({"action": "comment", "number": 1, "body": "/devart Look"}))
+        .await?;
+    let task = team.reaches(team.task(2).await, "DONE").await;
+    let printed: String = serde_json::from_value(task.result.unwrap_or_default())?;
+    assert_has(&printed, &["from `main` to `release`"]);
+    assert!(printed.ends_with("\ncode\nof-main\n1"), "{printed}");
+    Ok(())
+}

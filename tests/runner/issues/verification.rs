@@ -1,6 +1,6 @@
 //! The runner verifies a change in a fresh checkout, whatever the agent claims.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
 use super::environments::team_with;
@@ -62,6 +62,26 @@ async fn an_ignored_file_and_an_undeclared_package_are_found_and_repaired() -> R
     );
     assert_eq!(proposal["body"], "All tests pass (3).");
     assert_eq!(proposal["left_out"], json!(["out.log"]));
+    let log = team.world.log(team.task(1).await).await?.join("\n");
+    let mut rest = log.as_str();
+    for line in [
+        "verifying the tree",
+        "running setup in .github/devart.yml",
+        "setup passed in",
+        "services passed in",
+        "running verify.tests in .github/devart.yml",
+        "verify.tests failed after",
+        "verify.view passed in",
+        "the verification failed",
+        "running the same scripts without the change",
+        "starting repair 1 of 2",
+        "starting repair 2 of 2",
+        "verify.tests passed in",
+        "the verification passed",
+    ] {
+        let found = rest.split_once(&format!("devart: {line}"));
+        rest = found.with_context(|| format!("no {line:?} in {log}"))?.1;
+    }
     team.publish(team.task(1).await).await?;
     assert_eq!(
         proposal["verification"]["commands"][3]["output"],

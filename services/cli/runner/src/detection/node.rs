@@ -30,7 +30,7 @@ fn detect(folder: &Folder) -> Result<Project> {
     let members = folder.members(MANIFEST, &patterns)?;
     let mut project = Project {
         members: prefixes(&members),
-        is_workspace: !patterns.is_empty(),
+        is_workspace: !patterns.is_empty() || folder.has(PNPM_WORKSPACE),
         ..Project::default()
     };
     let manager = match Manager::of(folder, &manifest)? {
@@ -103,7 +103,7 @@ fn tests(
     }
     notes.extend(listing(subject, &without_script));
     if !scripts.is_empty() && scripts.iter().all(|it| it.passes_without_tests) {
-        let command = format!("({})", lines.join("; "));
+        let command = format!("{{ {}; }}", lines.join("; "));
         lines = requiring_a_test(&command, "pass [1-9]|[1-9][0-9]* passed");
     }
     notes.extend(scripts.into_iter().filter_map(|it| it.note));

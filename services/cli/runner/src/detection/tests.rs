@@ -255,6 +255,31 @@ fn every_member_of_a_javascript_workspace_is_tested() {
 }
 
 #[test]
+fn scripts_that_pass_without_a_test_must_report_one() -> Result<()> {
+    for (script, is_checked) in [
+        ("node --test", true),
+        ("jest --passWithNoTests", true),
+        ("jest", false),
+    ] {
+        let member = json!({"scripts": {"test": script}}).to_string();
+        let files = [
+            ("package.json", r#"{"workspaces": {"packages": ["a"]}}"#),
+            ("yarn.lock", ""),
+            ("a/package.json", &member),
+            ("a/a.spec.js", ""),
+        ];
+        let text = plan_of(&files, |it| it.into())?.text().unwrap_or_default();
+        assert_eq!(text.contains("No test ran."), is_checked, "{text}");
+        assert_eq!(
+            text.contains("{ (cd a; yarn run test); } 2>&1"),
+            is_checked,
+            "{text}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
 fn pip_installs_the_dependencies_of_the_tests() {
     let extras = "[build-system]\n[project.optional-dependencies]\ndev = []\ntest = []\n";
     let groups = "[project]\n[dependency-groups]\ndev = []\n";
