@@ -144,3 +144,32 @@ async fn turns_are_declined_if_the_presets_own_sandbox_cannot_start() -> Result<
     assert_eq!(team.reaches(id, "DONE").await.retry_count, 0);
     Ok(())
 }
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn an_assignment_is_verified_with_its_own_environment_on_its_base() -> Result<()> {
+    let team = Team::start().await?;
+    team.push("develop", json!({"code": "develop\n"})).await?;
+    team.as_operator(
+        "github rules set acme/* --event work --capability coding --budget 5 --assignable \
+         --branch-prefix bots/",
+    )?;
+    let script = "grep -o 'verify in the assignment.s environment'; git branch --show-current
+        echo fixed >>code";
+    let _runner = team.run(&[], script)?;
+    let request = json!({
+        "prompt": "Fix it", "repository": "acme/app", "base": "develop",
+        "environment": "verify: {tests: git diff develop | grep +fixed}",
+    });
+    let response = team.world.admin.post("/api/assignments", request).await?;
+    response.expect(201);
+    team.world.db.maintain().await?;
+    let turn = team.task(2).await;
+    let proposal = team.proposal(turn).await?;
+    assert_eq!(proposal["verification"]["status"], "passed");
+    let body = proposal["body"].as_str().unwrap_or_default();
+    assert_has(body, &["assignment's environment\nbots/devart/task-"]);
+    let line = "devart: running verify.tests in the assignment's environment";
+    team.world.logs(turn, line).await;
+    Ok(())
+}
