@@ -72,11 +72,21 @@ pub struct Config {
     pub github_deliveries_interval: Duration,
 
     /// How often to read the delivery log of an App without a public URL, in milliseconds.
-    #[arg(long, env = "GITHUB_POLLING_INTERVAL_MS", default_value = "15000", value_parser = milliseconds)]
+    #[arg(
+        long,
+        env = "GITHUB_POLLING_INTERVAL_MS",
+        default_value = "15000",
+        value_parser = milliseconds
+    )]
     pub github_polling_interval: Duration,
 
     /// How often to look at each open pull request of an assignment, in milliseconds.
-    #[arg(long, env = "GITHUB_PULLS_INTERVAL_MS", default_value = "120000", value_parser = milliseconds)]
+    #[arg(
+        long,
+        env = "GITHUB_PULLS_INTERVAL_MS",
+        default_value = "120000",
+        value_parser = milliseconds
+    )]
     pub github_pulls_interval: Duration,
 
     /// Set by `devart up` when GITHUB_API_URL is its mock, because no credential was given.

@@ -23,8 +23,8 @@ const MOST_INSTALLATIONS: usize = 1000;
 /// Half the lifetime of an installation token.
 const READ_TOKEN_REUSE: Duration = Duration::from_mins(30);
 
-pub const NOT_CONFIGURED: &str = "The GitHub bridge has no credentials. Set GITHUB_BRIDGE_TOKEN, or GITHUB_APP_ID and \
-     GITHUB_APP_PRIVATE_KEY.";
+pub const NOT_CONFIGURED: &str = "The GitHub bridge has no credentials. Set GITHUB_BRIDGE_TOKEN, \
+     or GITHUB_APP_ID and GITHUB_APP_PRIVATE_KEY.";
 
 /// How the bridge authenticates to GitHub.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

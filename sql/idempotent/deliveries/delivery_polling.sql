@@ -71,8 +71,8 @@ begin
 end
 $$;
 
--- For the bridge: like receive_github_delivery, but skips an ignored delivery too, unless is_repeat.
--- Returns null if it skips. A second bridge waits for the first one's commit, and then skips.
+-- For the bridge: like receive_github_delivery, but without is_repeat it skips an ignored delivery
+-- too, and returns null. A second bridge waits for the first one's commit, and then skips.
 -- Errors: those of receive_github_delivery.
 create or replace function devart_private.receive_polled_delivery(
     guid text, event text, payload jsonb, problem text, is_repeat boolean

@@ -229,12 +229,17 @@ fn bridges(installation: &Installation) -> Vec<Check> {
     let lacking = BRIDGES.iter().filter_map(|bridge| {
         let missing = bridge.missing(is_set).join(" and ");
         let mend = format!("devart up    (after writing {missing} into .env)");
+        let other = bridge
+            .suffices
+            .map(|it| format!(" ({it} alone is enough to replace it)"));
         let finding = match mocks::in_use(bridge, is_set) {
             _ if missing.is_empty() => return None,
             Some(stand_in) => Hint {
                 what: format!(
-                    "a mock of {} receives the {}",
-                    bridge.outside, stand_in.takes
+                    "a mock of {} receives the {}{}",
+                    bridge.outside,
+                    stand_in.takes,
+                    other.unwrap_or_default()
                 ),
                 mend,
             },

@@ -30,7 +30,7 @@ pub struct Poller {
 }
 
 impl Poller {
-    /// Processes the new events from `since` on. Takes and returns the time up to which all are done.
+    /// Processes new events from `since` on. Takes and returns the time up to which all are done.
     pub async fn poll(
         &mut self,
         store: &Store,

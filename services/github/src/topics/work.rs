@@ -118,8 +118,8 @@ impl Work {
             .map_err(|mut it| {
                 if it.is_permanent() {
                     it.words += &format!(
-                        ". Check that {repository} exists, and that the App is installed on it and is \
-                         not suspended."
+                        ". Check that {repository} exists, and that the App is installed on it \
+                         and is not suspended."
                     );
                 }
                 it
