@@ -1,4 +1,4 @@
-//! Codex and opencode work on an issue, in the runner's sandbox.
+//! Codex and opencode work on an issue or an assignment, in the runner's sandbox.
 
 use std::time::Duration;
 
@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::coding_agents::{CODEX, install};
+use crate::runner::assignments::readme;
 use crate::runner::issues::Team;
 use crate::support::gateway::add_model;
 use crate::support::queue;
@@ -148,4 +149,11 @@ async fn codex_goes_from_a_label_through_a_review() -> Result<()> {
         "{issue}"
     );
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn codex_takes_the_readmes_commands_to_a_merge() -> Result<()> {
+    let codex = install("codex", CODEX).await?;
+    readme::follow_with_codex(&codex, &call(readme::FIX)).await
 }

@@ -1,5 +1,6 @@
 //! `devart agent run`, against the real API and gateway.
 
+pub mod assignments;
 mod check;
 mod files;
 mod interruptions;

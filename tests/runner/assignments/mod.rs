@@ -1,0 +1,182 @@
+//! From a prompt to a merge, with the real programs, the GitHub mock and only a token.
+
+mod crashes;
+pub mod readme;
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result};
+use devart_mocks::github::StandIn;
+use devart_stack::ports;
+use serde_json::{Value, json};
+
+use crate::support::api::Api;
+use crate::support::caller::JWT_SECRET;
+use crate::support::cli::{self, Folder, Ran};
+use crate::support::cluster::{self, DATABASE, Own};
+use crate::support::gateway::{Gateway, MockProvider, PROVIDER_KEY};
+use crate::support::github_bridge::{GithubBridge, ONLY_TOKEN};
+use crate::support::program;
+use crate::support::wait::eventually;
+
+const REPOSITORY: &str = "acme/shop";
+
+/// An installation that has the keys and nothing else, on a Postgres that a test may kill.
+struct Site {
+    bridge: Option<GithubBridge>,
+    bridge_bind: String,
+    api: Api,
+    _gateway: Gateway,
+    provider: MockProvider,
+    github: StandIn,
+    home: Folder,
+    path: String,
+    postgres: Own,
+}
+
+impl Site {
+    /// The user's clone, with these files, is `shop` in `home`. `programs` is added to `PATH`.
+    async fn start(home: Folder, programs: &Path, files: Value) -> Result<Self> {
+        let (postgres, provider) = (cluster::durable().await?, MockProvider::start(0).await?);
+        let openai = [
+            ("GATEWAY_PROVIDER_OPENAI_URL", provider.url.as_str()),
+            ("GATEWAY_PROVIDER_OPENAI_KEY", PROVIDER_KEY),
+        ];
+        let gateway =
+            Gateway::start_at(&postgres.gateway_url(DATABASE), &provider.url, &openai).await?;
+        let bridge_bind = format!("127.0.0.1:{}", ports::any_free()?);
+        let bridge_url = format!("http://{bridge_bind}");
+        let variables = [
+            ("GATEWAY_URL", gateway.url.as_str()),
+            ("API_GITHUB_BRIDGE_URL", &bridge_url),
+            ("GITHUB_WEBHOOK_SECRET", ""),
+        ];
+        let devart = program::path("devart")?;
+        let folders = [&devart, Path::new(env!("CARGO"))].map(Path::parent);
+        let folders = folders.into_iter().flatten().chain([programs]);
+        let mut site = Self {
+            bridge: None,
+            bridge_bind,
+            api: Api::start_with(&postgres.authenticator_url(DATABASE), &variables).await?,
+            _gateway: gateway,
+            provider,
+            github: StandIn::start().await?,
+            home,
+            path: folders
+                .map(|it| format!("{}:", it.display()))
+                .collect::<String>()
+                + "/usr/bin:/bin",
+            postgres,
+        };
+        site.start_bridge()?;
+        site.push_and_clone(files)?;
+        site.sql(
+            "with u as (insert into auth.users (email) values ('ada@example.org') returning id)
+             insert into devart.user_roles (user_id, role) select id, 'admin' from u",
+        )?;
+        site.until("select credential = 'token' from devart_private.github_bridge")
+            .await;
+        site.until("select devart_private.setting('outbox_topics') ? 'github.checkout'")
+            .await;
+        Ok(site)
+    }
+
+    fn start_bridge(&mut self) -> Result<()> {
+        let own = [
+            ("BRIDGE_BIND", self.bridge_bind.as_str()),
+            ("GITHUB_PULLS_INTERVAL_MS", "200"),
+            ("RUST_LOG", "warn"),
+        ];
+        let database = self.postgres.bridge_url("github", DATABASE);
+        let variables = [&ONLY_TOKEN[..], &own].concat();
+        self.bridge = Some(GithubBridge::launch(
+            &database,
+            &self.github.url(),
+            &variables,
+        )?);
+        Ok(())
+    }
+
+    fn push_and_clone(&self, files: Value) -> Result<()> {
+        self.github
+            .act(json!({"action": "push", "repository": REPOSITORY, "files": files}))?;
+        let hosted = self.git("rev-parse --absolute-git-dir")?;
+        std::fs::create_dir(self.home.path("shop"))?;
+        let origin = format!("git@github.com:{REPOSITORY}.git");
+        self.sh(&format!(
+            "git clone -q {hosted} .; git remote set-url origin {origin}"
+        ))?
+        .ok();
+        Ok(())
+    }
+
+    /// A script in the user's clone and activated shell.
+    fn shell(&self, script: &str) -> Command {
+        let mut bash = Command::new("bash");
+        bash.args(["-ec", script])
+            .current_dir(self.home.path("shop"))
+            .stdin(Stdio::null())
+            .env_clear()
+            .envs(["HOME", "TMPDIR"].map(|it| (it, self.home.path(""))))
+            .env("PATH", &self.path)
+            .env("DEVART_ROOT", "/tmp")
+            .env("DATABASE_URL", self.postgres.url(DATABASE))
+            .env("DEVART_API_URL", &self.api.url)
+            .env("SUPABASE_JWT_SECRET", JWT_SECRET);
+        bash
+    }
+
+    /// The mocks must go on serving meanwhile, so the test needs several threads.
+    fn sh(&self, script: &str) -> Result<Ran> {
+        tokio::task::block_in_place(|| cli::run(&mut self.shell(script)))
+    }
+
+    fn start_runner(&self, command: &str) -> Result<tokio::process::Child> {
+        let mut runner = tokio::process::Command::from(self.shell(&format!("exec {command}")));
+        Ok(runner.kill_on_drop(true).spawn()?)
+    }
+
+    fn sql(&self, sql: &str) -> Result<String> {
+        Ok(self.postgres.psql(DATABASE, sql)?.trim().to_owned())
+    }
+
+    /// Waits for a condition, and skips the delays of requeued turns meanwhile.
+    async fn until(&self, condition: &str) {
+        let due = "update devart.tasks set run_at = now() where status = 'SCHEDULED'";
+        eventually(condition, async || {
+            let _ = self.sql(due);
+            (self.sql(condition).ok()? == "t").then_some(())
+        })
+        .await;
+    }
+
+    fn git(&self, line: &str) -> Result<String> {
+        self.github
+            .git(REPOSITORY, &Vec::from_iter(line.split(' ')))
+    }
+
+    fn pull_requests(&self) -> usize {
+        let seen = self.github.seen();
+        let all = seen.as_object().into_iter().flatten();
+        all.filter(|it| it.1["issue"]["branch"].is_string()).count()
+    }
+
+    /// Merges without a webhook.
+    fn merge(&self, id: &str) -> Result<()> {
+        let number = self.assignment(id)?["pull_request"]["number"].take();
+        let merge = json!({"action": "merge", "repository": REPOSITORY, "number": number});
+        self.github.act(merge).map(drop)
+    }
+
+    async fn until_assignment(&self, id: &str, state: &str) {
+        let state = format!("select '{state}' in (a ->> 'state', a ->> 'status')");
+        self.until(&format!("{state} from devart.assignment('{id}') a"))
+            .await;
+    }
+
+    fn assignment(&self, id: &str) -> Result<Value> {
+        let text = self.sql(&format!("select devart.assignment('{id}')"))?;
+        serde_json::from_str(&text).context("an assignment")
+    }
+}
