@@ -40,8 +40,11 @@ create table devart_private.assignments (
 );
 create index assignments_issue_idx on devart_private.assignments (issue_id, task_id);
 
--- The assignments that maintenance must look at. It has no key, so an insert never waits.
-create table devart_private.changed_assignments (task_id uuid not null);
+-- The assignments that maintenance must look at. A task can repeat, so an insert never waits.
+create table devart_private.changed_assignments (
+    task_id uuid not null,
+    id uuid primary key default gen_random_uuid()
+);
 create index changed_assignments_task_idx on devart_private.changed_assignments (task_id);
 
 alter table devart.task_waits add column is_assignment boolean not null default false;

@@ -49,7 +49,8 @@ declare
           and a.capabilities @> v_needs);
     -- The best model that is not the local stack's mock.
     v_model constant devart.model_status := (
-        select m from devart.model_status m where m.provider <> 'mock'
+        select m from devart.model_status m
+        where m.provider <> 'mock' and devart_private.service_usable(m.id, v_project_id)
         order by m.health in ('no_gateway', 'no_provider'), m.is_pattern, m.created_at desc
         limit 1);
 begin

@@ -4,7 +4,7 @@
 -- Returns the environment to store, in the form of a parsed .github/devart.yml. Errors: 22023.
 create or replace function devart_private.checked_environment(p_environment jsonb)
 returns jsonb language plpgsql strict
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 begin
     perform devart_private.check_json(p_environment, 'environment', 1 << 17);
     perform devart_private.check_proposed_json('environment', p_environment, '{
@@ -14,7 +14,7 @@ begin
                 "type": "object", "required": ["name", "command"], "additionalProperties": false,
                 "properties": {
                     "name": {"type": "string", "minLength": 1, "maxLength": 200},
-                    "command": {"type": "string", "pattern": "[^ \u0009\u000a\u000d]"}}}}}}');
+                    "command": {"type": "string", "pattern": "[^ \t\n\r]"}}}}}}');
     return '{"setup": null, "services": null, "verify": []}' || p_environment;
 end
 $$;

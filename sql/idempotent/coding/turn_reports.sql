@@ -14,7 +14,9 @@ set search_path = pg_catalog, pg_temp as $$
             '(larger than 64 KiB|not a regular file)'),
         '`' || m.parts[1] || '` in `.github/devart.yml` '
             || coalesce(m.parts[2], 'failed'),
-        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
+        case when p_error ~ '^(setup|services) in the assignment''s environment failed'
+                then 'A script of the assignment''s environment failed'
+            when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
             when devart_private.names_outage(p_error)
                 then 'The model''s provider was still unavailable after a day' end)
     from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'

@@ -582,6 +582,7 @@ pub const CALLS: &[(&str, &str)] = &[
         devart_private.keep_proposal_commit(p.id, 'c'), devart_private.finish_proposal(p.id, 'c', 1, 'u'),
         devart_private.abandon_proposal(p.id, 'closed', null, false) from devart_private.proposals p"),
     ("service_role", "select devart_private.report_github_bridge('token', false, false, null)"),
+    ("devart_owner", "select devart_private.enable_topic('github.checkout')"),
     ("authenticated", "select devart.set_github_rule('a/c', 'work', null, '{assigned}', assignable => true)"),
     ("authenticated", "select devart.assign('p', 'a/c', environment => '{}'), devart.assignment_problems('a/c')"),
     ("authenticated", "select devart.continue_assignment(i.assignment_id, 'm'), devart.assignment(i.assignment_id)

@@ -44,6 +44,10 @@ impl World {
             .await?
             .expect(201);
         let held = claim(&db.owner, agent.id).await?.context("a task")?;
+        // The bridge is shared, and filling B enables it.
+        sqlx::query("select devart_private.enable_topic('github.checkout')")
+            .execute(&db.owner)
+            .await?;
         // Filling B makes every running task an issue's turn, so A's must be one beforehand.
         sqlx::raw_sql(include_str!("../../support/issue_turns.sql"))
             .execute(&db.owner)

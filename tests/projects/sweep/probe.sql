@@ -15,7 +15,8 @@ with moved as (
 insert into devart.project_members (project_id, user_id, role) table moved;
 
 -- Topics belong to the installation. The first webhook of any project enables its topic.
-select devart_private.enable_topic(t) from unnest('{github.redelivery,notify.webhook}'::text[]) t;
+select devart_private.enable_topic(t)
+from unnest('{github.checkout,github.redelivery,notify.webhook}'::text[]) t;
 
 -- The lease of A's task must outlast the sweep, however slow the machine is.
 select devart.set_setting('lease_seconds', '3600');
