@@ -49,6 +49,9 @@ test("the form names what is missing, and assigns once", async () => {
   await form.getByLabel("Repository").fill("https://github.com/acme/shop");
   await form.getByText(/^devart github rules set acme\/shop .*--assignable$/).waitFor();
   await look("problems");
+  await button("Assign").click();
+  await form.getByLabel("Repository").and(page.locator("[aria-invalid]")).waitFor();
+  await look("refused");
 
   work = allowAssignments();
   await button("More options").click();
@@ -63,12 +66,15 @@ test("the form names what is missing, and assigns once", async () => {
   assert.equal(assignments(), 1);
   first = shownId();
   await turns.getByText("Why is it not done?").waitFor();
+  await main.getByText(/^devart agent run /).waitFor();
+  assert.equal(await main.getByText("No work rule").count(), 0);
   await look("queued");
 });
 
 test("its diff appears and is approved, and a message starts the next turn", async () => {
   const turn = work.claim();
   await turns.getByText("Nothing yet.").waitFor();
+  await main.getByText("Working").last().waitFor();
   await look("working");
   work.propose(turn);
   await main.getByText("return round(sum(items), 2)").waitFor();
@@ -85,6 +91,7 @@ test("its diff appears and is approved, and a message starts the next turn", asy
   work.publish(turn);
   await main.getByRole("link", { name: "#8" }).waitFor();
   await main.getByText(`assign --continue ${first}`).waitFor();
+  await main.evaluate((it) => it.scrollTo(0, 0));
   await look("pull-request");
   await send("Add a test.");
   assert.equal(shownId(), first);
@@ -108,9 +115,13 @@ test("a later diff is in the inbox with its repository, is returned, and a faile
   await page.getByLabel("What should change?").press("Control+Enter");
   await turns.getByText("Use Decimal.").waitFor();
   work.run(`select devart.report_task_failure(${work.claim().held}, 'The agent ran out of memory.', retryable => false)`);
-  await main.getByText("Needs attention").waitFor();
+  await main.getByRole("status").getByText("The last turn failed.").waitFor();
   await turns.getByText("The agent ran out of memory.").waitFor();
+  await button("Retry turn").scrollIntoViewIfNeeded();
   await look("attention");
+  await button("Retry turn").click();
+  await turns.getByText("Why is it not done?").waitFor();
+  work.run(`select devart.complete_task(${work.claim().held}, '"It already uses Decimal."')`);
 });
 
 test("its task and its turns lead to it, and a viewer only reads", NIGHTLY, async () => {

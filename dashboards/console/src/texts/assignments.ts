@@ -24,6 +24,7 @@ export const texts = {
     environmentHint: "Used only if the repository has no .github/devart.yml. The diff then always needs approval.",
     environmentExample: "setup: npm ci\nverify:\n  tests: npm test",
     problems: "Setup problems",
+    blocked: "This repository cannot take assignments yet. Run the commands below, and try again.",
     notChecked: (reason: string) => `The setup could not be checked. ${reason}`,
   },
 
@@ -35,6 +36,7 @@ export const texts = {
   states: { replied: "Replied", declined: "Declined", waiting: "Waiting" },
   failed: "The assignment failed",
   attention: "Needs attention",
+  retryTurn: "Retry turn",
   continued: "The conversation continues in a later assignment",
   openNext: "Open it",
   noWebhooks: "Reviews and failed checks start no turn",

@@ -99,6 +99,7 @@ export const texts = {
 
   issue: "Issue",
   assignment: "Assignment",
+  assignedIn: "Assignment in",
   prompt: "Prompt",
   issueText: "Text of the issue",
   message: "Message of this turn",

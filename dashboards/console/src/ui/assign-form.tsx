@@ -1,25 +1,21 @@
-import { useQuery } from "@tanstack/react-query";
-import { useEffect, useState } from "react";
+import { useState } from "react";
 import { api } from "@/api/client";
-import { asSentence, explain } from "@/api/problem";
-import { apiQuery } from "@/api/queries";
+import { ApiError } from "@/api/problem";
+import { apiQuery, queryClient } from "@/api/queries";
+import type { Schemas } from "@/api/types";
 import { projectName } from "@/lib/base-path";
 import { useStored } from "@/lib/stored";
 import { useOpen } from "@/routing/open";
 import { texts } from "@/texts/assignments";
 import { bodyOf, gapsOf, noValues, repositoryIn } from "./assign";
+import { AssignProblems } from "./assign-problems";
 import { Button } from "./button";
-import { Callout } from "./callout";
-import { Code } from "./copy";
 import { FormDialog } from "./dialog";
 import { Field } from "./field";
 import { useForm } from "./form";
 import { Input, MoneyInput, Textarea } from "./input";
 
 const { form: words } = texts;
-
-const PAUSE_MS = 400;
-const POLL_MS = 5_000;
 
 /** Starts an assignment, and opens its page. Without `repository`, it offers the last one used. */
 export default function AssignForm({ repository, onClose }: { repository: string | undefined; onClose: () => void }) {
@@ -29,7 +25,7 @@ export default function AssignForm({ repository, onClose }: { repository: string
   const form = useForm({
     initial: { ...noValues, repository: repository ?? last },
     check: gapsOf,
-    submit: (values, key) => api.post("/api/assignments", { body: bodyOf(values), key }),
+    submit: (values, key) => assign(bodyOf(values), key),
     touches: ["issues", "tasks", "overview"],
     onDone: (assignment) => {
       onClose();
@@ -65,35 +61,19 @@ export default function AssignForm({ repository, onClose }: { repository: string
           {words.more}
         </Button>
       )}
-      <Problems repository={repositoryIn(form.values.repository)} />
+      <AssignProblems repository={repositoryIn(form.values.repository)} />
     </FormDialog>
   );
 }
 
-/** The API decides what blocks an assignment, so an outdated list never stops the form. */
-function Problems({ repository }: { repository: string | null }) {
-  const [settled, setSettled] = useState(repository);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(repository), PAUSE_MS);
-    return () => clearTimeout(timer);
-  }, [repository]);
-  const { data, error } = useQuery({
-    ...apiQuery("/api/assignments/problems", { query: { repository: settled ?? "" } }),
-    enabled: settled !== null,
-    gcTime: 0,
-    // The user runs the commands in a terminal meanwhile.
-    refetchInterval: POLL_MS,
-  });
-  if (settled !== repository) return null;
-  if (!data) return error && <p className="text-sm text-muted">{words.notChecked(explain(error))}</p>;
-  if (data.length === 0) return null;
-  return (
-    <section aria-label={words.problems} className="flex flex-col gap-2">
-      {data.map(({ problem, fix, is_blocking }) => (
-        <Callout key={problem} tone={is_blocking ? "failed" : "person"} title={asSentence(problem)}>
-          <Code wraps text={fix} />
-        </Callout>
-      ))}
-    </section>
-  );
+/** The API's error for a missing setup repeats the form's list, so the form refers to that. */
+async function assign(body: Schemas["NewAssignment"], key: string) {
+  try {
+    return await api.post("/api/assignments", { body, key });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 409) throw error;
+    const query = apiQuery("/api/assignments/problems", { query: { repository: body.repository } });
+    const problems = await queryClient.fetchQuery({ ...query, staleTime: 0 }).catch(() => []);
+    throw problems.some((it) => it.is_blocking) ? new ApiError(409, { detail: words.blocked, field: "repository" }) : error;
+  }
 }

@@ -78,7 +78,12 @@ function Head({ proposal, request }: ReviewProps) {
       </div>
       <div className="flex flex-wrap items-center gap-x-3 text-sm text-muted">
         {pull_request_title && !proposal.opens_pull_request && <Badge tone="blue">{texts.newTitle}</Badge>}
-        {request && !request.isEmbedded && <IssueLink issue={issue} />}
+        {request && !request.isEmbedded && (
+          <span>
+            {!issue.number && `${texts.assignedIn} `}
+            <IssueLink issue={issue} />
+          </span>
+        )}
         {files && <Size files={files.length} additions={proposal.additions} deletions={proposal.deletions} />}
         <Money usd={proposal.cost_usd} />
         {request?.votes}

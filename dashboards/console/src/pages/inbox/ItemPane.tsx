@@ -89,7 +89,7 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false }: Ite
   const facts = item.approval && <Facts item={{ ...item, cost_usd }} approval={item.approval} task={task} />;
   return (
     <article aria-label={itemTitle(item)} className="flex min-h-0 grow flex-col">
-      <div ref={scroller} className={cx(!isEmbedded && "scroll-slim min-h-0 grow overflow-y-auto")}>
+      <div ref={scroller} className={isEmbedded ? "-mb-112" : "scroll-slim min-h-0 grow overflow-y-auto"}>
         {proposalId ? (
           <ProposalAsked item={item} query={review.query} notices={notices} facts={facts} isEmbedded={isEmbedded} />
         ) : (
@@ -106,7 +106,8 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false }: Ite
           </div>
         )}
       </div>
-      <footer className={cx("shrink-0 border-t py-3", isEmbedded ? "sticky bottom-0 bg-[var(--ground,var(--surface))]" : "relative bg-surface px-4 sm:px-6")}>
+      {/* The two margins cancel out. They keep the sticky decisions out of view until the diff is near. */}
+      <footer className={cx("shrink-0 border-t py-3", isEmbedded ? "sticky bottom-0 mt-112 bg-[var(--ground,var(--surface))]" : "relative bg-surface px-4 sm:px-6")}>
         {!proposalId && <MoreBelow scroller={scroller} onPress={() => scroll(1)} />}
         <div className={cx((!proposalId || open !== null) && "max-w-3xl")}>
           {!question && open === null && noApprovers}

@@ -132,14 +132,17 @@ function TaskTabs({ task }: { task: Task }) {
     label: texts.conversation,
     content: conversation ? <Conversation key={id} conversation={conversation} taskId={id} issue={issue} /> : <Thread key={id} taskId={id} />,
   };
+  const ofWork = [
+    ...(isIssueTurn(task) && readsPrompts ? [activity] : []),
+    ...(conversation ? [thread, ...proposal, timeline] : [timeline, thread]),
+    { id: "output", label: texts.tabs.output, content: <Output key={id} task={task} /> },
+    { id: "logs", label: texts.tabs.logs, content: <Logs key={id} task={task} /> },
+  ];
   return (
     <Tabs
       param="task"
       tabs={[
-        ...(isIssueTurn(task) && readsPrompts ? [activity] : []),
-        ...(conversation ? [thread, ...proposal, timeline] : [timeline, thread]),
-        { id: "output", label: texts.tabs.output, content: <Output key={id} task={task} /> },
-        { id: "logs", label: texts.tabs.logs, content: <Logs key={id} task={task} /> },
+        ...(isAssignment(task) ? [timeline] : ofWork),
         { id: "data", label: texts.tabs.data, content: <Data task={whole} /> },
         { id: "messages", label: texts.tabs.messages, content: <Messages taskId={id} /> },
         { id: "costs", label: texts.tabs.costs, content: <Costs taskId={id} /> },

@@ -1,18 +1,19 @@
 import { ArrowDown, RotateCcw, X } from "lucide-react";
 import { useRef } from "react";
-import { apiQuery, useQuery } from "@/api";
+import { apiQuery, useCan, useQuery } from "@/api";
 import { Details, type DetailsProps, Embedded, EntityLink, Section, useCommands } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/assignments";
 import { texts as proposals } from "@/texts/proposals";
 import { texts as tasks } from "@/texts/tasks";
 import { Button, Callout, Code, devartCommand, ErrorText, KeyValues, Mark, Money, ShortId, Skeleton, Time } from "@/ui";
+import { AssignProblems } from "@/ui/assign-problems";
 import { PullLink } from "@/ui/proposal";
 import { Proposal } from "../Issue";
 import { obstacles } from "../task";
 import { useReadsCode } from "../use-issue";
 import { useTaskActions } from "../use-task-actions";
-import { type Assignment, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
+import { type Assignment, currentTurn, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
 import { MessageBox } from "./MessageBox";
 import { Turns } from "./Turns";
 
@@ -105,7 +106,16 @@ function Actions({ assignment, review }: { assignment: Assignment; review: () =>
   );
 }
 
-function Notices({ assignment: { status, error, needs_attention, next_id } }: { assignment: Assignment }) {
+function Notices({ assignment }: { assignment: Assignment }) {
+  const { status, error, needs_attention, next_id, repository, turns } = assignment;
+  const actions = useTaskActions();
+  const mayAssign = useCan()("supervisor");
+  const last = turns.at(-1);
+  const retry = last?.status === "FAILED" && (
+    <Button size="sm" needs="supervisor" isBusy={actions.isBusy} onClick={() => actions.retry({ id: last.task_id })}>
+      {texts.retryTurn}
+    </Button>
+  );
   return (
     <>
       {status === "FAILED" && (
@@ -115,10 +125,11 @@ function Notices({ assignment: { status, error, needs_attention, next_id } }: { 
       )}
       {(status === "CANCELLED" || status === "SKIPPED") && error && <Callout tone="info" title={spelledOut(error)} />}
       {needs_attention && (
-        <Callout tone="person" title={texts.attention}>
+        <Callout tone="person" title={texts.attention} action={retry}>
           {needs_attention}
         </Callout>
       )}
+      {mayAssign && currentTurn(assignment)?.status === "TODO" && <AssignProblems repository={repository} />}
       {next_id && (
         <Callout tone="info" title={texts.continued}>
           <EntityLink kind="assignment" id={next_id} asPage className="text-accent-ink underline">

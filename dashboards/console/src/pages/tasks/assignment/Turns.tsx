@@ -1,10 +1,13 @@
 import { apiQuery, useMe, useQuery } from "@/api";
 import { EntityLink } from "@/app";
 import { texts } from "@/texts/assignments";
+import { texts as issues } from "@/texts/issues";
 import { texts as proposals } from "@/texts/proposals";
-import { Badge, ErrorText, Mark, Money, taskMark, taskWord, Time } from "@/ui";
+import { texts as tasks } from "@/texts/tasks";
+import { Badge, cx, ErrorText, Mark, Money, Tabs, taskMark, taskWord, Time } from "@/ui";
 import { LongText } from "@/ui/message-list";
 import { Activity } from "../Activity";
+import { Logs } from "../Logs";
 import { isFinished } from "../task";
 import { WhyNotDone } from "../WhyNotDone";
 import { type Assignment, currentTurn, type Turn } from "./assignment";
@@ -15,19 +18,23 @@ const card = "flex min-w-0 flex-col gap-2 rounded border p-3";
 export function Turns({ assignment }: { assignment: Assignment }) {
   const { id, prompt, status, turns } = assignment;
   const current = currentTurn(assignment);
-  const first = turns.find((it) => it.assignment_id === id);
+  const firstOf = (owner: string | null) => turns.find((it) => owner && it.assignment_id === owner);
   return (
     <ol aria-label={texts.conversation} className="flex flex-col gap-3 text-sm">
       {turns.map((turn) => (
         <li key={turn.task_id} className={card}>
-          <Head turn={turn} cause={turn === first ? texts.prompt : (texts.causes[turn.kind] ?? turn.kind)} shownId={id} />
+          <Head turn={turn} cause={turn === firstOf(turn.assignment_id) ? texts.prompt : (texts.causes[turn.kind] ?? turn.kind)} shownId={id} />
           {turn.message && <Message text={turn.message} />}
           {turn.reply && <LongText isMarkdown text={turn.reply} />}
-          {turn.error && turn.status !== "DONE" && turn.proposal_state !== "returned" && <ErrorText isFolded error={turn.error} />}
+          {turn.error && turn.proposal_state !== "returned" && (
+            <div className={cx("border-l-2 pl-3", turn.status === "FAILED" ? "border-failed" : "text-muted")}>
+              <ErrorText isFolded error={turn.error} />
+            </div>
+          )}
           {turn === current && turn.proposal_state !== "pending" && <Progress taskId={turn.task_id} />}
         </li>
       ))}
-      {!first && (
+      {!firstOf(id) && (
         <li className={card}>
           <span className="text-xs text-muted">{texts.prompt}</span>
           {prompt && <Message text={prompt} />}
@@ -59,11 +66,13 @@ function Message({ text }: { text: string }) {
   return <LongText text={text} className="rounded bg-sunken px-3 py-2" />;
 }
 
-/** The agent's activity, or what the task waits for. */
+/** The agent's activity and the runner's log, or what the task waits for. */
 function Progress({ taskId }: { taskId: string }) {
   const task = useQuery(apiQuery("/api/tasks/{id}", { path: { id: taskId } })).data;
   const readsPrompts = useMe()?.reads_prompts !== false;
   if (!task) return null;
   if (task.status !== "IN_PROGRESS") return <WhyNotDone task={task} />;
-  return readsPrompts && <Activity key={task.id} task={task} />;
+  const activity = { id: "activity", label: issues.activity.title, content: <Activity key={taskId} task={task} /> };
+  const logs = { id: "logs", label: tasks.tabs.logs, content: <Logs key={taskId} task={task} /> };
+  return readsPrompts && <Tabs param="turn" tabs={[activity, logs]} />;
 }

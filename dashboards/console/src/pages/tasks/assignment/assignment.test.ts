@@ -8,12 +8,13 @@ const returned = { task_id: "returned", status: "CANCELLED", proposal_id: "1", p
 const pending = { task_id: "pending", status: "AWAITING_APPROVAL", proposal_id: "2", proposal_state: "pending" } as const;
 const running = { task_id: "running", status: "IN_PROGRESS", proposal_id: null } as const;
 
-test("an assignment that has ended shows its own outcome, whatever its conversation does", () => {
+test("an assignment shows its own state, which can differ from its conversation's", () => {
   const label = (changes: Partial<Assignment>) => markOf(assignment(changes)).label;
   expect(label({})).toBe("Working");
   expect(label({ status: "DONE", outcome: "replied" })).toBe("Replied");
   expect(label({ status: "CANCELLED", state: "in_review" })).toBe("Cancelled");
   expect(label({ status: "CANCELLED", outcome: "declined" })).toBe("Declined");
+  expect(label({ state: "failed", needs_attention: "The last turn failed." })).toBe("Needs attention");
   expect(label({ status: "FAILED" })).toBe("Failed");
   expect(label({ status: "AWAITING_APPROVAL", state: "queued" })).toBe("Needs approval");
 });

@@ -8,11 +8,12 @@ export type Assignment = Schemas["Assignment"];
 export type Turn = Assignment["turns"][number];
 
 /** `state` is the conversation's, which can go on after the assignment has ended. */
-export function markOf({ status, state, outcome }: Assignment): { state: State; label: string } {
+export function markOf({ status, state, outcome, needs_attention }: Assignment): { state: State; label: string } {
   if (outcome === "replied") return { state: "done", label: texts.states.replied };
   if (outcome === "declined") return { state: "off", label: texts.states.declined };
   if (outcome === "merged") return issueMark("merged");
   if (isFinished(status)) return issueMark(status === "FAILED" ? "failed" : "cancelled");
+  if (needs_attention) return { state: "person", label: texts.attention };
   if (status === "BLOCKED") return { state: "waiting", label: texts.states.waiting };
   return issueMark(status === "AWAITING_APPROVAL" ? "needs_approval" : state);
 }
