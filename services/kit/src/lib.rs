@@ -14,6 +14,7 @@ pub mod invisible;
 pub mod listener;
 pub mod mail;
 pub mod memory;
+pub mod nul;
 pub mod outbox;
 pub mod password;
 #[cfg(any(test, fuzzing))]

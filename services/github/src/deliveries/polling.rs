@@ -4,6 +4,7 @@
 use std::collections::{HashMap, HashSet};
 use std::time::{Duration, Instant};
 
+use devart_kit::nul::without_nul;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 
@@ -135,20 +136,6 @@ async fn receive(
             .receive_polled(guid, event, Err(&it.words), is_repeat)
             .await?),
         outcome => outcome,
-    }
-}
-
-/// Replaces NUL, which Postgres cannot store, as the API does in a webhook.
-fn without_nul(value: Value) -> Value {
-    let replace = |text: String| text.replace('\0', "\u{fffd}");
-    match value {
-        Value::String(text) => Value::String(replace(text)),
-        Value::Array(items) => items.into_iter().map(without_nul).collect(),
-        Value::Object(members) => members
-            .into_iter()
-            .map(|(key, it)| (replace(key), without_nul(it)))
-            .collect(),
-        other => other,
     }
 }
 

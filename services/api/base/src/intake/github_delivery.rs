@@ -2,6 +2,7 @@
 
 use axum::http::{HeaderMap, StatusCode};
 use devart_core::signature::Verifier;
+use devart_kit::nul::without_nul;
 use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
 use serde_json::Value;
@@ -77,24 +78,6 @@ fn parse(json: &[u8]) -> ApiResult<Value> {
     serde_json::from_slice(json)
         .map(without_nul)
         .map_err(|error| ApiError::malformed(format!("the payload is not JSON: {error}")))
-}
-
-/// Replaces NUL, which Postgres cannot store, with U+FFFD. The sender cannot correct a delivery.
-fn without_nul(value: Value) -> Value {
-    let replace = |text: String| text.replace('\0', "\u{fffd}");
-    match value {
-        Value::String(text) => Value::String(replace(text)),
-        Value::Array(items) => Value::Array(items.into_iter().map(without_nul).collect()),
-        Value::Object(members) => {
-            let members = members.into_iter();
-            Value::Object(
-                members
-                    .map(|(key, it)| (replace(key), without_nul(it)))
-                    .collect(),
-            )
-        }
-        other => other,
-    }
 }
 
 pub fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
