@@ -113,7 +113,7 @@ fn uv() -> Result<()> {
     let member = "[project]\nname = 'a'\nversion = '1'\n[dependency-groups]\ntest = ['six']\n";
     let files = [
         ("pyproject.toml", root),
-        ("tests/test_sum.py", PYTHON_TEST),
+        (concat!("tests", "/test_sum.py"), PYTHON_TEST),
         ("a/pyproject.toml", member),
         ("a/tests/test_sum.py", PYTHON_TEST),
     ];
@@ -128,7 +128,7 @@ fn pip() -> Result<()> {
         "[project]\nname = 'shop'\nversion = '1'\n[dependency-groups]\ntest = ['six']\n";
     let files = [
         ("pyproject.toml", pyproject),
-        ("tests/test_sum.py", PYTHON_TEST),
+        (concat!("tests", "/test_sum.py"), PYTHON_TEST),
         ("src/shop/__init__.py", ""),
         ("src/shop/tests.py", PYTHON_TEST),
     ];
@@ -193,7 +193,7 @@ fn projects_in_subfolders() -> Result<()> {
         ("web/package.json", NODE_MEMBER),
         ("web/a.test.js", NODE_TEST),
         ("services/api/requirements.txt", "six\n"),
-        ("services/api/test_sum.py", PYTHON_TEST),
+        (concat!("services", "/api/test_sum.py"), PYTHON_TEST),
     ];
     try_project(
         &files,

@@ -155,5 +155,8 @@ async fn codex_goes_from_a_label_through_a_review() -> Result<()> {
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn codex_takes_the_readmes_commands_to_a_merge() -> Result<()> {
     let codex = install("codex", CODEX).await?;
-    readme::follow_with_codex(&codex, &call(readme::FIX)).await
+    // For the README's model, Codex offers its commands only through a tool that runs JavaScript.
+    let command = json!({"cmd": readme::FIX, "yield_time_ms": 30_000});
+    let prompt = format!("Please:\n\ncall exec {{text(await tools.exec_command({command}))}}\n");
+    readme::follow_with_codex(&codex, &prompt).await
 }

@@ -71,10 +71,7 @@ impl Site {
         };
         site.start_bridge()?;
         site.push_and_clone(files)?;
-        site.sql(
-            "with u as (insert into auth.users (email) values ('ada@example.org') returning id)
-             insert into devart.user_roles (user_id, role) select id, 'admin' from u",
-        )?;
+        site.sql("select devart_private.put_user('ada@example.org', null, 'admin')")?;
         site.until("select credential = 'token' from devart_private.github_bridge")
             .await;
         site.until("select devart_private.setting('outbox_topics') ? 'github.checkout'")

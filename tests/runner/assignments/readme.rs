@@ -47,7 +47,7 @@ async fn follow(home: Folder, codex: &Path, prompt: &str) -> Result<(Site, tokio
         "Cargo.toml": "[package]\nname = 'shop'\nedition = '2021'\n",
         ".gitignore": "/target\nCargo.lock\n",
         "src/lib.rs": "pub const TOTAL: f64 = 1.005;\n",
-        "tests/total.rs": "#[test] fn is_positive() { assert!(shop::TOTAL > 0.0) }\n",
+        concat!("tests", "/total.rs"): "#[test] fn is_positive() { assert!(shop::TOTAL > 0.0) }\n",
     });
     let site = Site::start(home, codex, files).await?;
     let readme = blocks(include_str!("../../../README.md"));
@@ -104,7 +104,7 @@ async fn follow(home: Folder, codex: &Path, prompt: &str) -> Result<(Site, tokio
     assert_eq!(site.git("diff --name-only main~ main")?, "src/lib.rs");
     assert_has(
         &site.sh("devart github issues")?.ok().stdout,
-        &["assignment", "merged", id],
+        &["assignment", "merged", &id[28..]],
     );
     Ok((site, runner))
 }

@@ -32,6 +32,8 @@ pub struct Reply {
     format: Format,
     model: Value,
     tool: Option<String>,
+    /// Whether the tool takes free text instead of JSON.
+    is_custom: bool,
     /// The Responses API can group tools in namespaces.
     namespace: Option<Value>,
     /// Makes the id of each tool call in a conversation unique.
@@ -66,6 +68,7 @@ impl Reply {
             model: request["model"].clone(),
             earlier_calls: tool_plan::results(request),
             mark,
+            is_custom: tool.as_ref().is_some_and(|it| is_custom(request, &it.0)),
             namespace: tool.as_ref().and_then(|it| it.2.clone()),
             tool: tool.map(|(name, ..)| name),
             words,
@@ -145,9 +148,13 @@ impl Reply {
                 "content": [{"type": "output_text", "text": text, "annotations": []}],
             }),
             (Format::Responses, Some(name)) => {
+                let (kind, input) = match self.is_custom {
+                    true => ("custom_tool_call", "input"),
+                    false => ("function_call", "arguments"),
+                };
                 let mut call = json!({
-                    "type": "function_call", "id": self.id("fc"), "call_id": self.id("call"),
-                    "name": name, "arguments": text, "status": "completed",
+                    "type": kind, "id": self.call_item_id(), "call_id": self.id("call"),
+                    "name": name, input: text, "status": "completed",
                 });
                 if let Some(namespace) = &self.namespace {
                     call["namespace"] = namespace.clone();
@@ -168,6 +175,10 @@ impl Reply {
 
     fn id(&self, prefix: &str) -> String {
         format!("{prefix}_mock{}{}", self.earlier_calls, self.mark)
+    }
+
+    fn call_item_id(&self) -> String {
+        self.id(if self.is_custom { "ctc" } else { "fc" })
     }
 
     fn reason(&self) -> &'static str {
@@ -249,8 +260,11 @@ impl Reply {
                 "content_index": 0, "delta": word, "logprobs": [],
             }),
             (Format::Responses, true) => json!({
-                "type": "response.function_call_arguments.delta", "item_id": self.id("fc"),
-                "output_index": at, "delta": word,
+                "type": match self.is_custom {
+                    true => "response.custom_tool_call_input.delta",
+                    false => "response.function_call_arguments.delta",
+                },
+                "item_id": self.call_item_id(), "output_index": at, "delta": word,
             }),
             (Format::Messages, false) => of_block(json!({"type": "text_delta", "text": word})),
             (Format::Messages, true) => {
@@ -363,19 +377,18 @@ fn content(request: &Value, script: &Script) -> (Option<Tool>, String) {
 
 /// The first of the request's tools with such a name.
 fn find_tool(request: &Value, is_wanted: impl Fn(&str) -> bool) -> Option<Tool> {
-    let offered = request["tools"].as_array()?;
-    let mut tools = offered.iter().flat_map(|it| match it["tools"].as_array() {
-        Some(group) => group.iter().map(|tool| (tool, it.get("name"))).collect(),
-        None => vec![(it.get("function").unwrap_or(it), None)],
-    });
-    let (tool, namespace) =
-        tools.find(|(it, _)| is_wanted(it["name"].as_str().unwrap_or_default()))?;
+    let (tool, namespace) = tool_plan::tools(request)
+        .find(|(it, _)| is_wanted(it["name"].as_str().unwrap_or_default()))?;
     let schema = tool.get("parameters").unwrap_or(&tool["input_schema"]);
     Some((
         tool["name"].as_str()?.to_owned(),
         instance(schema, schema, 0),
         namespace.cloned(),
     ))
+}
+
+fn is_custom(request: &Value, name: &str) -> bool {
+    tool_plan::tools(request).any(|(it, _)| it["name"] == name && it["type"] == "custom")
 }
 
 /// The reply to a request for JSON.

@@ -11,7 +11,7 @@ pub enum Turn {
 
 /// `None` if the request has no tools, or no user message has such lines.
 pub fn next_turn(request: &Value) -> Option<Turn> {
-    request["tools"].get(0)?;
+    tools(request).next()?;
     let messages = conversation(request);
     let (at, calls) = messages
         .iter()
@@ -33,6 +33,18 @@ pub fn next_turn(request: &Value) -> Option<Turn> {
     calls.into_iter().nth(results.len()).or_else(quote)
 }
 
+/// The request's tools with their namespaces. For newer models, Codex lists them in an input item.
+pub fn tools(request: &Value) -> impl Iterator<Item = (&Value, Option<&Value>)> {
+    let items = conversation(request).iter();
+    let lists = items.filter(|it| it["type"] == "additional_tools");
+    let lists = [request].into_iter().chain(lists);
+    let offered = lists.filter_map(|it| it["tools"].as_array()).flatten();
+    offered.flat_map(|it| match it["tools"].as_array() {
+        Some(group) => group.iter().map(|tool| (tool, it.get("name"))).collect(),
+        None => vec![(it.get("function").unwrap_or(it), None)],
+    })
+}
+
 /// How many results of tools the conversation has.
 pub fn results(request: &Value) -> usize {
     conversation(request)
@@ -44,6 +56,7 @@ pub fn results(request: &Value) -> usize {
 pub fn is_result(message: &Value) -> bool {
     message["role"] == "tool"
         || message["type"] == "function_call_output"
+        || message["type"] == "custom_tool_call_output"
         || message["content"][0]["type"] == "tool_result"
 }
 

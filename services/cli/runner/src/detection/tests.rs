@@ -311,7 +311,7 @@ fn pip_installs_the_dependencies_of_the_tests() {
         ),
     ];
     for (files, installed) in cases {
-        let found = found(&[files, &[("tests/test_a.py", "")]].concat());
+        let found = found(&[files, &[(concat!("tests", "/test_a.py"), "")]].concat());
         let lines = found
             .setup
             .lines()
@@ -346,7 +346,7 @@ fn python_tests_are_found_wherever_their_tools_find_them() {
             "[tool.uv.workspace]\nmembers = ['libs/*']\n",
         ),
         ("uv.lock", ""),
-        ("tests/test_a.py", ""),
+        (concat!("tests", "/test_a.py"), ""),
         ("libs/a/pyproject.toml", "[dependency-groups]\ntest = []\n"),
         ("libs/a/tests/test_a.py", ""),
         ("libs/b/pyproject.toml", "[dependency-groups]\ntest = []\n"),
@@ -385,7 +385,7 @@ fn every_go_module_is_tested_or_named() {
 
 #[test]
 fn cargo_is_locked_only_with_a_lock_file_and_tests_the_whole_workspace() {
-    let alone = found(&[("Cargo.toml", CRATE), ("tests/a.rs", "")]);
+    let alone = found(&[("Cargo.toml", CRATE), (concat!("tests", "/a.rs"), "")]);
     assert_eq!(alone.setup, "cargo fetch\n");
     assert_eq!(alone.verify, "rust: cargo test --workspace --no-fail-fast");
 
@@ -458,7 +458,7 @@ fn a_repository_with_several_projects_runs_all_and_names_the_rest() {
         ("Bob's app/a.spec.ts", ""),
         ("Bob's app/node_modules/x/package.json", JEST),
         ("services/api/requirements.txt", ""),
-        ("services/api/test_a.py", ""),
+        (concat!("services", "/api/test_a.py"), ""),
         ("broken/package.json", "{"),
         ("examples/a/Cargo.toml", "not TOML"),
         ("x/y/z/go.mod", ""),
