@@ -11,7 +11,7 @@ use crate::api;
 use crate::commands::proposal;
 use crate::commands::task::{activity, logs};
 use crate::remote::{Refusal, Remote};
-use crate::table::{Format, decimal, plain};
+use crate::table::{decimal, plain};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How many polls a task may spend in one waiting status before the reason is printed.
@@ -41,6 +41,9 @@ pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
         let it = remote.poll(&format!("/api/assignments/{id}")).await?;
         for turn in turns(&it) {
             let task_id = plain(&turn["task_id"]);
+            if !readers.contains_key(&task_id) {
+                warn!("The whole output of this turn: devart task logs {task_id}");
+            }
             let new = Reader::new(&task_id)?;
             let slot = readers.entry(task_id).or_insert(Some(new));
             if let Some(reader) = slot {
@@ -183,7 +186,7 @@ fn is_finished(task: &Value) -> bool {
     )
 }
 
-/// Prints a turn's model calls and its log, which has the checkout and the verification.
+/// Prints a turn's model calls, and the runner's lines about the checkout and the verification.
 struct Reader {
     activity: Option<activity::Reader>,
     log: logs::Reader,
@@ -191,10 +194,10 @@ struct Reader {
 
 impl Reader {
     fn new(task_id: &str) -> Result<Self> {
-        let (task_id, format) = (task_id.parse()?, Format { json: false });
+        let task_id = task_id.parse()?;
         Ok(Self {
-            activity: Some(activity::Reader::new(task_id, format)),
-            log: logs::Reader::new(task_id, format),
+            activity: Some(activity::Reader::without_prompt(task_id)),
+            log: logs::Reader::of_runner(task_id),
         })
     }
 

@@ -55,7 +55,14 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    pub(crate) fn new(task_id: Uuid, format: Format) -> Self {
+    /// For the user who wrote the prompt, and so does not need the first one printed.
+    pub(crate) fn without_prompt(task_id: Uuid) -> Self {
+        let mut reader = Self::new(task_id, Format { json: false });
+        reader.printer.skips_prompt = true;
+        reader
+    }
+
+    fn new(task_id: Uuid, format: Format) -> Self {
         Self {
             task_id,
             format,
@@ -88,6 +95,7 @@ struct Printer {
     /// The keys and numbers of the commands without a result, those of the latest call first.
     unanswered: Vec<(Value, usize)>,
     is_in_gap: bool,
+    skips_prompt: bool,
 }
 
 impl Printer {
@@ -97,6 +105,9 @@ impl Printer {
         let mut asked = 0;
         for entry in call["entries"].as_array().into_iter().flatten() {
             let mut heading = plain(&entry["kind"]);
+            if heading == "prompt" && self.skips_prompt {
+                continue;
+            }
             let key = &entry["key"];
             if heading == "command" {
                 self.commands += 1;
@@ -123,6 +134,7 @@ impl Printer {
             print_block(at, "not stored", advice);
         }
         self.is_in_gap = is_gap;
+        self.skips_prompt = false;
     }
 }
 

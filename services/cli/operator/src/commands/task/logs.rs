@@ -35,6 +35,8 @@ pub(crate) struct Reader {
     format: Format,
     seq: i64,
     attempt: i64,
+    /// Only lines that begin with this are printed.
+    prefix: &'static str,
 }
 
 pub(super) async fn run(it: &Logs) -> Result<()> {
@@ -76,12 +78,21 @@ pub(super) async fn follow(remote: &Remote, task_id: Uuid, format: Format) -> Re
 }
 
 impl Reader {
-    pub(crate) fn new(task_id: Uuid, format: Format) -> Self {
+    fn new(task_id: Uuid, format: Format) -> Self {
         Self {
             task_id,
             format,
             seq: 0,
             attempt: 1,
+            prefix: "",
+        }
+    }
+
+    /// Prints the runner's own lines, without the output of its commands.
+    pub(crate) fn of_runner(task_id: Uuid) -> Self {
+        Self {
+            prefix: "devart: ",
+            ..Self::new(task_id, Format { json: false })
         }
     }
 
@@ -100,6 +111,7 @@ impl Reader {
         for line in lines {
             self.seq = line["seq"].as_i64().context("a log line has no seq")?;
             match self.format.json {
+                _ if !plain(&line["message"]).starts_with(self.prefix) => (),
                 // The pretty form has line breaks only between its members.
                 true => say!(
                     "{}",
