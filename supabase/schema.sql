@@ -8183,6 +8183,91 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1010_context_windows.sql', '4e3409fe32b0722d3b480c144100943ec972b6b92ceaca83cbe9b7af900c0920');
 commit;
 
+-- ---- sql/incremental/1100_assignments.sql ----
+
+begin;
+-- Assignments: conversations with a coding agent that a prompt starts instead of an issue.
+
+set local role devart_owner;
+
+alter table devart.github_rules
+    add column assignable boolean not null default false,
+    add column base text,
+    add column branch_prefix text;
+
+-- The conversation of an assignment has no number. Its repository is a name in lowercase until the
+-- bridge has reported the repository's id.
+alter table devart_private.issues
+    alter column number drop not null,
+    -- The branch that takes the place of the default branch.
+    add column base text,
+    -- When the bridge last asked GitHub about the pull request, and the ETag of that response.
+    add column pull_checked_at timestamptz,
+    add column pull_etag text,
+    add column is_pull_missing boolean not null default false;
+create index issues_open_pulls_idx on devart_private.issues (pull_checked_at nulls first)
+    where number is null and pull_state = 'open';
+
+alter table devart_private.issue_turns
+    drop constraint issue_turns_kind_check,
+    add constraint issue_turns_kind_check check (
+        kind in ('label', 'comment', 'review', 'checks', 'revision', 'outdated', 'prompt')),
+    -- Whether environment comes from the assignment, because the repository has no file.
+    add column has_given_environment boolean,
+    -- The pull request's base and its head, if a maintainer has chosen another than base_ref.
+    add column pull_base_ref text,
+    add column pull_base_commit text;
+
+create table devart_private.assignments (
+    -- Not a foreign key. forget_issue_turns deletes the rows of a task.
+    task_id uuid primary key,
+    issue_id uuid not null
+        constraint assignments_issue_id_fkey references devart_private.issues (id),
+    -- Whether maintenance has started it since it was created or last retried.
+    is_started boolean not null default false
+);
+create index assignments_issue_idx on devart_private.assignments (issue_id, task_id);
+
+-- The assignments that maintenance must look at. A task can repeat, so an insert never waits.
+create table devart_private.changed_assignments (
+    task_id uuid not null,
+    id uuid primary key default gen_random_uuid()
+);
+create index changed_assignments_task_idx on devart_private.changed_assignments (task_id);
+
+alter table devart.task_waits add column is_assignment boolean not null default false;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1100_assignments.sql', 'a8ea7bd698bf7011c737e11466911ad150d2375dd87aa8d7847d9e5e3fdb2008');
+commit;
+
+-- ---- sql/incremental/1101_github_bridge.sql ----
+
+begin;
+-- What the GitHub bridge has reported about itself. There is no row until it has run.
+
+set local role devart_owner;
+
+create table devart_private.github_bridge (
+    is_only boolean primary key default true
+        constraint github_bridge_is_only_check check (is_only),
+    -- token is GITHUB_BRIDGE_TOKEN. app is GITHUB_APP_ID with GITHUB_APP_PRIVATE_KEY.
+    credential text not null
+        constraint github_bridge_credential_check check (credential in ('none', 'token', 'app')),
+    -- Whether the local stack has connected it to the mock, because the user gave no credential.
+    is_demo boolean not null default false,
+    -- Whether it reads the App's delivery log, because the App's webhook has no public URL.
+    is_polling boolean not null default false,
+    -- When polling was first enabled. Earlier events are never read.
+    polling_since timestamptz,
+    -- GitHub's time up to which the delivery log has been processed.
+    polled_until timestamptz,
+    -- It reports at startup, and then every GITHUB_DELIVERIES_INTERVAL_MS.
+    seen_at timestamptz not null default now()
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1101_github_bridge.sql', 'c88cff094aa0941f76ab4ba86875db95f715f42c9d2212238f8d9d8864c4eeb3');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -15279,7 +15364,8 @@ drop function if exists devart.replay_task(uuid, jsonb);
 -- null, replaces the original's. The copy has no run or parent, because those already have their
 -- result. It inherits the original's trust and needs_approval, and users who were involved in the
 -- original count as involved in the copy. idempotency_key works as in create_task.
--- Errors: P0002 no such task, 22023 payload, 23505 the key was used for another request, 42501.
+-- Errors: P0002 no such task, 22023 payload, 23505 the key was used for another request, 55000 it
+-- is an assignment, 42501.
 create or replace function devart.replay_task(
     task_id uuid, payload jsonb default null, idempotency_key text default null
 )
@@ -15304,7 +15390,13 @@ declare
     v_task devart.tasks;
     v_old devart.approvals;
 begin
-    if p_key is not null then
+    if exists (
+        select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+        where a.task_id = p_task_id and devart_private.in_project(t.project_id)
+    ) then
+        perform devart_private.refuse_argument('task_id',
+            'An assignment cannot be copied. Retry it, continue it, or make a new one.', '55000');
+    elsif p_key is not null then
         v_digest := sha256(convert_to(concat(
             'replay ', p_task_id, p_payload::devart.task_payload), 'UTF8'));
     end if;
@@ -17471,10 +17563,12 @@ declare
     v_approval_id uuid;
 begin
     delete from devart.task_waits w
-    -- The wait for a proposal continues when its task moves between those two.
-    where w.task_id = p_task_id and (w.proposal_id is null or not exists (
+    -- The wait for a proposal continues when its task moves between those two. That of an
+    -- assignment begins when it leaves AWAITING_APPROVAL.
+    where w.task_id = p_task_id and (w.proposal_id is null and not w.is_assignment or not exists (
         select from devart.tasks t
-        where t.id = p_task_id and t.status in ('WAITING', 'AWAITING_APPROVAL')))
+        where t.id = p_task_id
+          and (t.status = 'WAITING' or t.status = 'AWAITING_APPROVAL' and not w.is_assignment)))
     returning w.approval_id into v_approval_id;
     if not found then
         return;
@@ -18554,6 +18648,26 @@ set search_path = pg_catalog, pg_temp as $$
     from (select) o left join devart.agents a on a.id = p_task.agent_id
 $$;
 
+-- Null unless the task is an assignment that has started.
+create or replace function devart_private.why_assigned(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'since', w.waiting_since,
+        'movers', coalesce(devart_private.movers('task', c.turns), '[]')
+            || case when c.turns is null then '[{"kind": "people"}]' else '[]' end::jsonb,
+        'why', case when c.turns is not null then 'Waiting for its turn to finish.'
+            else format('Waiting for a merge of its pull request, or for a message: '
+                'devart assign --continue %s MESSAGE', p_task.id) end)
+    from devart.task_waits w, (
+        select jsonb_agg(jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status))
+        from (select o.id, o.title, o.status from devart.tasks o
+              where o.parent_task_id = p_task.id
+                and o.status <> all (devart_private.finished_statuses())
+              order by o.id limit 10) t) c (turns)
+    where w.task_id = p_task.id and w.is_assignment
+$$;
+
 create or replace function devart_private.why_waiting(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -18633,7 +18747,8 @@ begin
         when 'SCHEDULED' then devart_private.why_scheduled(v_task)
         when 'AWAITING_APPROVAL' then devart_private.why_awaiting_approval(v_task)
         when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
-        when 'WAITING' then devart_private.why_waiting(v_task)
+        when 'WAITING'
+            then coalesce(devart_private.why_assigned(v_task), devart_private.why_waiting(v_task))
         else devart_private.why_ended(v_task) end;
     if v_task.conversation is not null then
         v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
@@ -18738,7 +18853,8 @@ begin
         return 'question';
     end if;
     return coalesce((
-        select case when w.proposal_id is null then w.kind else 'event' end
+        select case when w.is_assignment then 'children'
+            when w.proposal_id is null then w.kind else 'event' end
         from devart.task_waits w
         where w.task_id = p_task_id and w.kind <> 'approval' and w.connection_id is null
     )::text, 'people');
@@ -22989,7 +23105,8 @@ drop trigger if exists tasks_get_budgets on devart.tasks;
 drop function if exists devart_private.budget_new_tasks();
 
 -- Creates the budgets of new tasks without a parent, and of their customers, for
--- tasks_after_insert. A copy gets the budget that the original was given, up to the default.
+-- tasks_after_insert. A copy gets the budget that the original was given, up to the default. An
+-- assignment gets none, because each of its turns does.
 create or replace function devart_private.create_default_budgets(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -23000,7 +23117,8 @@ begin
     for v_task in
         select t.id, t.project_id, t.customer, t.replay_of, p.task_budget_usd as usd
         from devart.tasks t join devart.projects p on p.id = t.project_id
-        where t.id = any (p_task_ids)
+        where t.id = any (p_task_ids) and (t.required_capabilities <> '{devart:assignment}'
+            or not exists (select from devart_private.assignments a where a.task_id = t.id))
         order by t.customer
     loop
         perform devart_private.customer_budget(v_task.project_id, v_task.customer);
@@ -35403,7 +35521,7 @@ begin;
 --
 -- A subject without handlers is an exact action that an agent requests (approval_action.sql).
 -- The questions of replay have the subject command, and a kind whose handlers take precedence
--- (approval_answers.sql). So do proposals (proposals/proposal_decisions.sql).
+-- (approval_answers.sql). So do proposals (coding/proposal_decisions.sql).
 --
 -- Handlers are looked up by a name built from the enum value. Only the owner can create functions
 -- in their schema, so a caller cannot substitute a function of their own.
@@ -45713,7 +45831,10 @@ begin
     customer := coalesce(v_inherited, p_customer);
     if p_conversation is not null then
         perform devart_private.check_length('conversation', p_conversation, 200);
-        if num_nonnulls(p_parent_task_id, p_concurrency_key, p_concurrency_limit) > 0 then
+        -- Only the turns that devart creates for an assignment have a parent.
+        if num_nonnulls(p_concurrency_key, p_concurrency_limit) > 0
+           or p_parent_task_id is not null and (devart_private.is_api_caller() or not exists (
+               select from devart_private.assignments a where a.task_id = p_parent_task_id)) then
             perform devart_private.refuse_argument('conversation',
                 'cannot be combined with parent_task_id, concurrency_key or concurrency_limit');
         end if;
@@ -55614,12 +55735,10 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/github_deliveries.sql ----
+-- ---- sql/idempotent/github/github_events.sql ----
 
 begin;
--- Webhook deliveries from GitHub. The receiver of the raw bytes checks the signature (the API, or
--- devart.verify_github_signature). This file processes each delivery once and returns its outcome.
--- Ignored deliveries are recorded too, with the reason.
+-- What the handlers of GitHub's events share. ../deliveries dispatches the events to them.
 
 -- Builds the outcome of a delivery. p_status is accepted (with the created task, if any), ignored,
 -- duplicate, or unread. An unread delivery is unsupported or invalid, and is shown to users as
@@ -55639,174 +55758,6 @@ set search_path = pg_catalog, pg_temp as $$
     select p_event in (
         'ping', 'pull_request', 'issue_comment', 'check_run', 'check_suite', 'installation',
         'installation_repositories', 'installation_target', 'repository')
-$$;
-
--- Returns the deduplication key of a delivery that can create work, else null. GitHub's delivery id
--- is outside the signed body, so this key is needed to detect a replay under a new id.
-create or replace function devart_private.github_subject(p_event text, p_payload jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when p_event = 'pull_request' and p_payload ->> 'action' in (
-            'opened', 'reopened', 'synchronize', 'ready_for_review', 'edited'
-        ) then concat_ws(' ',
-            p_payload #>> '{repository,full_name}', '#' || (p_payload #>> '{pull_request,number}'),
-            p_payload #>> '{pull_request,head,sha}', p_payload ->> 'action',
-            -- A pull request can return to the same head, even within a second.
-            left(p_payload #>> '{pull_request,updated_at}', 40), left(p_payload ->> 'before', 100))
-        when p_event in ('issue_comment', 'check_run', 'check_suite')
-             or not devart_private.reads_github_event(p_event) then concat_ws(' ',
-            left(p_payload #>> '{repository,full_name}', 200), p_event, p_payload ->> 'action',
-            encode(sha256(convert_to(p_payload::text, 'UTF8')), 'hex'))
-    end
-$$;
-
--- Returns the reason why a payload is malformed, or null if it is valid.
-create or replace function devart_private.github_misfit(p_event text, p_payload jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when p_event = 'pull_request' and p_payload #>> '{pull_request,head,sha}' is null
-            then 'payload must have pull_request.head.sha'
-        when p_event not in ('pull_request', 'ping') and p_payload ->> 'action' is null
-             and devart_private.reads_github_event(p_event)
-            then 'payload must have action'
-        -- The subject is indexed, and index entries are limited in size.
-        when octet_length(devart_private.github_subject(p_event, p_payload)) > 2000
-            then 'payload must not take more than 2,000 bytes for repository, number and head.sha'
-    end
-$$;
-
--- Dispatches an event and returns its outcome. p_problem is the reason why the payload is invalid,
--- if it is. A non-transient error is returned as an unread outcome with the reason.
-create or replace function devart_private.take_github_event(
-    p_delivery_id text, p_event text, p_payload jsonb, p_subject text, p_problem text
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_of_issue jsonb;
-    v_answer jsonb;
-begin
-    if p_event in ('pull_request', 'issue_comment', 'check_run', 'check_suite') then
-        perform devart_private.lock_check_names(devart_private.github_repository(p_payload));
-    end if;
-    if p_problem is null then
-        v_of_issue := devart_private.take_issue_event(p_delivery_id, p_event, p_payload);
-    end if;
-    v_answer := case
-        when p_event = 'ping'
-            then devart_private.github_answer('accepted', 'GitHub reaches devart')
-        when p_event = 'merge_group' and p_problem is null
-            then devart_private.take_merge_group(p_payload, p_subject)
-        when not devart_private.reads_github_event(p_event)
-            then devart_private.take_other_event(p_event, p_payload, p_subject, p_problem)
-        when p_problem is not null
-            then devart_private.github_answer(
-                'unread', format('the payload is invalid: %s', left(p_problem, 500)))
-        when p_event = 'pull_request'
-            then devart_private.take_pull_request(p_payload, p_subject)
-        when p_event = 'issue_comment'
-            then devart_private.take_github_comment(p_payload, p_subject, p_delivery_id)
-        when p_event in ('check_run', 'check_suite')
-            then devart_private.take_rerequest(p_event, p_payload, p_subject)
-        when p_event = 'repository'
-            then devart_private.follow_repository(p_payload)
-        else devart_private.follow_installation(p_event, p_payload)
-    end;
-    return case when v_answer ->> 'status' in ('accepted', 'duplicate') then v_answer
-        else coalesce(v_of_issue, v_answer) end;
-exception when others then
-    if devart_private.is_transient_error(sqlstate) then
-        raise;
-    end if;
-    raise log 'a delivery of the GitHub event % failed with %: %', p_event, sqlstate, sqlerrm;
-    return devart_private.github_answer('unread', case sqlstate
-        when '22023' then format('the payload is invalid: %s', left(sqlerrm, 500))
-        else format('processing failed (%s); see the database log', sqlstate) end);
-end
-$$;
-
--- Records the outcome of a delivery. For an unread one it also stores the first 65,536 characters
--- of the payload.
-create or replace function devart_private.keep_github_delivery(
-    p_delivery_id text, p_event text, p_subject text, p_payload jsonb, p_answer jsonb
-)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    update devart_private.webhook_deliveries d
-    set status = case p_answer ->> 'status' when 'accepted' then 'accepted' else 'ignored' end,
-        task_id = (p_answer ->> 'task_id')::uuid, reason = p_answer ->> 'reason', event = p_event,
-        subject = p_subject,
-        -- The whole payload as text. A JSON string loses its quotes.
-        payload = case when p_answer ->> 'status' = 'unread'
-            then nullif(left(p_payload #>> '{}', 65536), '{}') end,
-        commented_at = devart_private.github_moment(p_payload #> '{comment,created_at}'),
-        action = left(p_payload ->> 'action', 100),
-        repository = left(p_payload #>> '{repository,full_name}', 200),
-        pull_number = devart_private.github_integer(coalesce(
-            p_payload #> '{pull_request,number}', p_payload #> '{issue,number}',
-            p_payload #> '{check_run,pull_requests,0,number}'))
-    where d.source = 'github' and d.delivery_id = p_delivery_id;
-end
-$$;
-
--- Drops obsolete signatures.
-drop function if exists
-    devart_private.take_github_event(text, jsonb, text),
-    devart_private.receive_github_delivery(text, text, jsonb);
-
--- Processes a verified delivery. Returns status (accepted, duplicate, ignored), task_id and reason.
--- problem is the reason why the payload could not be parsed. The payload is then null, or the
--- available part as a JSON string.
---
--- The delivery and its effects commit together, so a failure does not use up the delivery id. An
--- ignored delivery is processed again when redelivered, unless it was ignored because a review was
--- running.
---
--- Errors: 22023 delivery_id or event is too long, or the payload is rejected. The caller can then
--- pass the start of the payload as a string, with problem set.
-create or replace function devart_private.receive_github_delivery(
-    delivery_id text, event text, payload jsonb, problem text default null
-)
-returns jsonb language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_payload jsonb := coalesce(receive_github_delivery.payload, '{}');
-    v_problem text := receive_github_delivery.problem;
-    v_subject text;
-    v_delivery devart_private.webhook_deliveries;
-    v_answer jsonb;
-begin
-    perform devart_private.check_length('delivery_id', receive_github_delivery.delivery_id, 200);
-    perform devart_private.check_length('event', receive_github_delivery.event, 100);
-    -- Check before converting to text: a number of ten bytes can expand to 131,072 digits.
-    perform devart_private.check_json(v_payload, 'payload', 4194304);
-    v_problem := coalesce(
-        v_problem, devart_private.github_misfit(receive_github_delivery.event, v_payload));
-    if v_problem is null then
-        v_subject := devart_private.github_subject(receive_github_delivery.event, v_payload);
-    end if;
-    insert into devart_private.webhook_deliveries (source, delivery_id, event, status)
-    values (
-        'github', receive_github_delivery.delivery_id, receive_github_delivery.event, 'ignored')
-    on conflict do nothing;
-    select d.* into v_delivery from devart_private.webhook_deliveries d
-    where d.source = 'github' and d.delivery_id = receive_github_delivery.delivery_id
-    for no key update;
-    if v_delivery.status = 'accepted' or v_delivery.task_id is not null then
-        return devart_private.github_answer('duplicate', 'delivered before', v_delivery.task_id);
-    end if;
-    v_answer := devart_private.take_github_event(
-        receive_github_delivery.delivery_id, receive_github_delivery.event, v_payload, v_subject,
-        v_problem);
-    perform devart_private.keep_github_delivery(
-        receive_github_delivery.delivery_id, receive_github_delivery.event, v_subject, v_payload,
-        v_answer);
-    return v_answer || case v_answer ->> 'status'
-        when 'unread' then '{"status": "ignored"}' else '{}' end::jsonb;
-end
 $$;
 reset role;
 commit;
@@ -56306,7 +56257,30 @@ $$;
 create or replace function devart_private.is_agents_branch(p_ref text)
 returns boolean language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(p_ref ~ '^(refs/heads/)?devart/issue-[0-9]+-[0-9a-f]{6}$', false)
+    select coalesce(p_ref ~ 'devart/(issue-[0-9]+-[0-9a-f]{6}|task-[0-9a-f]{8})$', false)
+$$;
+
+-- Whether git accepts this name for a branch.
+create or replace function devart_private.is_branch_name(p_name text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select char_length(p_name) between 1 and 200 and p_name not in ('@', 'HEAD') and p_name
+        !~ '[[:space:][:cntrl:]~^:?*[\\]|^-|^refs/|(^|/)([./]|$)|[.][.]|[.]$|[.]lock(/|$)|@[{]'
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_base(p_base text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.is_branch_name(p_base) then
+        perform devart_private.refuse_argument(
+            'base', 'must be the name of a branch, such as develop');
+    elsif devart_private.is_agents_branch(p_base) then
+        perform devart_private.refuse_argument('base',
+            'cannot be an agent''s branch, because no user has merged its commands and code');
+    end if;
+end
 $$;
 
 -- The project that a repository's event goes to: that of the event's rule, else that of the rule
@@ -56327,14 +56301,14 @@ $$;
 -- Sets the rule for an event of one repository (owner/name), of an owner's other repositories
 -- (owner/*), or of all others (*).
 --
--- - event: pull_request, work (issue_events.sql), or GitHub's name of an event without built-in
+-- - event: pull_request, work (../coding), or GitHub's name of an event without built-in
 --   handling, optionally with an action (issues.opened).
 -- - workflow: the workflow to start. Alternatively, required_capabilities creates a single task.
 -- - priority: for that task, or for the workflow's tasks whose templates set none. The default is
 --   CRITICAL, and MEDIUM for work.
 -- - trust: internal to trust users with push access. Events that others can cause are always
 --   external.
--- - label, budget_usd, needs_approval, checkout, submodules, ready: as in github_rules.
+-- - label and the arguments after it: as in github_rules.
 --
 -- The work is created in the current project. Only admins of the installation may call this, since
 -- a rule gives its project access to the repository.
@@ -56348,12 +56322,16 @@ drop function if exists devart.set_github_rule(
 drop function if exists devart.set_github_rule(
     text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
     boolean, text[]);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean, text[], boolean);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default null,
     trust devart.task_trust default 'external', label text default null,
     budget_usd numeric default null, needs_approval boolean default true,
-    checkout boolean default false, submodules text[] default null, ready boolean default false
+    checkout boolean default false, submodules text[] default null, ready boolean default false,
+    assignable boolean default false, base text default null, branch_prefix text default null
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -56396,6 +56374,13 @@ begin
             'submodules', 'must be at most 200 repositories, each as owner/name without .git');
     elsif ready and v_event <> 'work' then
         perform devart_private.refuse_argument('ready', 'requires the event work');
+    elsif (assignable or num_nonnulls(base, branch_prefix) > 0) and v_event <> 'work' then
+        perform devart_private.refuse_argument(
+            'event', 'must be work for a rule that is assignable, or has a base or a prefix');
+    elsif branch_prefix !~ '^[A-Za-z0-9._/-]{1,50}$'
+          or not devart_private.is_branch_name(branch_prefix || 'devart') then
+        perform devart_private.refuse_argument('branch_prefix',
+            'must be the start of a branch''s name, such as bots/, with at most 50 characters');
     elsif checkout and v_event not in ('pull_request', 'work') then
         perform devart_private.refuse_argument('checkout', 'requires the event pull_request');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
@@ -56409,6 +56394,7 @@ begin
                    left(set_github_rule.workflow, 100)), 'P0002');
     end if;
     perform devart_private.check_length('label', label, 50);
+    perform devart_private.check_base(base);
     if budget_usd is not null then
         budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
     end if;
@@ -56419,7 +56405,7 @@ begin
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
         repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
-        needs_approval, checkout, ready, submodules)
+        needs_approval, checkout, ready, assignable, base, branch_prefix, submodules)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
         coalesce(set_github_rule.priority,
@@ -56428,13 +56414,16 @@ begin
         case v_event when 'work' then coalesce(set_github_rule.label, 'devart') end,
         set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
         set_github_rule.checkout is true, set_github_rule.ready is true,
+        set_github_rule.assignable is true, set_github_rule.base, set_github_rule.branch_prefix,
         array(select distinct lower(s) from unnest(set_github_rule.submodules) s order by 1))
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
             trust = excluded.trust, label = excluded.label, budget_usd = excluded.budget_usd,
             needs_approval = excluded.needs_approval, checkout = excluded.checkout,
-            submodules = excluded.submodules, ready = excluded.ready, updated_at = now()
+            submodules = excluded.submodules, ready = excluded.ready,
+            assignable = excluded.assignable, base = excluded.base,
+            branch_prefix = excluded.branch_prefix, updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then
@@ -56682,6 +56671,17 @@ begin
     v_rule := devart_private.rule_of_repository(p_pull_request.name, 'pull_request');
     if devart_private.is_archived(v_rule.project_id) then
         return devart_private.github_answer('ignored', 'the project of its rule is archived');
+    elsif v_rule.id is null and exists (
+        select from devart_private.issues i
+        where i.repository = p_pull_request.repository and i.branch = p_about ->> 'head_ref'
+          and i.number is null
+    ) and not exists (
+        select from devart.agents a
+        where a.project_id = devart.default_project() and a.status <> 'DEACTIVATED'
+          and a.capabilities @> '{code-review}'
+    ) then
+        return devart_private.github_answer(
+            'ignored', 'it belongs to an assignment, and no rule or agent reviews it');
     end if;
     if not devart_private.is_from_fork(p_about) then
         perform devart_private.take_name_from_forks(p_pull_request);
@@ -56765,10 +56765,11 @@ set search_path = pg_catalog, pg_temp as $$
     insert into devart_private.issue_turns (
         task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues, base_ref,
         base_commit, environment, submodules, merge_commit, merge_problem, pull_request_title,
-        withheld_message)
+        withheld_message, has_given_environment, pull_base_ref, pull_base_commit)
     select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
         u.continues, u.base_ref, u.base_commit, u.environment, u.submodules, u.merge_commit,
-        u.merge_problem, u.pull_request_title, u.withheld_message
+        u.merge_problem, u.pull_request_title, u.withheld_message, u.has_given_environment,
+        u.pull_base_ref, u.pull_base_commit
     from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
 $$;
 reset role;
@@ -57150,219 +57151,6 @@ create or replace trigger tasks_after_delete_link after delete on devart.tasks
     for each row execute function devart_private.github_links_follow_work();
 create or replace trigger runs_after_delete_link after delete on devart.workflow_runs
     for each row execute function devart_private.github_links_follow_work();
-reset role;
-commit;
-
--- ---- sql/idempotent/github/webhook_list.sql ----
-
-begin;
--- Incoming webhook deliveries: listing, redelivery requests to GitHub, and retention.
-
--- A delivery is listed in the project of its task, else in that of its repository.
-create or replace function devart_private.deliveries_before_update()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    new.project_id := coalesce(
-        (select t.project_id from devart.tasks t where t.id = new.task_id),
-        case when new.repository is not null then
-            devart_private.project_of_repository(new.repository, new.event, new.action) end,
-        new.project_id);
-    return new;
-end
-$$;
-create or replace trigger deliveries_before_update before update of task_id, repository
-    on devart_private.webhook_deliveries
-    for each row execute function devart_private.deliveries_before_update();
-
--- Drops the function first, because its result columns differ in older versions.
-drop function if exists devart.webhook_deliveries(uuid, int);
-
--- Lists the deliveries of the current project, newest first. In "default", admins of the
--- installation see all. Returns at most max_rows (1 to 1000) with ids below before. reason explains
--- why a delivery created no work, or adds a note about the work that it created.
--- Errors: 22023 max_rows out of range.
-create function devart.webhook_deliveries(
-    before uuid default null, max_rows int default 50
-)
-returns table (
-    id uuid, source text, delivery_id text, event text, subject text, status text, task_id uuid,
-    received_at timestamptz, reason text, repository text, pull_number int, action text,
-    redelivery_asked_at timestamptz
-)
-language plpgsql stable security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_project_id uuid := devart.current_project();
-    v_shows_all boolean := v_project_id = devart.default_project()
-        and (not devart_private.is_api_caller() or devart.installation_role() = 'admin');
-begin
-    perform devart_private.check_max_rows(webhook_deliveries.max_rows);
-    if not devart_private.sees_project(v_project_id) then
-        return;
-    end if;
-    return query
-    select d.id, d.source, d.delivery_id, d.event, d.subject, d.status, d.task_id, d.received_at,
-        d.reason, d.repository, d.pull_number, d.action, r.asked_at
-    from devart_private.webhook_deliveries d
-    left join devart_private.github_redeliveries r on r.guid = d.delivery_id
-    where (v_shows_all or d.project_id = v_project_id)
-      and (webhook_deliveries.before is null or d.id < webhook_deliveries.before)
-    order by d.id desc limit webhook_deliveries.max_rows;
-end
-$$;
-
--- Asks GitHub to repeat a delivery, identified by a UUID or a number, regardless of its outcome
--- here. One that already created work creates no more. For supervisors. Those outside "default" can
--- request only the deliveries of their project.
--- Errors: 22023 delivery_id, 55000 there is no GitHub bridge, 42501.
-create or replace function devart.redeliver_github(delivery_id text)
-returns void language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_number bigint := case when redeliver_github.delivery_id ~ '^[1-9][0-9]{0,17}$'
-        then redeliver_github.delivery_id::bigint end;
-begin
-    perform devart_private.require_supervisor('people');
-    if not devart.may_administer('people', 'supervisor') and not exists (
-        select from devart_private.webhook_deliveries d
-        where d.source = 'github' and d.delivery_id = redeliver_github.delivery_id
-          and devart_private.in_project(d.project_id)
-    ) then
-        perform devart_private.require_installation_admin();
-    end if;
-    if v_number is null and not coalesce(
-        redeliver_github.delivery_id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', false) then
-        perform devart_private.refuse_argument(
-            'delivery_id', 'must be a GitHub delivery ID: a UUID or a number');
-    end if;
-    if devart_private.put_message('github.redelivery', null, jsonb_build_object(
-        'guid', case when v_number is null then redeliver_github.delivery_id end,
-        'delivery_id', v_number)) is null
-    then
-        perform devart_private.refuse_argument(
-            'delivery_id',
-            'Redelivery is unavailable because the GitHub bridge has never been started.', '55000');
-    end if;
-    insert into devart_private.github_redeliveries as r (guid) values (redeliver_github.delivery_id)
-    on conflict (guid) do update set asked_at = excluded.asked_at;
-end
-$$;
-
--- Drops an obsolete signature.
-drop function if exists devart_private.github_missed(text[]);
-
--- Queues one redelivery request for each failed delivery that devart has not received. failed maps
--- each guid to the number of an attempt. Queues nothing if maintain() has not run for a minute: the
--- API is then down and would miss them again. Returns the guids queued. Called by the bridge.
--- Errors: 22023 failed.
-create or replace function devart_private.github_missed(failed jsonb)
-returns text[] language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_asked text[];
-begin
-    perform devart_private.check_json(github_missed.failed, 'failed', 1048576);
-    if jsonb_typeof(github_missed.failed) is distinct from 'object' then
-        perform devart_private.refuse_argument('failed', 'must be an object');
-    elsif coalesce(devart_private.seconds_since_maintenance() > 60, true)
-          or not devart_private.setting('outbox_topics') ? 'github.redelivery' then
-        return '{}';
-    end if;
-    with asked as (
-        insert into devart_private.github_redeliveries as r (guid)
-        select f.key from jsonb_each(github_missed.failed) f
-        where char_length(f.key) between 1 and 200
-          and devart_private.github_integer(f.value, 18) is not null and not exists (
-            select from devart_private.webhook_deliveries d
-            where d.source = 'github' and d.delivery_id = f.key)
-        order by f.key
-        on conflict do nothing
-        returning r.guid
-    )
-    select coalesce(array_agg(a.guid order by a.guid), '{}') into v_asked from asked a;
-    perform devart_private.put_message('github.redelivery', a.guid, jsonb_build_object(
-        'guid', a.guid, 'delivery_id', github_missed.failed -> a.guid, 'once', true))
-    from unnest(v_asked) a (guid);
-    return v_asked;
-end
-$$;
-
--- Marks a redelivery request as started. Returns false if it already was. Called by the bridge.
-create or replace function devart_private.begin_redelivery(guid text)
-returns boolean language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    update devart_private.github_redeliveries r set is_begun = true
-    where r.guid = begin_redelivery.guid and not r.is_begun;
-    return found;
-end
-$$;
-
--- Deletes up to p_limit links of deleted work whose end is unreported because the installation is
--- inactive, and that have had no post for 30 days. GitHub itself ends a check run after two weeks.
--- Returns the number deleted.
-create or replace function devart_private.forget_untold_links(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_links int;
-begin
-    delete from devart_private.github_links l
-    where l.id = any (array(
-        select o.id from devart_private.github_links o
-        where o.is_untold and devart_private.state_of_work(o) = 'gone' and not exists (
-            select from devart_private.github_said s
-            where s.link_id = o.id and s.at > now() - interval '30 days')
-        order by o.id limit p_limit for update skip locked));
-    get diagnostics v_links = row_count;
-    return v_links;
-end
-$$;
-
--- Deletes expired rows, at most p_limit of each kind:
--- - after 30 days: ignored deliveries, changed files, and links (forget_untold_links)
--- - after 60 days: redelivery requests, which GitHub has also discarded by then
--- - after 90 days: the order of posts, unless one of them is still in the outbox
---
--- Accepted deliveries stay, to detect replays, and so do the files of a running review. Returns the
--- number of deliveries, files and links deleted.
-create or replace function devart_private.forget_old_deliveries(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_deliveries int;
-    v_files int;
-begin
-    delete from devart_private.webhook_deliveries d where d.id in (
-        select o.id from devart_private.webhook_deliveries o
-        where o.status = 'ignored'
-          and o.id < devart_private.first_id_at(now() - interval '30 days')
-        order by o.id limit p_limit);
-    get diagnostics v_deliveries = row_count;
-    delete from devart_private.github_redeliveries r where r.guid in (
-        select o.guid from devart_private.github_redeliveries o
-        where o.asked_at < now() - interval '60 days' limit p_limit);
-    delete from devart_private.github_words w where w.outbox_id in (
-        select o.outbox_id from devart_private.github_words o
-        where o.at < now() - interval '90 days' and not exists (
-            select from devart_private.github_words n
-            join devart_private.outbox m on m.id = n.outbox_id
-            where n.place = o.place)
-        limit p_limit);
-    delete from devart_private.github_files f
-    where f.ctid = any (array(
-        select o.ctid
-        from devart_private.github_files o join devart_private.pull_requests p
-            on p.id = o.pull_request_id
-        where o.fetched_at < now() - interval '30 days'
-          and (o.head_sha <> p.head_sha or (devart_private.open_review(p)).id is null)
-        limit p_limit));
-    get diagnostics v_files = row_count;
-    return v_deliveries + v_files + devart_private.forget_untold_links(p_limit);
-end
-$$;
 reset role;
 commit;
 
@@ -58830,7 +58618,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/issue_checks.sql ----
+-- ---- sql/idempotent/coding/issue_checks.sql ----
 
 begin;
 -- The failed checks that start a turn, and their logs. The bridge lists them in its event as
@@ -58911,7 +58699,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/turn_privacy.sql ----
+-- ---- sql/idempotent/coding/turn_privacy.sql ----
 
 begin;
 -- Keeps a turn's code from members who may not read proposals (docs/design/proposals.md). Every
@@ -58977,7 +58765,9 @@ begin
         new.result := case
             when old.status <> 'IN_PROGRESS'
                 then new.result || jsonb_build_object('summary', v_mark)
-            when devart_private.reply_in(new.result) is null then to_jsonb(v_mark)
+            when devart_private.reply_in(new.result) is null or exists (
+                select from devart_private.issue_turns u
+                where u.task_id = new.id and devart_private.answers_prompt(u)) then to_jsonb(v_mark)
             else jsonb_build_object(
                 'comment', jsonb_build_object('body', devart_private.reply_in(new.result))) end;
     end if;
@@ -59046,11 +58836,27 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/issue_events.sql ----
+-- ---- sql/idempotent/coding/issue_events.sql ----
 
 begin;
 -- The webhook events of an issue's conversation. An event that may start a turn goes to the bridge,
 -- which checks its sender and gathers its text, and then calls start_issue_turn.
+
+-- The App may have been installed again since the conversation's last event.
+create or replace function devart_private.installation_of_issue(p_issue devart_private.issues)
+returns bigint language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(max(n.id), p_issue.installation_id) from devart_private.github_installations o
+    join devart_private.github_installations n on lower(n.account) = lower(o.account)
+    where o.id = p_issue.installation_id and o.state = 'removed' and n.state = 'active'
+$$;
+
+-- Tells a conversation apart from the others of its repository.
+create or replace function devart_private.place_of_issue(p_issue devart_private.issues)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_issue.number::text, p_issue.branch)
+$$;
 
 -- Queues a message about a conversation. Returns whether a bridge will get it.
 create or replace function devart_private.message_about_issue(
@@ -59062,14 +58868,10 @@ declare
     v_to devart_private.pull_requests;
 begin
     v_to.name := p_issue.name;
-    -- The App may have been installed again.
-    v_to.installation_id := coalesce((
-        select max(n.id) from devart_private.github_installations o
-        join devart_private.github_installations n on lower(n.account) = lower(o.account)
-        where o.id = p_issue.installation_id and o.state = 'removed' and n.state = 'active'
-    ), p_issue.installation_id);
+    v_to.installation_id := devart_private.installation_of_issue(p_issue);
     return devart_private.message_github(
-        p_topic, p_issue.name || '#' || p_issue.number, v_to, jsonb_build_object(
+        p_topic, p_issue.name || '#' || devart_private.place_of_issue(p_issue), v_to,
+        jsonb_build_object(
             'issue_number', p_issue.number, 'branch', p_issue.branch,
             'pull_number', p_issue.pull_number) || p_message) is not null;
 end
@@ -59205,15 +59007,17 @@ begin
             v_issue.number := v_number;
         end if;
     end if;
-    if v_issue.number is null or v_issue.project_id <> v_rule.project_id then
+    if devart_private.place_of_issue(v_issue) is null
+       or v_issue.project_id <> v_rule.project_id then
         return devart_private.github_answer(
             'ignored', 'devart works only on issues, and on the pull requests that it opened');
     elsif v_request ->> 'kind' <> 'checks' and (p_payload #>> '{sender,type}' = 'Bot'
         or coalesce(p_payload #>> '{sender,login}', '') !~ '^[A-Za-z0-9_-]{1,100}$') then
         return devart_private.github_answer('ignored', 'a bot cannot start work');
     end if;
-    v_subject := devart_private.github_name(
-        concat_ws(' ', v_key, v_issue.number, v_request ->> 'kind', v_request ->> 'id'));
+    v_subject := devart_private.github_name(concat_ws(
+        ' ', v_key, devart_private.place_of_issue(v_issue), v_request ->> 'kind',
+        v_request ->> 'id'));
     select u.task_id into v_task_id from devart_private.issue_turns u where u.subject = v_subject;
     if found and v_request ->> 'kind' <> 'checks' then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
@@ -59302,11 +59106,10 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/issue_turns.sql ----
+-- ---- sql/idempotent/coding/issue_turns.sql ----
 
 begin;
--- The turns of an issue's conversation: starting and cancelling them, and the comment on the issue
--- that shows their state.
+-- The turns of a conversation: starting and cancelling them.
 
 create or replace function devart_private.issue_of_task(p_task_id uuid)
 returns devart_private.issues language sql stable
@@ -59322,6 +59125,14 @@ set search_path = pg_catalog, pg_temp as $$
     where u.issue_id = p_issue_id and u.subject is not null
       and (select t.status from devart.tasks t where t.id = u.task_id)
           <> all (devart_private.finished_statuses())
+$$;
+
+-- The newest assignment of a conversation. Its id is null for an issue.
+create or replace function devart_private.assignment_of_issue(p_issue_id uuid)
+returns devart.tasks language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.* from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+    where a.issue_id = p_issue_id order by a.task_id desc limit 1
 $$;
 
 -- The work rule that covers a conversation now, or null.
@@ -59383,6 +59194,9 @@ declare
     v_issue constant devart_private.issues :=
         (select i from devart_private.issues i where i.id = v_turn.issue_id);
     v_rule constant devart.github_rules := devart_private.rule_of_issue(v_issue);
+    v_parent constant devart.tasks := (
+        select a from devart_private.assignment_of_issue(v_issue.id) a
+        where a.status not in ('DONE', 'SKIPPED', 'CANCELLED'));
     v_task devart.tasks;
 begin
     -- A message about a change can quote its code (turn_privacy.sql).
@@ -59393,15 +59207,16 @@ begin
     end if;
     insert into devart.tasks as t (
         title, description, priority, required_capabilities, payload, trust, repository,
-        project_id, conversation)
+        project_id, conversation, parent_task_id)
     values (
-        left(format('%s#%s: %s', v_issue.name, v_issue.number, v_issue.title), 500),
-        p_turn ->> 'message', v_rule.priority, v_rule.required_capabilities,
+        left(format('%s%s: %s', v_issue.name, '#' || v_issue.number, v_issue.title), 500),
+        p_turn ->> 'message', coalesce(v_parent.priority, v_rule.priority),
+        v_rule.required_capabilities,
         jsonb_build_object(
             'source', 'github', 'event', 'work', 'kind', v_turn.kind, 'repository', v_issue.name,
             'issue_number', v_issue.number, 'url', v_issue.url, 'sender', v_turn.sender),
         'external', devart_private.github_name(v_issue.name), v_issue.project_id,
-        v_issue.conversation)
+        v_issue.conversation, v_parent.id)
     returning t.* into v_task;
     v_turn.task_id := v_task.id;
     v_turn.created_at := clock_timestamp();
@@ -59411,7 +59226,16 @@ begin
     perform devart_private.attach_log(v_task, l)
     from jsonb_array_elements(nullif(p_turn -> 'logs', 'null')) l;
     perform devart_private.inherit_logs(v_turn) where v_turn.kind <> 'checks';
-    perform devart_private.give_task_budget(v_task.id, v_rule.budget_usd);
+    perform devart_private.copy_file(f, v_task.id) from (
+        select distinct on (o.name) o.* from devart_private.assignments a
+        join devart_private.files o on o.task_id = a.task_id and o.kind = 'input'
+        where a.issue_id = v_issue.id and o.name not in (
+            select h.name from devart_private.files h where h.task_id = v_task.id)
+        order by o.name, a.task_id desc) s join devart_private.files f using (upload_id);
+    -- A task with a parent does not get the project's default by itself.
+    perform devart_private.give_task_budget(v_task.id, coalesce(v_rule.budget_usd, (
+        select p.task_budget_usd from devart.projects p
+        where p.id = v_task.project_id and v_parent.id is not null)));
     perform devart_private.report_turn(v_task);
     return to_jsonb(v_task.id);
 end
@@ -59425,31 +59249,47 @@ set search_path = pg_catalog, pg_temp as $$
         #>> '{}')::uuid
 $$;
 
+-- Locks a conversation's open turns for a new one, which takes over a change that awaits approval.
+create or replace function devart_private.make_way_for_turn(p_issue_id uuid, p_is_message boolean)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_task_trees(
+        array(select u.task_id from devart_private.open_turns(p_issue_id) u));
+    perform devart_private.return_to_next_turn(p.id)
+    from devart_private.open_turns(p_issue_id) u, devart_private.last_proposal(u.task_id) p
+    where p.state = 'pending' and p_is_message;
+end
+$$;
+
 -- Finds or begins the conversation of a message from request_turn. Null if it has ended.
+drop function if exists devart_private.issue_for_request(uuid, jsonb, text);
 create or replace function devart_private.issue_for_request(
-    p_project_id uuid, p_event jsonb, p_title text
+    p_rule devart.github_rules, p_event jsonb, p_title text
 )
 returns devart_private.issues language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_key constant text := p_event ->> 'repository_key';
     v_number constant int := p_event ->> 'issue_number';
-    v_issue devart_private.issues := devart_private.open_issue(p_project_id, v_key, v_number);
+    v_issue devart_private.issues :=
+        devart_private.open_issue(p_rule.project_id, v_key, v_number);
 begin
     if p_event ->> 'issue' is null then
         return (
             select i from devart_private.issues i
             where i.repository = v_key and i.branch = p_event ->> 'branch'
-              and i.project_id = p_project_id);
+              and i.project_id = p_rule.project_id);
     elsif v_issue.id is null then
         insert into devart_private.issues as i (
-            project_id, repository, name, number, title, url, conversation, branch)
+            project_id, repository, name, number, title, url, conversation, base, branch)
         values (
-            p_project_id, v_key, p_event ->> 'repository', v_number,
+            p_rule.project_id, v_key, p_event ->> 'repository', v_number,
             coalesce(p_title, 'Untitled'), p_event #>> '{issue,url}',
-            format('github:%s#%s', left(p_event ->> 'repository', 180), v_number),
+            format('github:%s#%s', left(p_event ->> 'repository', 180), v_number), p_rule.base,
             -- The random part keeps it apart from every branch of a user.
-            format('devart/issue-%s-%s', v_number, left(gen_random_uuid()::text, 6)))
+            format('%sdevart/issue-%s-%s', p_rule.branch_prefix, v_number,
+                left(gen_random_uuid()::text, 6)))
         returning i.* into v_issue;
     end if;
     return v_issue;
@@ -59502,26 +59342,33 @@ begin
         return devart_private.github_answer(
             'ignored', 'its rule was removed, or the project of its rule is archived');
     end if;
+    -- A cancellation of the assignment then either precedes the turn or cancels it.
+    perform from devart_private.issues i, devart_private.assignment_of_issue(i.id) a
+    join devart.tasks t on t.id = a.id
+    where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
+    for no key update of t;
     -- The bridge adds pull_state if devart has missed the end of the pull request.
     perform devart_private.set_pull_state(i.id, p_event ->> 'pull_state', null)
     from devart_private.issues i
     where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
       and p_event ->> 'pull_state' in ('closed', 'merged') and i.pull_state = 'open';
-    v_issue := devart_private.issue_for_request(v_rule.project_id, p_event, p_title);
+    v_issue := devart_private.issue_for_request(v_rule, p_event, p_title);
     v_checks := devart_private.turn_for_checks(v_issue.id, p_event);
     if v_issue.id is null then
         return devart_private.refuse_turn_request(p_event);
+    elsif v_issue.number is null and p_event ->> 'kind' <> 'comment'
+          and not devart_private.is_work_command(p_event #>> '{review,body}')
+          and coalesce((devart_private.assignment_of_issue(v_issue.id)).status, 'CANCELLED')
+              not in ('WAITING', 'FAILED') then
+        return devart_private.github_answer(
+            'ignored', 'its assignment has ended: comment /devart to start a turn');
     elsif p_event ? 'checks' and v_checks is null then
         return devart_private.github_answer('ignored', 'each failed check already has a turn');
     elsif v_is_for_checks and devart_private.checks_have_used_their_turns(v_issue.id) then
         return devart_private.github_answer(
             'ignored', 'checks have started three turns in a row: comment /devart to continue');
     end if;
-    perform devart_private.lock_task_trees(
-        array(select u.task_id from devart_private.open_turns(v_issue.id) u));
-    perform devart_private.return_to_next_turn(p.id)
-    from devart_private.open_turns(v_issue.id) u, devart_private.last_proposal(u.task_id) p
-    where p.state = 'pending' and not v_is_for_checks;
+    perform devart_private.make_way_for_turn(v_issue.id, not v_is_for_checks);
     update devart_private.issues i
     set name = p_event ->> 'repository', title = coalesce(p_title, i.title),
         installation_id = (p_event ->> 'installation_id')::bigint
@@ -59565,111 +59412,8 @@ begin
 end
 $$;
 
--- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
--- secrets, so only fixed words and a line number are taken from it.
-create or replace function devart_private.public_cause(p_error text)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(
-        '`.github/devart.yml` is invalid at line ' || substring(
-            p_error from '^The checkout failed: [.]github/devart[.]yml, line ([0-9]{1,5}):'),
-        '`.github/devart.yml` is ' || substring(p_error from
-            '^The checkout failed: [.]github/devart[.]yml is '
-            '(larger than 64 KiB|not a regular file)'),
-        '`' || m.parts[1] || '` in `.github/devart.yml` '
-            || coalesce(m.parts[2], 'failed'),
-        case when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
-            when devart_private.names_outage(p_error)
-                then 'The model''s provider was still unavailable after a day' end)
-    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
-        '(?: [(]it (changed tracked files))?') m (parts)
-$$;
-
--- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
--- it has lasted longer than the runner waits for a checkout. After an outage, the provider must
--- also have answered.
-create or replace function devart_private.may_be_declined_again(p_task devart.tasks)
-returns boolean language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select p_task.status = 'IN_PROGRESS' and exists (
-            select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
-        and (p_task.claimed_at > now() - interval '30 seconds'
-            or devart_private.outage_deadline(p_task.id) is not null and not exists (
-                select from devart.model_calls c
-                where c.task_id = p_task.id and c.attempt = p_task.attempt
-                  and c.outcome = 'succeeded' and c.replay_of is null))
-$$;
-
--- Updates the comment on the issue. It is public, so it has no costs and no errors.
-create or replace function devart_private.report_turn(p_task devart.tasks)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
-    v_state constant text := (devart_private.last_proposal(p_task.id)).state;
-    v_is_declined constant boolean :=
-        devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
-    v_text constant text := case
-        when v_is_declined and devart_private.outage_deadline(p_task.id) is not null
-            then 'The model''s provider is unavailable. devart keeps trying for up to a day.'
-        when v_is_declined then format('This issue is waiting for an agent that can work on it. '
-            '`devart why %s` has the reason.', p_task.id)
-        when p_task.status = 'TODO' and p_task.attempt = 0 then 'devart has queued this issue.'
-        when p_task.status = 'IN_PROGRESS' then 'An agent is working on this issue.'
-        when v_state = 'pending' then 'The agent''s change is waiting for approval.'
-        when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
-        when v_state = 'published' then 'The agent''s change is published.'
-        when p_task.status = 'DONE' then 'The agent finished without a change.' || case
-            when (select u.continues from devart_private.issue_turns u
-                  where u.task_id = p_task.id) is null then ''
-            when not devart_private.has_only_replied(p_task)
-                then ' It dropped its earlier, unpublished change.'
-            else ' Comment `/devart` to continue with its earlier, unpublished change.' end
-        when p_task.status = 'FAILED'
-            then coalesce(devart_private.public_cause(p_task.last_error), 'The work failed')
-                || ', and devart has the details. Comment `/devart` to try again.'
-        when p_task.status <> 'CANCELLED' then null
-        when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
-        when v_state = 'rejected' then 'The agent''s change was not approved.'
-        else 'The work was cancelled.'
-    end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
-        || coalesce(' Pull request: #' || v_issue.pull_number, '');
-begin
-    update devart_private.issue_turns u set is_declined = v_is_declined
-    where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
-    update devart_private.issue_turns u set reported = v_text
-    where u.task_id = p_task.id and v_text <> coalesce(u.reported, '') and not exists (
-        select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
-    if found then
-        perform devart_private.message_about_issue('github.comment', v_issue, jsonb_build_object(
-            'pull_number', v_issue.number, 'kind', 'devart/work', 'body', v_text));
-    end if;
-end
-$$;
-
--- For maintenance: reports the declined turns that an agent is now working on.
-create or replace function devart_private.report_accepted_turns(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_task devart.tasks;
-    v_count int := 0;
-begin
-    for v_task in
-        select t.* from devart.tasks t
-        where t.id = any (array(
-                select u.task_id from devart_private.issue_turns u where u.is_declined))
-          and t.status = 'IN_PROGRESS' and not devart_private.may_be_declined_again(t)
-        order by t.id limit p_limit for no key update skip locked
-    loop
-        perform devart_private.report_turn(v_task);
-        v_count := v_count + 1;
-    end loop;
-    return v_count;
-end
-$$;
-
--- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn.
+-- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn,
+-- or of one whose assignment cannot reopen.
 create or replace function devart_private.follow_issue_turn()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -59684,7 +59428,16 @@ begin
               or l.task_id in (select o.task_id from devart_private.open_turns(u.issue_id) o))
     ) then
         perform devart_private.refuse_argument('task_id', 'A later turn has continued this one, so '
-            'it cannot be retried. Comment /devart on the issue instead.', '55000');
+            'it cannot be retried. ' || case when new.payload ->> 'issue_number' is null
+                then 'Continue its assignment instead.'
+                else 'Comment /devart on the issue instead.' end, '55000');
+    elsif old.status = any (devart_private.finished_statuses()) and exists (
+        select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+        where a.task_id = new.parent_task_id and t.status <> 'WAITING'
+          and (t.status <> 'FAILED' or t.needs_approval)
+    ) then
+        perform devart_private.refuse_argument('task_id', format('The turn''s assignment has '
+            'ended. Retry or continue that instead: %s', new.parent_task_id), '55000');
     elsif new.status not in ('WAITING', 'AWAITING_APPROVAL') then
         perform devart_private.close_proposal(p.id, 'withdrawn', new.last_error)
         from devart_private.last_proposal(new.id) p
@@ -59697,6 +59450,10 @@ begin
     update devart_private.issue_turns u set outage_since = null
     where u.task_id = new.id and u.outage_since is not null
       and new.status not in ('TODO', 'SCHEDULED', 'IN_PROGRESS');
+    insert into devart_private.changed_assignments
+    select a.task_id from devart_private.assignments a
+    where a.task_id = new.parent_task_id
+      and array[old.status, new.status] && devart_private.finished_statuses();
     perform devart_private.report_turn(new);
     perform devart_private.post_reply(new.id, new.result) where new.status = 'DONE';
     return null;
@@ -59706,21 +59463,37 @@ create or replace trigger tasks_follow_issue_turn after update of status on deva
     for each row when (new.conversation ^@ 'github:')
     execute function devart_private.follow_issue_turn();
 
--- A conversation is deleted with its last turn.
+-- A conversation is deleted with its last turn and assignment. A deleted assignment's turns end.
 create or replace function devart_private.forget_issue_turns()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_ids uuid[];
+    v_assigned uuid[];
 begin
+    with deleted as (
+        delete from devart_private.assignments a
+        where a.task_id = any (array(select o.id from old_tasks o)) returning a.issue_id
+    )
+    select array_agg(d.issue_id) into v_assigned from deleted d;
     with deleted as (
         delete from devart_private.issue_turns u
         where u.task_id = any (array(select o.id from old_tasks o)) returning u.issue_id
     )
     select array_agg(d.issue_id) into v_ids from deleted d;
+    if v_ids || v_assigned is null then
+        return null;
+    end if;
+    perform devart_private.cancel_turns(
+        array(select u.task_id from devart_private.open_turns(i) u), 'Its assignment was deleted.')
+    from unnest(v_assigned) i
+    where not exists (select from devart_private.assignments a where a.issue_id = i);
+    insert into devart_private.changed_assignments
+    select a.task_id from devart_private.assignments a where a.issue_id = any (v_ids);
     delete from devart_private.issues i
-    where i.id = any (v_ids)
-      and not exists (select from devart_private.issue_turns u where u.issue_id = i.id);
+    where i.id = any (v_ids || v_assigned)
+      and not exists (select from devart_private.issue_turns u where u.issue_id = i.id)
+      and not exists (select from devart_private.assignments a where a.issue_id = i.id);
     return null;
 end
 $$;
@@ -59730,7 +59503,7 @@ create or replace trigger tasks_forget_issue_turns after delete on devart.tasks
 reset role;
 commit;
 
--- ---- sql/idempotent/github/issue_replies.sql ----
+-- ---- sql/idempotent/coding/issue_replies.sql ----
 
 begin;
 -- The agent's reply to the user who asked for a turn. It is posted only when the turn is DONE, so
@@ -59762,7 +59535,15 @@ set search_path = pg_catalog, pg_temp as $$
     order by u.created_at desc limit 1
 $$;
 
--- Posts a finished turn's reply where the request was made.
+-- Whether the request came from an assignment's user, so that GitHub has not seen it.
+create or replace function devart_private.answers_prompt(p_turn devart_private.issue_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((devart_private.answered_turn(p_turn)).kind = 'prompt', false)
+$$;
+
+-- Posts a finished turn's reply where the request was made. The reply to a prompt stays in devart,
+-- unless it was approved with a change.
 create or replace function devart_private.post_reply(p_task_id uuid, p_result jsonb)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -59781,11 +59562,12 @@ set search_path = pg_catalog, pg_temp as $$
             when not p.opens_pull_request or left(p.reply, 20000) <> p.body then p.reply
         end) r (body)
     where u.task_id = p_task_id and u.subject is not null and r.body ~ '[^[:space:]]'
+      and (a.kind <> 'prompt' or p.id is not null)
 $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/issue_submodules.sql ----
+-- ---- sql/idempotent/coding/issue_submodules.sql ----
 
 begin;
 -- The submodules that a turn may fetch through the git proxy.
@@ -59814,7 +59596,127 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/issue_checkouts.sql ----
+-- ---- sql/idempotent/coding/turn_reports.sql ----
+
+begin;
+-- The comment that shows the state of a conversation's turns: on its issue, or on the pull request
+-- of an assignment.
+
+-- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
+-- secrets, so only fixed words and a line number are taken from it.
+create or replace function devart_private.public_cause(p_error text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        '`.github/devart.yml` is invalid at line ' || substring(
+            p_error from '^The checkout failed: [.]github/devart[.]yml, line ([0-9]{1,5}):'),
+        '`.github/devart.yml` is ' || substring(p_error from
+            '^The checkout failed: [.]github/devart[.]yml is '
+            '(larger than 64 KiB|not a regular file)'),
+        '`' || m.parts[1] || '` in `.github/devart.yml` '
+            || coalesce(m.parts[2], 'failed'),
+        case when p_error ~ '^(setup|services) in the assignment''s environment failed'
+                then 'A script of the assignment''s environment failed'
+            when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
+            when devart_private.names_outage(p_error)
+                then 'The model''s provider was still unavailable after a day' end)
+    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
+        '(?: [(]it (changed tracked files))?') m (parts)
+$$;
+
+-- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
+-- it has lasted longer than the runner waits for a checkout. After an outage, the provider must
+-- also have answered.
+create or replace function devart_private.may_be_declined_again(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status = 'IN_PROGRESS' and exists (
+            select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
+        and (p_task.claimed_at > now() - interval '30 seconds'
+            or devart_private.outage_deadline(p_task.id) is not null and not exists (
+                select from devart.model_calls c
+                where c.task_id = p_task.id and c.attempt = p_task.attempt
+                  and c.outcome = 'succeeded' and c.replay_of is null))
+$$;
+
+-- Updates the comment, unless a prompt started the turn. It is public, so it has no costs and no
+-- errors.
+create or replace function devart_private.report_turn(p_task devart.tasks)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
+    v_state constant text := (devart_private.last_proposal(p_task.id)).state;
+    v_place constant text := case when v_issue.number is null then 'pull request' else 'issue' end;
+    v_is_declined constant boolean :=
+        devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
+    v_text constant text := case
+        when v_is_declined and devart_private.outage_deadline(p_task.id) is not null
+            then 'The model''s provider is unavailable. devart keeps trying for up to a day.'
+        when v_is_declined then format('This %s is waiting for an agent that can work on it. '
+            '`devart why %s` has the reason.', v_place, p_task.id)
+        when p_task.status = 'TODO' and p_task.attempt = 0
+            then format('devart has queued this %s.', v_place)
+        when p_task.status = 'IN_PROGRESS' then format('An agent is working on this %s.', v_place)
+        when v_state = 'pending' then 'The agent''s change is waiting for approval.'
+        when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
+        when v_state = 'published' then 'The agent''s change is published.'
+        when p_task.status = 'DONE' then 'The agent finished without a change.' || case
+            when (select u.continues from devart_private.issue_turns u
+                  where u.task_id = p_task.id) is null then ''
+            when not devart_private.has_only_replied(p_task)
+                then ' It dropped its earlier, unpublished change.'
+            else ' Comment `/devart` to continue with its earlier, unpublished change.' end
+        when p_task.status = 'FAILED'
+            then coalesce(devart_private.public_cause(p_task.last_error), 'The work failed')
+                || ', and devart has the details. Comment `/devart` to try again.'
+        when p_task.status <> 'CANCELLED' then null
+        when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
+        when v_state = 'rejected' then 'The agent''s change was not approved.'
+        else 'The work was cancelled.'
+    end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
+        || case when v_issue.number is null then ''
+            else coalesce(' Pull request: #' || v_issue.pull_number, '') end;
+begin
+    update devart_private.issue_turns u set is_declined = v_is_declined
+    where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
+    update devart_private.issue_turns u set reported = v_text
+    where u.task_id = p_task.id and v_text <> coalesce(u.reported, '')
+      and not devart_private.answers_prompt(u) and not exists (
+          select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
+    if found then
+        perform devart_private.message_about_issue('github.comment', v_issue, jsonb_build_object(
+            'pull_number', coalesce(v_issue.number, v_issue.pull_number), 'kind', 'devart/work',
+            'body', v_text)) where coalesce(v_issue.number, v_issue.pull_number) is not null;
+    end if;
+end
+$$;
+
+-- For maintenance: reports the declined turns that an agent is now working on.
+create or replace function devart_private.report_accepted_turns(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_count int := 0;
+begin
+    for v_task in
+        select t.* from devart.tasks t
+        where t.id = any (array(
+                select u.task_id from devart_private.issue_turns u where u.is_declined))
+          and t.status = 'IN_PROGRESS' and not devart_private.may_be_declined_again(t)
+        order by t.id limit p_limit for no key update skip locked
+    loop
+        perform devart_private.report_turn(v_task);
+        v_count := v_count + 1;
+    end loop;
+    return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/issue_checkouts.sql ----
 
 begin;
 -- The checkout of a turn or a review: its commit, its prompt, and its access to the git proxy.
@@ -60001,11 +59903,13 @@ begin
     v_issue := devart_private.issue_of_task(task_id);
     if v_turn.commit_id is null and not exists (
         select from devart_private.outbox o
-        where o.topic = 'github.checkout' and o.key = v_issue.name || '#' || v_issue.number
+        where o.topic = 'github.checkout'
+          and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
           and o.buried_at is null and o.payload ->> 'id' = task_id::text
     ) then
         if not devart_private.message_about_issue(
-            'github.checkout', v_issue, jsonb_build_object('id', task_id, 'inherited_merge',
+            'github.checkout', v_issue, jsonb_build_object(
+                'id', task_id, 'base', v_issue.base, 'inherited_merge',
                 devart_private.merge_in_patch(devart_private.turn_to_continue(v_turn)))
         ) then
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
@@ -60019,6 +59923,8 @@ begin
         'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
+        'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
+        'has_given_environment', v_turn.has_given_environment is true,
         'accepts_verification', true,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
@@ -60031,6 +59937,40 @@ $$;
 drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
 drop function if exists devart_private.set_turn_commit(
     uuid, text, text, boolean, text, boolean, text, jsonb, jsonb);
+drop function if exists devart_private.set_turn_commit(
+    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
+
+-- Stores the id and the current name that GitHub has for an assignment's repository, since a name
+-- can redirect. Returns why the turn must not use that repository, or null.
+create or replace function devart_private.identify_repository(
+    p_turn devart_private.issue_turns, p_id bigint, p_name text
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue devart_private.issues := devart_private.issue_of_task(p_turn.task_id);
+    v_old_name constant text := v_issue.name;
+    v_rule devart.github_rules;
+begin
+    if v_issue.number is not null then
+        return null;
+    end if;
+    v_issue.name := devart_private.github_full_name(p_name);
+    v_rule := devart_private.rule_of_issue(v_issue);
+    if p_id is null or v_issue.name is null then
+        return 'The GitHub bridge did not identify the repository. Upgrade devart-github.';
+    elsif strpos(v_issue.repository, '/') = 0 and v_issue.repository <> p_id::text then
+        return format('%s is no longer the repository in which this work began.', v_old_name);
+    elsif v_rule.id is null or p_turn.kind = 'prompt' and not v_rule.assignable then
+        return concat(
+            case when lower(v_old_name) <> lower(p_name)
+                then format('%s is now %s. ', v_old_name, p_name) end,
+            'No work rule of this project allows assignments in ', p_name, '.');
+    end if;
+    update devart_private.issues i set repository = p_id, name = p_name where i.id = v_issue.id;
+    return null;
+end
+$$;
 
 -- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
 -- diff that approvers see is relative to it.
@@ -60038,20 +59978,27 @@ create or replace function devart_private.set_turn_commit(
     task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
     is_closed boolean, base_commit text default null, environment jsonb default null,
     submodules jsonb default null, merge_commit text default null, merge_problem text default null,
-    pull_request_title text default null
+    pull_request_title text default null, repository_id bigint default null,
+    repository_name text default null, pull_base_ref text default null,
+    pull_base_commit text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_turn devart_private.issue_turns;
+    v_given jsonb;
 begin
     perform devart_private.lock_task_trees(array[task_id]);
     select u.* into v_turn from devart_private.issue_turns u
     where u.task_id = task_id and u.commit_id is null;
     if not found then
         return;
-    elsif is_closed then
+    elsif commit_id is not null and problem is null then
+        problem := devart_private.identify_repository(v_turn, repository_id, repository_name);
+    end if;
+    v_given := (devart_private.assignment_of_issue(v_turn.issue_id)).payload -> 'environment';
+    if is_closed then
         perform devart_private.cancel_turns(
             array[task_id], 'The issue or its pull request is closed.');
     elsif commit_id is null or problem is not null then
@@ -60062,7 +60009,10 @@ begin
     else
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
-            base_commit = base_commit, environment = environment, submodules = submodules,
+            base_commit = base_commit, environment = coalesce(environment, v_given),
+            has_given_environment = environment is null and v_given is not null,
+            pull_base_ref = pull_base_ref, pull_base_commit = pull_base_commit,
+            submodules = submodules,
             merge_commit = merge_commit, merge_problem = merge_problem,
             pull_request_title = pull_request_title, continues = (
                 -- Without its merge, a patch would propose the base's changes as the agent's own.
@@ -60126,10 +60076,10 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/proposal_ends.sql ----
+-- ---- sql/idempotent/coding/proposal_ends.sql ----
 
 begin;
--- Ends proposals (../proposals). The caller has locked the proposal's task.
+-- Ends proposals. The caller has locked the proposal's task.
 
 -- Gives a proposal and its call of publish_change their final states. p_is_pushed says whether the
 -- branch has its commit. That is unknown while the bridge may be moving the ref.
@@ -60207,10 +60157,10 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/github/issue_lists.sql ----
+-- ---- sql/idempotent/coding/issue_lists.sql ----
 
 begin;
--- The issues of the current project, and their totals by repository.
+-- The issues and assignments of the current project, and their totals by repository.
 
 -- The cost of an issue's turns and their child tasks, as in task_costs, without forks and replays.
 create or replace function devart_private.cost_of_issue(p_issue_id uuid)
@@ -60228,31 +60178,57 @@ set max_parallel_workers_per_gather = 0 as $$
       and c.kind in ('settle', 'overage', 'adjustment')
 $$;
 
+-- p_status is that of the current turn. p_assignment has a null id for an issue.
+drop function if exists devart_private.state_of_issue(text, devart.task_status, text);
 create or replace function devart_private.state_of_issue(
-    p_pull_state text, p_status devart.task_status, p_proposal_state text
+    p_pull_state text, p_status devart.task_status, p_proposal_state text,
+    p_assignment devart.tasks
 )
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case
+        when p_assignment.result ->> 'outcome' = 'replied' then 'no_change'
+        when p_assignment.status = 'AWAITING_APPROVAL' then 'needs_approval'
+        when p_assignment.status in ('BLOCKED', 'SCHEDULED')
+            or p_assignment.status = 'WAITING' and p_status is null then 'queued'
         when p_pull_state in ('merged', 'closed') then p_pull_state
         when p_status = 'AWAITING_APPROVAL' then 'needs_approval'
         when p_status in ('IN_PROGRESS', 'WAITING') then 'working'
         when p_status <> all (devart_private.finished_statuses()) then 'queued'
-        when p_status = 'FAILED' then 'failed'
+        when p_assignment.status = 'CANCELLED' and p_assignment.result ->> 'outcome' is null
+            then 'cancelled'
+        when 'FAILED' in (p_status, p_assignment.status) then 'failed'
         when p_pull_state = 'open' then 'in_review'
         when p_status = 'DONE' then 'no_change'
         when p_proposal_state = 'rejected' then 'rejected'
         else 'cancelled' end
 $$;
 
--- task_id is the current turn: the oldest unfinished one, or else the last.
--- Errors: 22023 max_rows out of range.
+-- The oldest unfinished turn, or else the last.
+create or replace function devart_private.current_turn_of_issue(p_issue_id uuid)
+returns table (id uuid, status devart.task_status, turns bigint, first_at timestamptz)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.id, t.status, count(*) over (), min(u.created_at) over ()
+    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    where u.issue_id = p_issue_id and u.subject is not null
+    order by case when t.status <> all (devart_private.finished_statuses())
+        then u.created_at end, u.created_at desc
+    limit 1
+$$;
+
+drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();
+
+-- task_id is the current turn, or the assignment before its first turn. Assignments are listed only
+-- on request, because they have no number. Errors: 22023 max_rows out of range.
 create or replace function devart.list_issues(
-    repository text default null, before uuid default null, max_rows int default 50
+    repository text default null, before uuid default null, max_rows int default 50,
+    with_assignments boolean default false
 )
 returns table (
     id uuid, repository_name text, number int, title text, url text, state text, pull_number int,
-    pull_url text, task_id uuid, turns bigint, cost_usd numeric, created_at timestamptz
+    pull_url text, task_id uuid, turns bigint, cost_usd numeric, created_at timestamptz,
+    assignment_id uuid
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -60263,16 +60239,15 @@ begin
     perform devart_private.check_max_rows(max_rows);
     return query
     select i.id, i.name, i.number, i.title, i.url, devart_private.state_of_issue(
-            i.pull_state, c.status, (devart_private.last_proposal(c.id)).state),
-        i.pull_number, i.pull_url, c.id, c.turns, devart_private.cost_of_issue(i.id), c.first_at
-    from devart_private.issues i, lateral (
-        select t.id, t.status, count(*) over () as turns, min(u.created_at) over () as first_at
-        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
-        where u.issue_id = i.id and u.subject is not null
-        order by case when t.status <> all (devart_private.finished_statuses())
-            then u.created_at end, u.created_at desc
-        limit 1) c
+            i.pull_state, c.status, (devart_private.last_proposal(c.id)).state, a),
+        i.pull_number, i.pull_url, coalesce(c.id, a.id), coalesce(c.turns, 0),
+        devart_private.cost_of_issue(i.id), least(c.first_at, a.created_at),
+        -- A retry can move an assignment to a new conversation.
+        coalesce(a.id, (select t.parent_task_id from devart.tasks t where t.id = c.id))
+    from devart_private.issues i cross join devart_private.assignment_of_issue(i.id) a
+    left join devart_private.current_turn_of_issue(i.id) c on true
     where i.project_id = v_project_id and devart_private.sees_project(v_project_id)
+      and coalesce(c.id, a.id) is not null and (i.number is not null or with_assignments)
       and (repository is null or lower(i.name) = lower(repository))
       and (before is null or i.id < before)
     order by i.id desc limit max_rows;
@@ -60280,7 +60255,7 @@ end
 $$;
 
 -- The cost for each merge includes the work that was not merged, since that was paid for too.
-create or replace function devart.issue_totals()
+create or replace function devart.issue_totals(with_assignments boolean default false)
 returns table (
     repository text, issues bigint, pull_requests bigint, merged bigint, merged_share float8,
     cost_usd numeric, cost_per_merge_usd numeric
@@ -60295,7 +60270,8 @@ set search_path = pg_catalog, pg_temp as $$
             sum(devart_private.cost_of_issue(i.id)) as usd
         from devart_private.issues i
         where i.project_id = (select devart.current_project())
-          and (select devart_private.sees_project(devart.current_project())) and exists (
+          and (select devart_private.sees_project(devart.current_project()))
+          and (i.number is not null or with_assignments) and exists (
               select from devart_private.issue_turns u
               where u.issue_id = i.id and u.subject is not null)
         group by i.name) s
@@ -60304,7 +60280,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/proposals/proposal_verification.sql ----
+-- ---- sql/idempotent/coding/proposal_verification.sql ----
 
 begin;
 -- A runner's record of the commands that it ran on a proposed tree, and the status that follows.
@@ -60357,57 +60333,30 @@ begin
 end
 $$;
 
--- The [stage, name, command] of each run in a list, or of each that did not pass.
-create or replace function devart_private.commands_among(p_runs jsonb, p_only_failed boolean)
-returns jsonb[] language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select array(
-        select jsonb_build_array(r.run -> 'stage', r.run -> 'name', r.run -> 'command')
-        from jsonb_array_elements(p_runs) with ordinality r (run, place)
-        where not p_only_failed or r.run -> 'exit_code' is distinct from '0' or r.run ? 'problem'
-        order by r.place)
-$$;
+drop function if exists devart_private.commands_among, devart_private.commands_to_verify,
+    devart_private.why_not_verified;
 
--- The same for the scripts of .github/devart.yml. It is empty if the file has no verify.
-create or replace function devart_private.commands_to_verify(p_task_id uuid)
-returns jsonb[] language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select array(
-        select c.command from devart_private.issue_turns u, lateral (
-            select jsonb_build_array(s.key, s.key, u.environment -> s.key), s.place
-            from (values ('setup', -1), ('services', 0)) s (key, place)
-            where u.environment ->> s.key is not null
-            union all
-            select jsonb_build_array('verify', v.entry -> 'name', v.entry -> 'command'), v.place
-            from jsonb_path_query(u.environment, '$.verify[*]') with ordinality v (entry, place)
-        ) c (command, place)
-        where u.task_id = p_task_id and u.environment #> '{verify,0}' is not null order by c.place)
-$$;
-
--- Why a proposal's record does not count, or null if it does.
-create or replace function devart_private.why_not_verified(p_id uuid)
+-- Whose commands a turn runs: those of the repository or of the assignment. Null without any.
+create or replace function devart_private.commands_from(p_task_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case
-        when s.stored = '{}' then 'The default branch has no verify in .github/devart.yml.'
-        when p.verification is null and p.files = '[]' and p.merge_commit is null
-            then 'Only the title changes.'
-        when p.verification is null
-            then 'The change comes from an SDK or an older runner, which do not run verify.'
-        when p.verification ? 'skipped' then 'The runner has no --sandbox.'
-        when p.verification ->> 'tree' <> p.tree then 'The commands ran on another tree.'
+    select case when u.has_given_environment then 'assignment' else 'repository' end
+    from devart_private.issue_turns u where u.task_id = p_task_id and u.environment is not null
+$$;
+
+-- The Verdict of pg_devart/core/src/coding/verification.rs.
+create or replace function devart_private.verdict_of_proposal(p_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.judge_verification(jsonb_build_object(
+        'environment', u.environment, 'record', p.verification, 'tree', p.tree,
+        'source', case when u.has_given_environment then 'assignment'
+            when i.base is null then 'default_branch' else 'base_branch' end,
         -- The bridge stores the diff only after it has derived the same tree from the files.
-        when p.diff is null then 'The bridge has not confirmed the proposed tree.'
-        when r.ran <> e.expected[:cardinality(r.ran)]
-            then 'The commands that ran differ from those in .github/devart.yml.'
-        when r.ran <> e.expected
-            and devart_private.commands_among(p.verification -> 'commands', true) = '{}'
-            then 'Not all commands in .github/devart.yml ran.' end
-    from devart_private.proposals p, devart_private.commands_to_verify(p.task_id) s (stored),
-        devart_private.commands_among(p.verification -> 'commands', false) r (ran),
-        lateral (
-            select case when r.ran[1] = '["setup", "--setup", ""]' and s.stored[1] ->> 0 <> 'setup'
-                then r.ran[:1] end || s.stored) e (expected)
+        'is_tree_confirmed', p.diff is not null,
+        'changes_only_title', p.files = '[]' and p.merge_commit is null))
+    from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
+    join devart_private.issues i on i.id = u.issue_id
     where p.id = p_id
 $$;
 
@@ -60427,22 +60376,18 @@ create or replace function devart_private.verification_of(
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object(
-        'status', case when w.reason is not null then 'not_verified'
-            when f.failed = '{}' then 'passed' else 'failed' end,
-        'reason', w.reason, 'tree', v.record -> 'tree',
-        'agent', (select a.name from devart.agents a where a.id = p.agent_id and w.reason is null),
+    select w.verdict - 'is_required' || jsonb_build_object(
+        'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
+        'agent', (
+            select a.name from devart.agents a where a.id = p.agent_id and v.record is not null),
         'commands',
             devart_private.verification_runs(coalesce(v.record -> 'commands', '[]'), p_has_output),
         'parent_commands',
             devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
-        'also_fails_without_change', f.failed <> '{}'
-            and f.failed <@ devart_private.commands_among(v.record -> 'parent_commands', true),
         'repairs', coalesce((v.record -> 'repairs')::int, 0),
         'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
-    from devart_private.proposals p, devart_private.why_not_verified(p.id) w (reason),
-        lateral (select case when w.reason is null then p.verification end) v (record),
-        devart_private.commands_among(v.record -> 'commands', true) f (failed)
+    from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
+        lateral (select case when w.verdict ->> 'reason' is null then p.verification end) v (record)
     where p.id = p_id
 $$;
 
@@ -60452,17 +60397,20 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
         'Verification ', p_verification ->> 'status', ': ',
-        left(string_agg(c ->> 1, ', '), 300), '.',
+        left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
         case when (p_verification -> 'also_fails_without_change')::boolean
             then ' It also fails without this change.' end,
-        ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.'))
-    from unnest(devart_private.commands_among(
-        jsonb_strip_nulls(p_verification -> 'commands'), p_verification ->> 'status' = 'failed')) c
+        ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
+        case when p_verification ->> 'commands_from' = 'assignment'
+            then ' The requester chose these commands.' end))
+    from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
+    where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
+       or c.run ->> 'problem' is not null
 $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/proposals/proposal_texts.sql ----
+-- ---- sql/idempotent/coding/proposal_texts.sql ----
 
 begin;
 -- The texts that are published with a change: its titles, commit message, summary and reply.
@@ -60503,6 +60451,12 @@ begin
     from devart_private.proposals p
     where p.id = (select devart_private.revised_proposal(p_new.task_id));
     select coalesce(p_new.title, v_old.title, case
+        -- An assignment's title quotes its prompt.
+        when i.pull_number is null and i.number is null then coalesce(
+            'Change ' || (jsonb_path_query_first(p_new.files, '$.size() ? (@ > 1)') #>> '{}')
+                || ' files',
+            left(regexp_replace('Change ' || (p_new.files #>> '{0,path}'), '[[:cntrl:]]', ' ', 'g'),
+                200), 'Change')
         when i.pull_number is null then left(i.title, 200)
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
     into p_new.title
@@ -60542,7 +60496,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/proposals/proposal_edits.sql ----
+-- ---- sql/idempotent/coding/proposal_edits.sql ----
 
 begin;
 -- An approver's edit of a pending proposal's texts. It replaces the approval request, so that no
@@ -60599,7 +60553,7 @@ begin
         e || jsonb_build_object('digest', p_new.digest),
         e || jsonb_build_object('digest', v_digest), v_approval.project_id
     from devart_private.issue_of_task(p_new.task_id) i,
-        jsonb_build_object('name', i.name || '#' || i.number, 'task_id', p_new.task_id) e;
+        jsonb_build_object('name', concat(i.name, '#' || i.number), 'task_id', p_new.task_id) e;
     perform devart_private.decide_proposal(p_new.id, null);
 end
 $$;
@@ -60640,7 +60594,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/proposals/proposal_intake.sql ----
+-- ---- sql/idempotent/coding/proposal_intake.sql ----
 
 begin;
 -- Validates and stores an agent's change. From then on, its task waits without an agent.
@@ -60826,7 +60780,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/proposals/proposal_decisions.sql ----
+-- ---- sql/idempotent/coding/proposal_decisions.sql ----
 
 begin;
 -- Decides whether a proposal is published. That is a call of the tool publish_change, which devart
@@ -60859,7 +60813,7 @@ declare
 begin
     select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id,
         (p.arguments || jsonb_build_object('digest', p.digest,
-            'verified', devart_private.verification_of(p.id) ->> 'status' = 'passed'))::text
+            'verified', devart_private.verdict_of_proposal(p.id) ->> 'status' = 'passed'))::text
     into v_call.task_id, v_call.agent_id, v_call.attempt, v_call.retry_count, v_call.project_id,
         v_call.arguments
     from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = p_id;
@@ -60878,11 +60832,16 @@ returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select (devart_private.rule_of_issue(i)).needs_approval is not false
         or p.edited_by is not null
-        or devart_private.commands_to_verify(p.task_id) <> '{}'
-            and devart_private.verification_of(p.id) ->> 'status' <> 'passed'
+        or (v -> 'is_required')::boolean and v ->> 'status' <> 'passed'
+        or devart_private.commands_from(p.task_id) is not distinct from 'assignment'
+        or exists (
+            select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+            where a.issue_id = i.id and t.trust = 'external')
         or devart_private.restored_at(p.task_id) is not null
         or devart_private.ends_in_doubt(p.task_id)
-    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i where p.id = p_id
+    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i,
+        devart_private.verdict_of_proposal(p.id) v
+    where p.id = p_id
 $$;
 
 -- What the inbox's rows and chat messages show. Every member of the project can read it.
@@ -60890,6 +60849,7 @@ create or replace function devart_private.proposal_in_short(p_id uuid)
 returns jsonb language sql
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
+        'repository', p.arguments -> 'repository',
         'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
         'verification_text', devart_private.verification_in_words(v),
         'files', jsonb_array_length(p.diff),
@@ -60988,6 +60948,23 @@ $$;
 
 -- The handlers of a proposal's approval (approvals/approvals.sql).
 
+-- Unlike involved_in_task, it leaves out the turn's parent. An assignment's requester may approve
+-- the diff, as an approver who requests changes may.
+create or replace function devart_private.approval_involved_proposal(p_approval devart.approvals)
+returns table (id uuid, acted_at timestamptz) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with maker (id, acted_at) as (
+        select a.requested_by, a.created_at from devart.approvals a
+        where a.subject_id = p_approval.subject_id and a.requested_by is not null
+        union
+        select e.editor, e.edited_at from devart_private.task_editors e
+        where e.task_id = p_approval.subject_id
+    )
+    select m.id, m.acted_at from maker m
+    union
+    select o, m.acted_at from maker m cross join lateral devart_private.owners_of_agent(m.id) o
+$$;
+
 create or replace function devart_private.approval_is_current_proposal(p_approval devart.approvals)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -61032,7 +61009,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/proposals/proposal_publishing.sql ----
+-- ---- sql/idempotent/coding/proposal_publishing.sql ----
 
 begin;
 -- The bridge's calls while it inspects and publishes a proposal. Each can be repeated.
@@ -61109,7 +61086,8 @@ begin
             'repository', i.name, 'branch', i.branch,
             'paths', jsonb_path_query_array(p.files, '$[*].path'),
             'added_lines', coalesce(l.added, 0), 'deleted_lines', coalesce(l.deleted, 0),
-            'opens_pull_request', p.opens_pull_request, 'digest', p.digest)
+            'opens_pull_request', p.opens_pull_request, 'digest', p.digest,
+            'commands_from', coalesce(devart_private.commands_from(p.task_id), 'none'))
         from devart_private.issue_of_task(p.task_id) i, (
             select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
             from jsonb_array_elements(files) f) l)
@@ -61215,7 +61193,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/proposals/proposal_reads.sql ----
+-- ---- sql/idempotent/coding/proposal_reads.sql ----
 
 begin;
 -- Conversations and proposals as users see them.
@@ -61224,6 +61202,7 @@ create or replace function devart_private.issue_json(p_issue devart_private.issu
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
+        'assignment_id', (devart_private.assignment_of_issue(p_issue.id)).id,
         'repository', p_issue.name, 'number', p_issue.number, 'title', p_issue.title,
         'url', p_issue.url, 'conversation', p_issue.conversation, 'branch', p_issue.branch,
         'pull_number', p_issue.pull_number, 'pull_url', p_issue.pull_url,
@@ -61293,7 +61272,7 @@ begin
         select jsonb_build_object(
             'id', p.id, 'task_id', t.id, 'state', p.state, 'error', p.error, 'title', p.title,
             'body', p.body, 'message', (devart_private.whole_turn(t)).description, 'issue_text', (
-                select f.description
+                select (devart_private.whole_turn(f)).description
                 from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
             'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,
@@ -61309,6 +61288,1325 @@ begin
             'changed_paths', devart_private.paths_changed_since(p.task_id, p.files),
             'issue', devart_private.issue_json(v_issue), 'files', p.diff)
         from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/assignment_progress.sql ----
+
+begin;
+-- Starts and ends assignments. Triggers only note that one has changed, and maintenance applies
+-- the core's decision (pg_devart/core/src/coding/assignment.rs). A turn's own transaction cannot do
+-- that: it would lock the assignment after the turn, and see the gap between two turns.
+
+create or replace function devart_private.issue_of_assignment(p_task_id uuid)
+returns devart_private.issues language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select i.* from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    where a.task_id = p_task_id
+$$;
+
+create or replace function devart_private.begin_conversation(
+    p_project_id uuid, p_repository text, p_title text, p_base text
+)
+returns uuid language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.issues (
+        project_id, repository, name, title, base, conversation, branch)
+    select p_project_id, lower(p_repository), p_repository, p_title, p_base,
+        format('github:%s@task-%s', left(p_repository, 170), h),
+        concat((devart_private.rule_of_repository(p_repository, 'work')).branch_prefix,
+            'devart/task-', h)
+    from left(gen_random_uuid()::text, 8) h
+    returning id
+$$;
+
+create or replace function devart_private.add_prompt_turn(p_issue_id uuid, p_message text)
+returns uuid language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.add_issue_turn(jsonb_build_object(
+        'issue_id', p_issue_id, 'kind', 'prompt', 'subject', gen_random_uuid(),
+        'message', p_message))
+$$;
+
+-- The turn that finished last.
+create or replace function devart_private.last_finished_turn(p_issue_id uuid)
+returns devart.tasks language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.* from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    where u.issue_id = p_issue_id and u.subject is not null
+      and t.status = any (devart_private.finished_statuses())
+    order by t.finished_at desc, u.created_at desc limit 1
+$$;
+
+-- The core's Step for an assignment.
+create or replace function devart_private.step_of_assignment(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.judge_assignment(jsonb_build_object(
+        'stage', case
+            when p_task.status = 'WAITING'
+                then case when a.is_started then 'started' else 'ready' end
+            when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
+            else 'held' end,
+        'pull_request', case when i.pull_state = 'open' and i.is_pull_missing then 'missing'
+            else i.pull_state end,
+        'has_open_turn', exists (select from devart_private.open_turns(i.id)),
+        'last_turn', (
+            select jsonb_build_object(
+                'end', case when p.state = 'rejected' then 'rejected'
+                    when t.status = 'SKIPPED' then 'cancelled' else lower(t.status::text) end,
+                'is_for_checks', u.kind = 'checks', 'is_pushed', p.commit_id is not null,
+                'leaves_change', p.id is null and (
+                    u.continues is not null and devart_private.has_only_replied(t)
+                    or u.is_on_branch and i.pull_number is null) is true)
+            from devart_private.last_finished_turn(i.id) t
+            join devart_private.issue_turns u on u.task_id = t.id
+            left join devart_private.proposals p
+                on p.id = (devart_private.last_proposal(t.id)).id)))
+    from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    where a.task_id = p_task.id
+$$;
+
+-- Makes an assignment wait again, if it has failed, without starting a turn. The caller has locked
+-- it.
+create or replace function devart_private.reopen_assignment(p_task_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tasks t set status = 'TODO', finished_at = null
+    where t.id = p_task_id and t.status = 'FAILED';
+    update devart_private.assignments a set is_started = true where a.task_id = p_task_id;
+$$;
+
+-- Ends an assignment with an outcome, or without one as failed.
+create or replace function devart_private.end_assignment(
+    p_task devart.tasks, p_outcome text, p_error text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    -- DONE would start them.
+    perform devart_private.cancel_unfinished(
+        array(select d from devart_private.dependents(p_task.id) d where devart_private.waits(d)),
+        format('depends on assignment %s, whose agent only replied', p_task.id))
+    where p_outcome = 'replied';
+    update devart.tasks t
+    set status = case when p_outcome is null then 'FAILED'
+            when p_outcome = 'declined' then 'CANCELLED' else 'DONE' end::devart.task_status,
+        finished_at = now(), last_error = p_error,
+        result = jsonb_build_object('outcome', p_outcome)
+    where t.id = p_task.id;
+end
+$$;
+
+-- Starts the first turn since the assignment was created or retried.
+create or replace function devart_private.start_assignment(
+    p_task devart.tasks, p_issue devart_private.issues
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (devart_private.rule_of_issue(p_issue)).assignable then
+        perform devart_private.add_prompt_turn(
+            p_issue.id, coalesce(p_task.description, p_task.title));
+    else
+        perform devart_private.end_assignment(p_task, null,
+            format('No work rule of this project allows assignments in %s.', p_issue.name));
+    end if;
+end
+$$;
+
+-- The caller has locked the assignment, its dependents and its turns.
+create or replace function devart_private.advance_assignment(p_task devart.tasks)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_assignment(p_task.id);
+    v_step constant jsonb := devart_private.step_of_assignment(p_task);
+    v_turn constant devart.tasks := devart_private.last_finished_turn(v_issue.id);
+begin
+    update devart_private.assignments a set is_started = true
+    where a.task_id = p_task.id and p_task.status = 'WAITING' and not a.is_started;
+    case v_step ->> 'step'
+    when 'wait', 'needs_attention' then null;
+    when 'start_turn' then perform devart_private.start_assignment(p_task, v_issue);
+    when 'start_conversation' then
+        update devart_private.assignments a
+        set issue_id = devart_private.begin_conversation(
+            v_issue.project_id, v_issue.name, v_issue.title, v_issue.base)
+        where a.task_id = p_task.id;
+        perform devart_private.start_assignment(
+            p_task, devart_private.issue_of_assignment(p_task.id));
+    when 'retry_turn' then
+        perform devart_private.as_devart(
+            'select to_jsonb((devart.retry_task(($1 ->> 0)::uuid)).id)',
+            jsonb_build_array(v_turn.id));
+    when 'reopen' then perform devart_private.reopen_assignment(p_task.id);
+    when 'follow', 'announce_cancellation' then
+        perform devart_private.report_assignment(v_issue, p_task.status = 'CANCELLED');
+    when 'end' then
+        perform devart_private.end_assignment(p_task, v_step ->> 'detail', case
+            when v_step ->> 'detail' <> 'declined' then null
+            when v_issue.pull_state = 'closed' then 'The pull request was closed.'
+            else v_turn.last_error end);
+    when 'fail' then
+        perform devart_private.end_assignment(p_task, null, case
+            when v_turn.id is null then 'Its turn was deleted.'
+            when v_turn.status = 'FAILED' then v_turn.last_error
+            else concat('Its turn was cancelled', coalesce(': ' || v_turn.last_error, '.')) end);
+        -- The inbox lists the assignment instead.
+        insert into devart_private.acknowledged_failures (id, failed_at)
+        select v_turn.id, v_turn.finished_at where v_turn.status = 'FAILED'
+        on conflict (id) do update set failed_at = excluded.failed_at;
+    end case;
+end
+$$;
+
+-- Advances those of these assignments that can be locked at once. Returns how many.
+create or replace function devart_private.advance_assignments(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+    v_all uuid[];
+    v_count int := 0;
+begin
+    foreach v_id in array p_ids loop
+        v_all := array(select t.id from devart.tasks t where t.id = any (
+            devart_private.task_trees(array[v_id]) || devart_private.dependents_of(array[v_id])));
+        continue when cardinality(v_all) > cardinality(array(
+            select t.id from devart.tasks t where t.id = any (v_all)
+            order by t.id for no key update skip locked));
+        -- A change that commits after this statement leaves its row for the next round.
+        delete from devart_private.changed_assignments c where c.task_id = v_id;
+        perform devart_private.advance_assignment(t) from devart.tasks t where t.id = v_id;
+        v_count := v_count + 1;
+    end loop;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.advance_changed_assignments(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('advance_assignments', array(
+        select distinct c.task_id from devart_private.changed_assignments c
+        where c.task_id <> all ((select devart_private.put_off('advance_assignments'))::uuid[])
+        order by c.task_id limit p_limit));
+end
+$$;
+
+-- An assignment is WAITING whenever another task would be queued, so no agent can claim it. When it
+-- ends, its result names its repository and pull request. Errors: 55000 an edit of those.
+create or replace function devart_private.hold_assignment()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_assignment(new.id);
+begin
+    if v_issue.id is null then
+        return new;
+    elsif (new.payload, new.required_capabilities, new.service_id)
+          is distinct from (old.payload, old.required_capabilities, old.service_id) then
+        perform devart_private.refuse_argument('task_id', 'The payload, capabilities and service '
+            'of an assignment cannot be changed. Make a new assignment instead.', '55000');
+    elsif new.status = old.status then
+        return new;
+    elsif new.status = any (devart_private.finished_statuses()) then
+        new.result := jsonb_build_object(
+            'outcome', new.result -> 'outcome', 'repository', v_issue.name,
+            'pull_request', devart_private.pull_request_json(v_issue));
+    elsif old.status = any (devart_private.finished_statuses()) then
+        new.result := null;
+        update devart_private.assignments a set is_started = false where a.task_id = new.id;
+    end if;
+    if new.status = 'TODO' then
+        insert into devart.task_waits (task_id, kind, expires_at, project_id, is_assignment)
+        values (new.id, 'time', '2999-01-01 00:00+00', new.project_id, true)
+        on conflict (task_id) do update set expires_at = excluded.expires_at;
+        new.status := 'WAITING';
+    end if;
+    insert into devart_private.changed_assignments values (new.id);
+    return new;
+end
+$$;
+-- Triggers fire in name order, so this one runs after those that can queue the task.
+create or replace trigger tasks_wait_as_assignment
+    before update of status, title, description, priority, payload, service_id,
+        required_capabilities, run_at, estimated_cost_usd, needs_approval
+    on devart.tasks for each row when (old.required_capabilities = '{devart:assignment}')
+    execute function devart_private.hold_assignment();
+
+create or replace function devart_private.cancel_turns_of_assignment()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.cancel_turns(array(
+        select u.task_id from devart_private.issue_of_assignment(new.id) i,
+            devart_private.open_turns(i.id) u), 'Its assignment was cancelled.')
+    where old.status = 'WAITING';
+    return null;
+end
+$$;
+create or replace trigger tasks_cancel_turns_of_assignment after update of status on devart.tasks
+    for each row
+    when (new.status = 'CANCELLED' and new.required_capabilities = '{devart:assignment}')
+    execute function devart_private.cancel_turns_of_assignment();
+
+-- It runs after task_dependencies_before_insert, which has locked the dependency. Errors: 22023.
+create or replace function devart_private.require_merged_dependency()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if exists (select from devart_private.assignments a where a.task_id = new.depends_on) then
+        perform devart_private.refuse_argument('depends_on',
+            'A task cannot depend on an assignment that has ended without a merge.')
+        from devart.tasks t where t.id = new.depends_on and t.result ->> 'outcome' = 'replied';
+    end if;
+    return new;
+end
+$$;
+create or replace trigger task_dependencies_on_assignment before insert on devart.task_dependencies
+    for each row execute function devart_private.require_merged_dependency();
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/assignment_pulls.sql ----
+
+begin;
+-- The pull request of an assignment. The bridge asks GitHub about it at intervals, because there
+-- may be no webhook, or one may be lost.
+
+create or replace function devart_private.pull_request_json(p_issue devart_private.issues)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'number', p_issue.pull_number, 'url', p_issue.pull_url, 'state', p_issue.pull_state)
+    where p_issue.pull_number is not null
+$$;
+
+-- Whether devart hears of reviews and failed checks. A webhook can exist without an App.
+create or replace function devart_private.gets_webhooks(p_issue devart_private.issues)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (select from devart_private.github_bridge b where b.credential = 'app')
+        or exists (
+            select from devart_private.pull_requests p where p.repository = p_issue.repository)
+$$;
+
+-- Tells an open pull request that its assignment was cancelled, or was retried after that.
+create or replace function devart_private.report_assignment(
+    p_issue devart_private.issues, p_is_cancelled boolean
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.message_about_issue('github.comment', p_issue, jsonb_build_object(
+        'kind', 'devart/assignment', 'body', case when p_is_cancelled then concat(
+            'The assignment was cancelled, so devart no longer works on this pull request.',
+            case when devart_private.gets_webhooks(p_issue)
+                then ' A user with write access can still comment `/devart` to ask for a change.'
+            end)
+            else 'The assignment was cancelled, and has been resumed.' end))
+    where p_issue.pull_state = 'open'
+$$;
+
+create or replace function devart_private.note_pull_state()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.changed_assignments
+    select a.task_id from devart_private.assignments a where a.issue_id = new.id;
+    return null;
+end
+$$;
+create or replace trigger issues_note_pull_state after update of pull_state
+    on devart_private.issues
+    for each row when (new.number is null and new.pull_state is distinct from old.pull_state)
+    execute function devart_private.note_pull_state();
+
+-- For the bridge: the open pull requests that it has not asked about for this many seconds.
+create or replace function devart_private.pulls_to_check(seconds float8, max_rows int)
+returns table (id uuid, repository text, installation_id bigint, pull_number int, etag text)
+language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.issues i set pull_checked_at = now()
+    where i.id = any (array(
+        select o.id from devart_private.issues o
+        where o.number is null and o.pull_state = 'open' and o.pull_number is not null
+          and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds)
+        order by o.pull_checked_at nulls first limit max_rows for no key update skip locked))
+    returning i.id, i.name, devart_private.installation_of_issue(i), i.pull_number, i.pull_etag
+$$;
+
+-- For the bridge. state is open, closed, merged, or missing if GitHub does not show it.
+create or replace function devart_private.report_pull(
+    id uuid, state text, updated_at timestamptz, etag text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.set_pull_state(id, state, updated_at) from devart_private.issues i
+    where i.id = id and i.number is null and state in ('closed', 'merged')
+      and (state = 'merged' or i.pull_state = 'open'
+          and (i.pull_updated_at > updated_at) is not true);
+    update devart_private.issues i
+    set is_pull_missing = state is not distinct from 'missing',
+        -- After a response that was not applied, a 304 would hide the state.
+        pull_etag = case when state = 'open' then left(etag, 200) end
+    where i.id = id and i.number is null;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/assignment_problems.sql ----
+
+begin;
+-- What an assignment would lack, as far as the database can see, with the command for each.
+
+create or replace function devart_private.shell_word(p_text text)
+returns text language sql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_text ~ '^[A-Za-z0-9._/:-]+$' then p_text
+        else '''' || replace(p_text, '''', '''"''"''') || '''' end
+$$;
+
+-- Setting a rule replaces all of its options, so the command repeats them.
+create or replace function devart_private.command_to_allow_assignments(
+    p_repository text, p_rule devart.github_rules
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat('devart github rules set ',
+        devart_private.shell_word(coalesce(p_rule.repository, p_repository)), ' --event work',
+        (select string_agg(' --capability ' || devart_private.shell_word(c), '')
+         from unnest(coalesce(p_rule.required_capabilities, '{coding}')) c),
+        ' --budget ' || case when p_rule.id is null then 5 else trim_scale(p_rule.budget_usd) end,
+        ' --priority ' || lower(nullif(p_rule.priority, 'MEDIUM')::text),
+        ' --label ' || devart_private.shell_word(nullif(p_rule.label, 'devart')),
+        case when not p_rule.needs_approval then ' --no-approval' end,
+        case when p_rule.ready then ' --ready' end,
+        (select string_agg(' --submodule ' || s, '') from unnest(p_rule.submodules) s),
+        ' --base ' || devart_private.shell_word(p_rule.base),
+        ' --branch-prefix ' || p_rule.branch_prefix, ' --assignable')
+$$;
+
+-- A blocking problem makes devart.assign fail. With any other, the assignment is created, and may
+-- wait or fail later. Errors: 22023 repository, 42501.
+create or replace function devart.assignment_problems(repository text)
+returns table (code text, problem text, fix text, is_blocking boolean)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_any_rule constant devart.github_rules :=
+        devart_private.rule_of_repository(repository, 'work');
+    v_rule constant devart.github_rules :=
+        case when v_any_rule.project_id = v_project_id then v_any_rule end;
+    v_bridge constant devart_private.github_bridge :=
+        (select b from devart_private.github_bridge b);
+    v_needs constant text[] := coalesce(v_rule.required_capabilities, '{coding}');
+    v_runners constant uuid[] := array(
+        select a.id from devart.agents a
+        where a.status in ('IDLE', 'BUSY') and a.project_id = v_project_id
+          and a.capabilities @> v_needs);
+    -- The best model that is not the local stack's mock.
+    v_model constant devart.model_status := (
+        select m from devart.model_status m
+        where m.provider <> 'mock' and devart_private.service_usable(m.id, v_project_id)
+        order by m.health in ('no_gateway', 'no_provider'), m.is_pattern, m.created_at desc
+        limit 1);
+begin
+    perform devart_private.require_supervisor('tasks');
+    if devart_private.github_full_name(repository) is null or repository ~* '(^|/)[.]+(/|$)|[.]git$'
+    then
+        perform devart_private.refuse_argument(
+            'repository', 'must be owner/name, such as acme/shop');
+    end if;
+    return query
+    select p.code, p.problem, p.fix, p.is_blocking from (values
+        (v_rule.id is null, 'rule', true,
+            format('No work rule of this project covers %s.', repository),
+            devart_private.command_to_allow_assignments(repository, v_rule)),
+        (not v_rule.assignable, 'rule', true,
+            format('The work rule for %s does not allow assignments.', v_rule.repository),
+            devart_private.command_to_allow_assignments(repository, v_rule)),
+        (not devart_private.setting('outbox_topics') ? 'github.checkout', 'bridge', true,
+            'The GitHub bridge has never run. Give it a token, and start it.',
+            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+        (v_bridge.credential = 'none', 'credential', true,
+            'The GitHub bridge has no token and no App.',
+            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+        (v_bridge.is_demo, 'credential', false,
+            'The GitHub bridge has no token and no App, so it reaches only the demo''s mock.',
+            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+        (v_model.id is null and v_runners = '{}', 'model', false,
+            'There is no model of a real provider.',
+            'devart model add gpt-6.1-terra --provider openai --budget 20/day'),
+        (v_model.health = 'no_gateway', 'model', false, 'No model gateway is running.', 'make up'),
+        (v_model.health = 'no_provider', 'model', false,
+            format('The gateway has no key for the provider %s.', v_model.provider),
+            format('echo %s >>.env && make up', case
+                when v_model.provider in ('openai', 'anthropic')
+                    then upper(v_model.provider) || '_API_KEY=YOUR_KEY'
+                else 'GATEWAY_PROVIDER_' || upper(v_model.provider) || '_URL=YOUR_URL' end)),
+        (v_runners = '{}', 'runner', false,
+            format('No runner with the capabilities %s is online.', array_to_string(v_needs, ', ')),
+            concat('devart agent run',
+                (select string_agg(' --capability ' || devart_private.shell_word(c), '')
+                 from unnest(v_needs) c),
+                ' --preset ', case v_model.provider when 'anthropic' then 'claude' else 'codex' end,
+                ' --model ', devart_private.shell_word(coalesce(v_model.name, 'gpt-6.1-terra')),
+                ' --sandbox --no-provider-fetch')),
+        (devart_private.setting('self_approval') <> 'true' and (v_runners = '{}' or exists (
+                select from unnest(v_runners) r, devart_private.owners_of_agent(r) o
+                where o = devart.my_user_id())) and devart.my_user_id()
+            <> coalesce(devart_private.user_of('supervisor@devart.local'), devart.uuid_v7()),
+            'self_approval', false,
+            case when v_runners = '{}' then 'If you start the runner, you'
+                else 'You started the runner, so you' end
+                || ' cannot approve its diff. Ask another user, or allow self-approval.',
+            'devart settings set self_approval true')
+    ) p (applies, code, is_blocking, problem, fix)
+    where p.applies;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/assignment_reads.sql ----
+
+begin;
+-- An assignment as users see it.
+
+-- Why the newest assignment of a conversation takes no message, or null if it does.
+create or replace function devart_private.why_not_continued(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when i.pull_state = 'merged' then 'Its pull request was merged. Make a new assignment.'
+        when p_task.status = 'CANCELLED' or p_task.status = 'FAILED' and p_task.needs_approval
+            then format(
+                'The assignment has ended. Retry it first: devart task retry %s', p_task.id)
+        when i.pull_state = 'closed' then 'Its pull request was closed.'
+        when p_task.status not in ('DONE', 'FAILED')
+            and (p_task.status <> 'WAITING' or not a.is_started)
+            then format('The assignment has not started. To see why: devart why %s', p_task.id) end
+    from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    where a.task_id = p_task.id
+$$;
+
+-- The agent's last words in a turn that is DONE or has proposed a change.
+create or replace function devart_private.reply_of_turn(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(case when p.id is not null then coalesce(p.reply, p.body)
+        when p_task.status = 'DONE' then coalesce(
+            devart_private.reply_in(p_task.result), devart_private.uploaded_reply(p_task.id),
+            left(devart.readable_json(p_task.result) #>> '{}', 60000)) end, '')
+    from devart_private.last_proposal(p_task.id) l
+    left join devart_private.proposals p on p.id = l.id
+$$;
+
+-- The turns of its conversation, and its own in an earlier one. Their texts are as in turn_texts.
+create or replace function devart_private.turns_of_assignment(p_task_id uuid, p_issue_id uuid)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turns jsonb;
+begin
+    select coalesce(jsonb_agg(jsonb_build_object(
+        'task_id', t.id, 'assignment_id', t.parent_task_id, 'kind', u.kind, 'sender', u.sender,
+        'status', t.status, 'created_at', t.created_at, 'cost_usd', coalesce(c.total_usd, 0),
+        'proposal_id', p.id, 'proposal_state', p.state,
+        'approval_id', (
+            select a.id from devart.approvals a where a.subject_id = t.id and a.status = 'PENDING'
+            order by a.created_at desc limit 1),
+        'message', (case when r.has_texts then w else t end).description,
+        'reply', case when r.has_texts then devart_private.reply_of_turn(w) end,
+        'error', case when t.status in ('FAILED', 'CANCELLED', 'SCHEDULED')
+            then (case when r.has_output then w else t end).last_error end
+    ) order by u.created_at), '[]') into v_turns
+    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    cross join devart_private.whole_turn(t) w cross join devart_private.last_proposal(t.id) p
+    left join devart.task_costs(t.id) c on true,
+        lateral (select not h, not h or devart.may_write('people') from devart.is_withheld(t.id) h)
+            r (has_output, has_texts)
+    where u.subject is not null and u.task_id = any (array(
+        select o.task_id from devart_private.issue_turns o where o.issue_id = p_issue_id
+        union
+        select o.id from devart.tasks o where o.parent_task_id = p_task_id));
+    return v_turns;
+end
+$$;
+
+-- Null for any other task. Errors: those of visible_task.
+create or replace function devart.assignment(id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_task constant devart.tasks := devart_private.visible_task(id);
+    v_issue constant devart_private.issues := devart_private.issue_of_assignment(id);
+    v_turns jsonb;
+begin
+    if v_issue.id is null then
+        return null;
+    end if;
+    v_turns := devart_private.turns_of_assignment(id, v_issue.id);
+    return (
+        select jsonb_build_object(
+            'id', id, 'title', v_task.title, 'prompt', coalesce(v_task.description, v_task.title),
+            'repository', v_issue.name, 'base', v_issue.base, 'branch', v_issue.branch,
+            'status', v_task.status, 'state', devart_private.state_of_issue(
+                v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task),
+            'outcome', v_task.result -> 'outcome',
+            'error', case when v_task.status in ('FAILED', 'CANCELLED') then v_task.last_error end,
+            'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
+            'has_environment', v_task.payload ? 'environment',
+            'budget_usd', (
+                select b.budget_usd from devart.budgets b
+                where b.scope = 'task' and b.scope_id = id),
+            'cost_usd', (
+                select coalesce(sum((u -> 'cost_usd')::numeric), 0)
+                from jsonb_array_elements(v_turns) u),
+            'created_at', v_task.created_at, 'finished_at', v_task.finished_at,
+            'pull_request', devart_private.pull_request_json(v_issue),
+            'gets_webhooks', devart_private.gets_webhooks(v_issue),
+            'can_continue', n.id is null and devart_private.why_not_continued(v_task) is null,
+            'next_id', n.id, 'turns', v_turns)
+        from devart_private.step_of_assignment(v_task) s
+        left join devart_private.current_turn_of_issue(v_issue.id) c on true
+        left join lateral (
+            select a.task_id from devart_private.assignments a
+            where a.issue_id = v_issue.id and a.task_id > id order by a.task_id limit 1) n (id)
+            on true);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/assignments.sql ----
+
+begin;
+-- Creates and continues assignments. An assignment's task has its prompt as the description, and
+-- its repository, base and environment as the payload, so that an approval of the task covers them.
+
+-- Returns the environment to store, in the form of a parsed .github/devart.yml. Errors: 22023.
+create or replace function devart_private.checked_environment(p_environment jsonb)
+returns jsonb language plpgsql strict
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+begin
+    perform devart_private.check_json(p_environment, 'environment', 1 << 17);
+    perform devart_private.check_proposed_json('environment', p_environment, '{
+        "type": "object", "additionalProperties": false, "properties": {
+            "setup": {"type": ["string", "null"]}, "services": {"type": ["string", "null"]},
+            "verify": {"type": "array", "items": {
+                "type": "object", "required": ["name", "command"], "additionalProperties": false,
+                "properties": {
+                    "name": {"type": "string", "minLength": 1, "maxLength": 200},
+                    "command": {"type": "string", "pattern": "[^ \t\n\r]"}}}}}}');
+    return '{"setup": null, "services": null, "verify": []}' || p_environment;
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_prompt(p_field text, p_text text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_text is null or p_text !~ '[^[:space:]]' then
+        perform devart_private.refuse_argument(p_field, 'must not be empty');
+    elsif octet_length(p_text) > 100000 then
+        perform devart_private.refuse_argument(
+            p_field, 'must have at most 100,000 bytes: attach long texts as files');
+    end if;
+end
+$$;
+
+create or replace function devart_private.title_of_prompt(p_prompt text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case when char_length(l) > 100 then rtrim(left(l, 99)) || '…' else l end
+    from rtrim(substring(p_prompt from '[^[:space:]][^[:cntrl:]]*')) l
+$$;
+
+-- Inserts the task of an assignment in this conversation, and starts it if nothing holds it.
+-- p_new has the columns that a caller chooses. Errors: 22023, 23503 a dependency.
+create or replace function devart_private.insert_assignment(
+    p_new devart.tasks, p_issue_id uuid, p_budget_usd numeric, p_files uuid[], p_depends_on uuid[]
+)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id constant uuid := devart.uuid_v7();
+begin
+    insert into devart_private.assignments (task_id, issue_id) values (v_id, p_issue_id);
+    insert into devart.tasks (
+        id, title, description, priority, payload, required_capabilities, max_retries, status,
+        trust, idempotency_key, request_digest)
+    values (
+        v_id, p_new.title, p_new.description, p_new.priority, p_new.payload, '{devart:assignment}',
+        0, case when p_new.needs_approval then 'AWAITING_APPROVAL' else 'BLOCKED' end
+            ::devart.task_status,
+        p_new.trust, p_new.idempotency_key, p_new.request_digest);
+    -- It only lowers what the turns may spend, so the project's limit for a task does not apply.
+    insert into devart.budgets (
+        project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)
+    select devart.current_project(), 'task', v_id, p_budget_usd, true, '{}'
+    where p_budget_usd is not null;
+    perform devart_private.attach_files(v_id, p_files) where cardinality(p_files) > 0;
+    insert into devart.task_dependencies (task_id, depends_on)
+    select distinct v_id, d from unnest(p_depends_on) d order by d;
+    update devart.tasks t set status = 'TODO'
+    where t.id = v_id and t.status = 'BLOCKED' and t.open_dependencies = 0;
+    perform devart_private.advance_assignments(array[v_id]);
+    return v_id;
+end
+$$;
+
+-- Errors: 55000 with each missing thing and its fix.
+create or replace function devart_private.require_assignable(p_repository text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_argument(
+        'repository', string_agg(format('%s To fix it: %s', p.problem, p.fix), e'\n'), '55000')
+    from devart.assignment_problems(p_repository) p where p.is_blocking having count(*) > 0;
+end
+$$;
+
+-- The assignment that the caller made with this idempotency key, or null. Errors: 23505.
+create or replace function devart_private.earlier_assignment(p_new devart.tasks)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old constant devart.tasks := (
+        select t from devart.tasks t
+        where t.idempotency_key = p_new.idempotency_key
+          and t.project_id = (select devart.current_project())
+          and t.created_by is not distinct from devart.my_id());
+begin
+    if v_old.id is not null and v_old.request_digest is distinct from p_new.request_digest then
+        perform devart_private.refuse_argument(
+            'idempotency_key', 'was used for another task', '23505');
+    end if;
+    return v_old.id;
+end
+$$;
+
+-- environment is a parsed devart.yml, which counts only if the repository has none. The other
+-- optional arguments work as in create_task.
+-- Errors: 22023, 23503 a dependency, 23505 the key was used with other arguments, 55000 a rule, the
+-- bridge or its credential is missing, 42501.
+create or replace function devart.assign(
+    prompt text, repository text, title text default null, base text default null,
+    environment jsonb default null, budget_usd numeric default null,
+    priority devart.task_priority default null, files uuid[] default null,
+    depends_on uuid[] default null, needs_approval boolean default false,
+    untrusted boolean default false, idempotency_key text default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_rule devart.github_rules;
+    v_new devart.tasks;
+begin
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.check_prompt('prompt', prompt);
+    perform devart_private.check_length('title', title, 300);
+    perform devart_private.check_base(base);
+    perform devart_private.check_list('depends_on', depends_on);
+    environment := devart_private.checked_environment(nullif(environment, 'null'));
+    if budget_usd is not null then
+        budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
+    end if;
+    if idempotency_key is not null then
+        v_new.idempotency_key := idempotency_key;
+        v_new.request_digest := sha256(convert_to(jsonb_build_array(
+            'assign', prompt, repository, title, base, environment, trim_scale(budget_usd),
+            priority, files, depends_on, needs_approval is true, untrusted is true)::text, 'UTF8'));
+        -- Makes a repeated request wait for the standbys, as in begin_idempotent.
+        perform pg_logical_emit_message(true, 'devart.repeated', '');
+        if devart_private.earlier_assignment(v_new) is not null then
+            return devart.assignment(devart_private.earlier_assignment(v_new));
+        end if;
+    end if;
+    perform devart_private.require_active_project(v_project_id);
+    perform devart_private.require_assignable(repository);
+    v_rule := devart_private.rule_of_repository(repository, 'work');
+    v_new.title := coalesce(title, devart_private.title_of_prompt(prompt));
+    v_new.description := prompt;
+    v_new.priority := coalesce(priority, v_rule.priority);
+    v_new.needs_approval := needs_approval is true;
+    v_new.trust := case when untrusted then 'external' else 'internal' end;
+    v_new.payload := jsonb_strip_nulls(jsonb_build_object(
+        'repository', repository, 'base', coalesce(base, v_rule.base), 'environment', environment));
+    v_new.id := devart_private.insert_assignment(
+        v_new, devart_private.begin_conversation(
+            v_project_id, repository, v_new.title, v_new.payload ->> 'base'),
+        budget_usd, files, depends_on);
+    return devart.assignment(v_new.id);
+exception when unique_violation then
+    -- A concurrent request had the same key.
+    if devart_private.earlier_assignment(v_new) is null then
+        raise;
+    end if;
+    return devart.assignment(devart_private.earlier_assignment(v_new));
+end
+$$;
+
+-- Starts a turn, as a /devart comment does. A failed assignment reopens. After a reply, a new
+-- assignment with the same settings follows. id can be any assignment of the conversation.
+-- Errors: P0002, 22023 message, 55000 it cannot continue, 42501.
+create or replace function devart.continue_assignment(id uuid, message text)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_issue devart_private.issues;
+    v_task devart.tasks;
+begin
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.check_prompt('message', message);
+    perform from devart.tasks t
+    where t.id = any (array(
+            select o.task_id from devart_private.assignments a
+            join devart_private.assignments o on o.issue_id = a.issue_id where a.task_id = id))
+      and devart_private.in_project(t.project_id)
+    order by t.id for no key update;
+    if not found then
+        perform devart_private.refuse_argument(
+            'id', format('No assignment has the id %s.', id), 'P0002');
+    end if;
+    v_issue := devart_private.issue_of_assignment(id);
+    v_task := devart_private.assignment_of_issue(v_issue.id);
+    -- Another message may have added it while this one waited for the lock.
+    select t.* into v_task from devart.tasks t where t.id = v_task.id for no key update;
+    perform devart_private.refuse_argument('id', w, '55000')
+    from devart_private.why_not_continued(v_task) w where w is not null;
+    perform devart_private.require_active_project(v_task.project_id);
+    perform devart_private.require_assignable(v_issue.name);
+    if v_task.status = 'DONE' then
+        v_task.description := message;
+        v_task.idempotency_key := null;
+        v_task.request_digest := null;
+        v_task.id := devart_private.insert_assignment(v_task, v_issue.id, (
+            select b.budget_usd - b.raised_usd from devart.budgets b
+            where b.scope = 'task' and b.scope_id = v_task.id), null, null);
+    else
+        perform devart_private.reopen_assignment(v_task.id);
+        perform devart_private.make_way_for_turn(v_issue.id, true);
+        perform devart_private.add_prompt_turn(v_issue.id, message);
+    end if;
+    return devart.assignment(v_task.id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/deliveries/delivery_intake.sql ----
+
+begin;
+-- Webhook deliveries from GitHub. The receiver of the raw bytes checks the signature (the API, or
+-- devart.verify_github_signature). This file processes each delivery once and returns its outcome.
+-- Ignored deliveries are recorded too, with the reason.
+
+-- Returns the deduplication key of a delivery that can create work, else null. GitHub's delivery id
+-- is outside the signed body, so this key is needed to detect a replay under a new id.
+create or replace function devart_private.github_subject(p_event text, p_payload jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_event = 'pull_request' and p_payload ->> 'action' in (
+            'opened', 'reopened', 'synchronize', 'ready_for_review', 'edited'
+        ) then concat_ws(' ',
+            p_payload #>> '{repository,full_name}', '#' || (p_payload #>> '{pull_request,number}'),
+            p_payload #>> '{pull_request,head,sha}', p_payload ->> 'action',
+            -- A pull request can return to the same head, even within a second.
+            left(p_payload #>> '{pull_request,updated_at}', 40), left(p_payload ->> 'before', 100))
+        when p_event in ('issue_comment', 'check_run', 'check_suite')
+             or not devart_private.reads_github_event(p_event) then concat_ws(' ',
+            left(p_payload #>> '{repository,full_name}', 200), p_event, p_payload ->> 'action',
+            encode(sha256(convert_to(p_payload::text, 'UTF8')), 'hex'))
+    end
+$$;
+
+-- Returns the reason why a payload is malformed, or null if it is valid.
+create or replace function devart_private.github_misfit(p_event text, p_payload jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_event = 'pull_request' and p_payload #>> '{pull_request,head,sha}' is null
+            then 'payload must have pull_request.head.sha'
+        when p_event not in ('pull_request', 'ping') and p_payload ->> 'action' is null
+             and devart_private.reads_github_event(p_event)
+            then 'payload must have action'
+        -- The subject is indexed, and index entries are limited in size.
+        when octet_length(devart_private.github_subject(p_event, p_payload)) > 2000
+            then 'payload must not take more than 2,000 bytes for repository, number and head.sha'
+    end
+$$;
+
+-- Dispatches an event and returns its outcome. p_problem is the reason why the payload is invalid,
+-- if it is. A non-transient error is returned as an unread outcome with the reason.
+create or replace function devart_private.take_github_event(
+    p_delivery_id text, p_event text, p_payload jsonb, p_subject text, p_problem text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_of_issue jsonb;
+    v_answer jsonb;
+begin
+    if p_event in ('pull_request', 'issue_comment', 'check_run', 'check_suite') then
+        perform devart_private.lock_check_names(devart_private.github_repository(p_payload));
+    end if;
+    if p_problem is null then
+        v_of_issue := devart_private.take_issue_event(p_delivery_id, p_event, p_payload);
+    end if;
+    v_answer := case
+        when p_event = 'ping'
+            then devart_private.github_answer('accepted', 'GitHub reaches devart')
+        when p_event = 'merge_group' and p_problem is null
+            then devart_private.take_merge_group(p_payload, p_subject)
+        when not devart_private.reads_github_event(p_event)
+            then devart_private.take_other_event(p_event, p_payload, p_subject, p_problem)
+        when p_problem is not null
+            then devart_private.github_answer(
+                'unread', format('the payload is invalid: %s', left(p_problem, 500)))
+        when p_event = 'pull_request'
+            then devart_private.take_pull_request(p_payload, p_subject)
+        when p_event = 'issue_comment'
+            then devart_private.take_github_comment(p_payload, p_subject, p_delivery_id)
+        when p_event in ('check_run', 'check_suite')
+            then devart_private.take_rerequest(p_event, p_payload, p_subject)
+        when p_event = 'repository'
+            then devart_private.follow_repository(p_payload)
+        else devart_private.follow_installation(p_event, p_payload)
+    end;
+    return case when v_answer ->> 'status' in ('accepted', 'duplicate') then v_answer
+        else coalesce(v_of_issue, v_answer) end;
+exception when others then
+    if devart_private.is_transient_error(sqlstate) then
+        raise;
+    end if;
+    raise log 'a delivery of the GitHub event % failed with %: %', p_event, sqlstate, sqlerrm;
+    return devart_private.github_answer('unread', case sqlstate
+        when '22023' then format('the payload is invalid: %s', left(sqlerrm, 500))
+        else format('processing failed (%s); see the database log', sqlstate) end);
+end
+$$;
+
+-- Records the outcome of a delivery. For an unread one it also stores the first 65,536 characters
+-- of the payload.
+create or replace function devart_private.keep_github_delivery(
+    p_delivery_id text, p_event text, p_subject text, p_payload jsonb, p_answer jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.webhook_deliveries d
+    set status = case p_answer ->> 'status' when 'accepted' then 'accepted' else 'ignored' end,
+        task_id = (p_answer ->> 'task_id')::uuid, reason = p_answer ->> 'reason', event = p_event,
+        subject = p_subject,
+        -- The whole payload as text. A JSON string loses its quotes.
+        payload = case when p_answer ->> 'status' = 'unread'
+            then nullif(left(p_payload #>> '{}', 65536), '{}') end,
+        commented_at = devart_private.github_moment(p_payload #> '{comment,created_at}'),
+        action = left(p_payload ->> 'action', 100),
+        repository = left(p_payload #>> '{repository,full_name}', 200),
+        pull_number = devart_private.github_integer(coalesce(
+            p_payload #> '{pull_request,number}', p_payload #> '{issue,number}',
+            p_payload #> '{check_run,pull_requests,0,number}'))
+    where d.source = 'github' and d.delivery_id = p_delivery_id;
+end
+$$;
+
+-- Drops obsolete signatures.
+drop function if exists
+    devart_private.take_github_event(text, jsonb, text),
+    devart_private.receive_github_delivery(text, text, jsonb);
+
+-- Processes a verified delivery. Returns status (accepted, duplicate, ignored), task_id and reason.
+-- problem is the reason why the payload could not be parsed. The payload is then null, or the
+-- available part as a JSON string.
+--
+-- The delivery and its effects commit together, so a failure does not use up the delivery id. An
+-- ignored delivery is processed again when redelivered, unless it was ignored because a review was
+-- running.
+--
+-- Errors: 22023 delivery_id or event is too long, or the payload is rejected. The caller can then
+-- pass the start of the payload as a string, with problem set.
+create or replace function devart_private.receive_github_delivery(
+    delivery_id text, event text, payload jsonb, problem text default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_payload jsonb := coalesce(receive_github_delivery.payload, '{}');
+    v_problem text := receive_github_delivery.problem;
+    v_subject text;
+    v_delivery devart_private.webhook_deliveries;
+    v_answer jsonb;
+begin
+    perform devart_private.check_length('delivery_id', receive_github_delivery.delivery_id, 200);
+    perform devart_private.check_length('event', receive_github_delivery.event, 100);
+    -- Check before converting to text: a number of ten bytes can expand to 131,072 digits.
+    perform devart_private.check_json(v_payload, 'payload', 4194304);
+    v_problem := coalesce(
+        v_problem, devart_private.github_misfit(receive_github_delivery.event, v_payload));
+    if v_problem is null then
+        v_subject := devart_private.github_subject(receive_github_delivery.event, v_payload);
+    end if;
+    insert into devart_private.webhook_deliveries (source, delivery_id, event, status)
+    values (
+        'github', receive_github_delivery.delivery_id, receive_github_delivery.event, 'ignored')
+    on conflict do nothing;
+    select d.* into v_delivery from devart_private.webhook_deliveries d
+    where d.source = 'github' and d.delivery_id = receive_github_delivery.delivery_id
+    for no key update;
+    if v_delivery.status = 'accepted' or v_delivery.task_id is not null then
+        return devart_private.github_answer('duplicate', 'delivered before', v_delivery.task_id);
+    end if;
+    v_answer := devart_private.take_github_event(
+        receive_github_delivery.delivery_id, receive_github_delivery.event, v_payload, v_subject,
+        v_problem);
+    perform devart_private.keep_github_delivery(
+        receive_github_delivery.delivery_id, receive_github_delivery.event, v_subject, v_payload,
+        v_answer);
+    return v_answer || case v_answer ->> 'status'
+        when 'unread' then '{"status": "ignored"}' else '{}' end::jsonb;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/deliveries/delivery_polling.sql ----
+
+begin;
+-- The bridge's report about itself, and the events that it reads from the delivery log of an App
+-- without a public URL. GitHub's API has authenticated them, so they have no signature.
+
+-- For the bridge: stores how it is connected, and returns its progress in the delivery log. A null
+-- is_polling or polled_until keeps the stored one.
+create or replace function devart_private.report_github_bridge(
+    credential text, is_demo boolean, is_polling boolean, polled_until timestamptz
+)
+returns devart_private.github_bridge language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.github_bridge as b (
+        credential, is_demo, is_polling, polling_since, polled_until)
+    values (
+        credential, is_demo, is_polling is true,
+        -- GitHub's times can be whole seconds.
+        case when is_polling then date_trunc('second', now()) end, polled_until)
+    on conflict (is_only) do update
+    set credential = excluded.credential, is_demo = excluded.is_demo, seen_at = now(),
+        is_polling = excluded.credential = 'app'
+            and coalesce(report_github_bridge.is_polling, b.is_polling),
+        polling_since = coalesce(b.polling_since, excluded.polling_since),
+        polled_until = coalesce(excluded.polled_until, b.polled_until)
+    returning b.*
+$$;
+
+-- Whether take_github_event could act on an event of this kind.
+create or replace function devart_private.may_use_github_event(p_event text, p_action text)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_event in ('check_run', 'check_suite') then p_action = 'rerequested'
+        when p_event = 'issue_comment' then p_action = 'created'
+        when p_event = 'issues' then p_action in ('labeled', 'closed', 'deleted', 'transferred')
+        else p_event = 'merge_group' or devart_private.reads_github_event(p_event)
+    end is true or exists (
+        select from devart.github_rules r
+        where r.event in (p_event, e.name) or r.event = 'work' and e.name in (
+            'check_run.completed', 'check_suite.completed', 'pull_request_review.submitted',
+            'status'))
+    from concat_ws('.', p_event, p_action) e (name)
+$$;
+
+-- For the bridge: returns the guids of the listed events ({guid, event, action}) whose payloads it
+-- must fetch. Those of no use are recorded as ignored, so that a later rule does not apply to them.
+-- Errors: 22023 listed.
+create or replace function devart_private.github_deliveries_to_read(listed jsonb)
+returns text[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_guids text[];
+begin
+    perform devart_private.check_json(github_deliveries_to_read.listed, 'listed', 1048576);
+    with unrecorded as materialized (
+        select l.*, devart_private.may_use_github_event(l.event, l.action) as is_needed
+        from jsonb_to_recordset(github_deliveries_to_read.listed)
+            l (guid text, event text, action text)
+        where char_length(l.guid) between 1 and 200 and char_length(l.event) between 1 and 100
+          and not exists (
+            select from devart_private.webhook_deliveries d
+            where d.source = 'github' and d.delivery_id = l.guid)
+    ), ignored as (
+        insert into devart_private.webhook_deliveries (
+            source, delivery_id, event, action, status, reason)
+        select 'github', u.guid, u.event, left(u.action, 100), 'ignored',
+            'no rule uses this event, so its payload was not fetched'
+        from unrecorded u where not u.is_needed order by u.guid
+        on conflict do nothing
+    )
+    select array(select u.guid from unrecorded u where u.is_needed) into v_guids;
+    return v_guids;
+end
+$$;
+
+-- For the bridge: like receive_github_delivery, but without is_repeat it skips an ignored delivery
+-- too, and returns null. A second bridge waits for the first one's commit, and then skips.
+-- Errors: those of receive_github_delivery.
+create or replace function devart_private.receive_polled_delivery(
+    guid text, event text, payload jsonb, problem text, is_repeat boolean
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_answer jsonb;
+begin
+    perform devart_private.check_length('guid', guid, 200);
+    perform devart_private.check_length('event', event, 100);
+    insert into devart_private.webhook_deliveries (source, delivery_id, event, status)
+    values ('github', guid, event, 'ignored') on conflict do nothing;
+    if found or is_repeat then
+        v_answer := devart_private.receive_github_delivery(guid, event, payload, problem);
+        perform devart_private.note_installation(payload);
+    end if;
+    return v_answer;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/deliveries/webhook_list.sql ----
+
+begin;
+-- Incoming webhook deliveries: listing, redelivery requests to GitHub, and retention.
+
+-- A delivery is listed in the project of its task, else in that of its repository.
+create or replace function devart_private.deliveries_before_update()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.project_id := coalesce(
+        (select t.project_id from devart.tasks t where t.id = new.task_id),
+        case when new.repository is not null then
+            devart_private.project_of_repository(new.repository, new.event, new.action) end,
+        new.project_id);
+    return new;
+end
+$$;
+create or replace trigger deliveries_before_update before update of task_id, repository
+    on devart_private.webhook_deliveries
+    for each row execute function devart_private.deliveries_before_update();
+
+-- Drops the function first, because its result columns differ in older versions.
+drop function if exists devart.webhook_deliveries(uuid, int);
+
+-- Lists the deliveries of the current project, newest first. In "default", admins of the
+-- installation see all. Returns at most max_rows (1 to 1000) with ids below before. reason explains
+-- why a delivery created no work, or adds a note about the work that it created.
+-- Errors: 22023 max_rows out of range.
+create function devart.webhook_deliveries(
+    before uuid default null, max_rows int default 50
+)
+returns table (
+    id uuid, source text, delivery_id text, event text, subject text, status text, task_id uuid,
+    received_at timestamptz, reason text, repository text, pull_number int, action text,
+    redelivery_asked_at timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
+    v_shows_all boolean := v_project_id = devart.default_project()
+        and (not devart_private.is_api_caller() or devart.installation_role() = 'admin');
+begin
+    perform devart_private.check_max_rows(webhook_deliveries.max_rows);
+    if not devart_private.sees_project(v_project_id) then
+        return;
+    end if;
+    return query
+    select d.id, d.source, d.delivery_id, d.event, d.subject, d.status, d.task_id, d.received_at,
+        d.reason, d.repository, d.pull_number, d.action, r.asked_at
+    from devart_private.webhook_deliveries d
+    left join devart_private.github_redeliveries r on r.guid = d.delivery_id
+    where (v_shows_all or d.project_id = v_project_id)
+      and (webhook_deliveries.before is null or d.id < webhook_deliveries.before)
+    order by d.id desc limit webhook_deliveries.max_rows;
+end
+$$;
+
+-- Parses the number of a delivery attempt, or returns null. GitHub's have 19 digits, and so can
+-- exceed bigint. The bridge takes any unsigned 64-bit integer.
+create or replace function devart_private.github_attempt_number(p_text text)
+returns numeric language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_text ~ '^[1-9][0-9]{0,19}$' then
+        case when p_text::numeric <= 18446744073709551615 then p_text::numeric end end
+$$;
+
+-- Asks GitHub to repeat a delivery, identified by a UUID or a number, regardless of its outcome
+-- here. One that already created work creates no more. For supervisors. Those outside "default" can
+-- request only the deliveries of their project.
+-- Errors: 22023 delivery_id, 55000 there is no GitHub bridge, 42501.
+create or replace function devart.redeliver_github(delivery_id text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_number numeric := devart_private.github_attempt_number(redeliver_github.delivery_id);
+begin
+    perform devart_private.require_supervisor('people');
+    if not devart.may_administer('people', 'supervisor') and not exists (
+        select from devart_private.webhook_deliveries d
+        where d.source = 'github' and d.delivery_id = redeliver_github.delivery_id
+          and devart_private.in_project(d.project_id)
+    ) then
+        perform devart_private.require_installation_admin();
+    end if;
+    if v_number is null and not coalesce(
+        redeliver_github.delivery_id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', false) then
+        perform devart_private.refuse_argument(
+            'delivery_id', 'must be a GitHub delivery ID: a UUID or a number');
+    end if;
+    if devart_private.put_message('github.redelivery', null, jsonb_build_object(
+        'guid', case when v_number is null then redeliver_github.delivery_id end,
+        'delivery_id', v_number)) is null
+    then
+        perform devart_private.refuse_argument(
+            'delivery_id',
+            'Redelivery is unavailable because the GitHub bridge has never been started.', '55000');
+    end if;
+    insert into devart_private.github_redeliveries as r (guid) values (redeliver_github.delivery_id)
+    on conflict (guid) do update set asked_at = excluded.asked_at;
+end
+$$;
+
+-- Drops an obsolete signature.
+drop function if exists devart_private.github_missed(text[]);
+
+-- Queues one redelivery request for each failed delivery that devart has not received. failed maps
+-- each guid to the number of an attempt. Queues nothing if maintain() has not run for a minute: the
+-- API is then down and would miss them again. Returns the guids queued. Called by the bridge.
+-- Errors: 22023 failed.
+create or replace function devart_private.github_missed(failed jsonb)
+returns text[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_asked text[];
+begin
+    perform devart_private.check_json(github_missed.failed, 'failed', 1048576);
+    if jsonb_typeof(github_missed.failed) is distinct from 'object' then
+        perform devart_private.refuse_argument('failed', 'must be an object');
+    elsif coalesce(devart_private.seconds_since_maintenance() > 60, true)
+          or not devart_private.setting('outbox_topics') ? 'github.redelivery' then
+        return '{}';
+    end if;
+    with asked as (
+        insert into devart_private.github_redeliveries as r (guid)
+        select f.key from jsonb_each(github_missed.failed) f
+        where char_length(f.key) between 1 and 200
+          and devart_private.github_attempt_number(f.value::text) is not null and not exists (
+            select from devart_private.webhook_deliveries d
+            where d.source = 'github' and d.delivery_id = f.key)
+        order by f.key
+        on conflict do nothing
+        returning r.guid
+    )
+    select coalesce(array_agg(a.guid order by a.guid), '{}') into v_asked from asked a;
+    perform devart_private.put_message('github.redelivery', a.guid, jsonb_build_object(
+        'guid', a.guid, 'delivery_id', github_missed.failed -> a.guid, 'once', true))
+    from unnest(v_asked) a (guid);
+    return v_asked;
+end
+$$;
+
+-- Marks a redelivery request as started. Returns false if it already was. Called by the bridge.
+create or replace function devart_private.begin_redelivery(guid text)
+returns boolean language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.github_redeliveries r set is_begun = true
+    where r.guid = begin_redelivery.guid and not r.is_begun;
+    return found;
+end
+$$;
+
+-- Deletes up to p_limit links of deleted work whose end is unreported because the installation is
+-- inactive, and that have had no post for 30 days. GitHub itself ends a check run after two weeks.
+-- Returns the number deleted.
+create or replace function devart_private.forget_untold_links(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_links int;
+begin
+    delete from devart_private.github_links l
+    where l.id = any (array(
+        select o.id from devart_private.github_links o
+        where o.is_untold and devart_private.state_of_work(o) = 'gone' and not exists (
+            select from devart_private.github_said s
+            where s.link_id = o.id and s.at > now() - interval '30 days')
+        order by o.id limit p_limit for update skip locked));
+    get diagnostics v_links = row_count;
+    return v_links;
+end
+$$;
+
+-- Deletes expired rows, at most p_limit of each kind:
+-- - after 30 days: ignored deliveries, changed files, and links (forget_untold_links)
+-- - after 60 days: redelivery requests, which GitHub has also discarded by then
+-- - after 90 days: the order of posts, unless one of them is still in the outbox
+--
+-- Accepted deliveries stay, to detect replays, and so do the files of a running review. Returns the
+-- number of deliveries, files and links deleted.
+create or replace function devart_private.forget_old_deliveries(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_deliveries int;
+    v_files int;
+begin
+    delete from devart_private.webhook_deliveries d where d.id in (
+        select o.id from devart_private.webhook_deliveries o
+        where o.status = 'ignored'
+          and o.id < devart_private.first_id_at(now() - interval '30 days')
+        order by o.id limit p_limit);
+    get diagnostics v_deliveries = row_count;
+    delete from devart_private.github_redeliveries r where r.guid in (
+        select o.guid from devart_private.github_redeliveries o
+        where o.asked_at < now() - interval '60 days' limit p_limit);
+    delete from devart_private.github_words w where w.outbox_id in (
+        select o.outbox_id from devart_private.github_words o
+        where o.at < now() - interval '90 days' and not exists (
+            select from devart_private.github_words n
+            join devart_private.outbox m on m.id = n.outbox_id
+            where n.place = o.place)
+        limit p_limit);
+    delete from devart_private.github_files f
+    where f.ctid = any (array(
+        select o.ctid
+        from devart_private.github_files o join devart_private.pull_requests p
+            on p.id = o.pull_request_id
+        where o.fetched_at < now() - interval '30 days'
+          and (o.head_sha <> p.head_sha or (devart_private.open_review(p)).id is null)
+        limit p_limit));
+    get diagnostics v_files = row_count;
+    return v_deliveries + v_files + devart_private.forget_untold_links(p_limit);
 end
 $$;
 reset role;
@@ -67096,14 +68394,10 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/system/maintain.sql ----
+-- ---- sql/idempotent/system/upkeep.sql ----
 
 begin;
--- Scheduled maintenance. maintain() can be called from anywhere, at any rate: one caller works at a
--- time, the others return immediately, and each step is bounded by rows and by time.
---
--- Each step that takes locks runs in its own transaction (docs/design/maintenance.md), and follows
--- the lock order on its own.
+-- The steps of maintain() for tasks, agents and idempotency keys.
 
 -- Queues these tasks, which have nothing left to wait for.
 create or replace function devart_private.promote_tasks(p_ids uuid[])
@@ -67362,6 +68656,71 @@ begin
         from devart_private.maintenance m);
 end
 $$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/system/readiness.sql ----
+
+begin;
+-- Whether the database can serve a program.
+
+-- Returns why the database cannot serve a program that was built for these files of
+-- sql/incremental, or null if it can. A running program tolerates a newer schema, but none starts
+-- on one.
+create or replace function devart_private.readiness(migrations text[])
+returns text language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when not exists (select from devart_private.migrations)
+            or exists (
+                select from unnest(readiness.migrations) as known (name)
+                where known.name not in (select m.name from devart_private.migrations m))
+            then 'the schema of the database is older than this program: run devart migrate'
+        when readiness.migrations <> '{}' and exists (
+            select from devart_private.migrations m where m.name <> all (readiness.migrations))
+            then 'the schema of the database is newer than this program: it has ' || (
+                select max(m.name) from devart_private.migrations m
+                where m.name <> all (readiness.migrations))
+        when pg_is_in_recovery() then 'the database is a standby, which only reads'
+        when current_setting('transaction_read_only')::boolean then 'the database is read-only'
+    end
+$$;
+
+-- Like readiness, as a boolean and without comparing migration files.
+create or replace function devart_private.is_ready()
+returns boolean language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.readiness('{}') is null
+$$;
+
+-- Returns whether the disk has room for new pages, so that a caller that got 53100 (disk full) can
+-- detect recovery. Writes about half a megabyte into a new table and rolls back. A new table needs
+-- no lock, whereas truncating an existing one would wait for a running dump.
+create or replace function devart_private.can_grow()
+returns boolean language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    create table devart_private.disk_probe_now
+        (like devart_private.disk_probe including storage);
+    insert into devart_private.disk_probe_now (id, filler)
+    select n, repeat('x', 7000) from generate_series(1, 64) n;
+    raise sqlstate 'DV000';
+exception
+    when sqlstate 'DV000' then return true;
+    when disk_full then return false;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/maintenance/maintain.sql ----
+
+begin;
+-- Scheduled maintenance. maintain() can be called from anywhere, at any rate: one caller works at a
+-- time, the others return immediately, and each step is bounded by rows and by time.
+--
+-- Each step that takes locks runs in its own transaction (docs/design/maintenance.md), and follows
+-- the lock order on its own.
 
 -- Runs one step of maintain() and returns how many items it processed. The calls are static so that
 -- their plans are cached: an idle round consists mostly of checking for work.
@@ -67412,6 +68771,7 @@ begin
     when 'slots_offered' then return devart_private.check_concurrency_keys(500);
     when 'runs_timed_out' then return devart_private.end_overdue_runs(100);
     when 'turns_reported' then return devart_private.report_accepted_turns(100);
+    when 'assignments_advanced' then return devart_private.advance_changed_assignments(100);
     when 'agents_refreshed' then return devart_private.refresh_agent_status();
     when 'approvals_expired' then return devart_private.expire_approvals();
     when 'approvals_reminded' then return devart_private.remind_of_approvals();
@@ -67472,7 +68832,7 @@ declare
         'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
         'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
         'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
-        'slots_offered', 'turns_reported',
+        'assignments_advanced', 'slots_offered', 'turns_reported',
         'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
     v_done jsonb;
     v_failed jsonb := '{}';
@@ -67560,60 +68920,6 @@ begin
     end if;
     return v_done || jsonb_build_object(
         'seconds_since_success', devart_private.seconds_since_maintenance());
-end
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/system/readiness.sql ----
-
-begin;
--- Whether the database can serve a program.
-
--- Returns why the database cannot serve a program that was built for these files of
--- sql/incremental, or null if it can. A running program tolerates a newer schema, but none starts
--- on one.
-create or replace function devart_private.readiness(migrations text[])
-returns text language sql stable security definer
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when not exists (select from devart_private.migrations)
-            or exists (
-                select from unnest(readiness.migrations) as known (name)
-                where known.name not in (select m.name from devart_private.migrations m))
-            then 'the schema of the database is older than this program: run devart migrate'
-        when readiness.migrations <> '{}' and exists (
-            select from devart_private.migrations m where m.name <> all (readiness.migrations))
-            then 'the schema of the database is newer than this program: it has ' || (
-                select max(m.name) from devart_private.migrations m
-                where m.name <> all (readiness.migrations))
-        when pg_is_in_recovery() then 'the database is a standby, which only reads'
-        when current_setting('transaction_read_only')::boolean then 'the database is read-only'
-    end
-$$;
-
--- Like readiness, as a boolean and without comparing migration files.
-create or replace function devart_private.is_ready()
-returns boolean language sql stable security definer
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.readiness('{}') is null
-$$;
-
--- Returns whether the disk has room for new pages, so that a caller that got 53100 (disk full) can
--- detect recovery. Writes about half a megabyte into a new table and rolls back. A new table needs
--- no lock, whereas truncating an existing one would wait for a running dump.
-create or replace function devart_private.can_grow()
-returns boolean language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    create table devart_private.disk_probe_now
-        (like devart_private.disk_probe including storage);
-    insert into devart_private.disk_probe_now (id, filler)
-    select n, repeat('x', 7000) from generate_series(1, 64) n;
-    raise sqlstate 'DV000';
-exception
-    when sqlstate 'DV000' then return true;
-    when disk_full then return false;
 end
 $$;
 reset role;
@@ -69638,15 +70944,6 @@ begin
 end
 $$;
 
--- The output of a turn's commands is as private as its prompts. False for any other task.
-create or replace function devart.is_withheld(task_id uuid)
-returns boolean language sql stable security definer
-set search_path = pg_catalog, pg_temp as $$
-    select not devart.reads_prompts() and exists (
-        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
-        where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id))
-$$;
-
 -- Returns whether the task is assigned to the calling agent, was created by it, or is a child of a
 -- task that it is running. With a task token: whether it is that task or one of its children. This
 -- is a definer function because a policy on tasks cannot query tasks.
@@ -70530,7 +71827,16 @@ comment on function devart.task_pull_request is
     'Returns the pull request of a task or its run, with the changed files once they are fetched.';
 comment on function devart.list_issues is
     'Lists the issues of the current project with their state, pull request and cost, newest '
-    'first.';
+    'first. with_assignments adds the conversations of assignments.';
+comment on function devart.assign is
+    'Asks a coding agent for one pull request, and returns the assignment. The repository needs an '
+    'assignable work rule.';
+comment on function devart.continue_assignment is
+    'Starts a turn with a message, and returns the assignment. After a reply, that is a new one.';
+comment on function devart.assignment is
+    'Returns an assignment with its turns, pull request and cost, or null for any other task.';
+comment on function devart.assignment_problems is
+    'Lists what an assignment in this repository would lack, each with the command that fixes it.';
 comment on function devart.issue_totals is
     'Returns the share of issues that was merged and the cost for each merge, by repository.';
 comment on function devart.is_withheld is
@@ -71101,6 +72407,14 @@ comment on column devart.github_rules.checkout is
     'For pull requests, whether a review may fetch the repository.';
 comment on column devart.github_rules.ready is
     'For work, whether a pull request opens ready for review, unless its verification failed.';
+comment on column devart.github_rules.assignable is
+    'For work, whether the project''s supervisors and admins may start it with a prompt.';
+comment on column devart.github_rules.base is
+    'For work, the branch that takes the place of the default branch.';
+comment on column devart.github_rules.branch_prefix is
+    'For work, the text that comes before devart/ in the name of each new branch.';
+comment on column devart.task_waits.is_assignment is
+    'Whether the task is an assignment, which waits for its turns and its pull request.';
 comment on column devart.github_rules.submodules is
     'For work, the private repositories that turns may fetch as submodules, in lowercase.';
 comment on column devart.github_rules.priority is
@@ -71730,6 +73044,8 @@ grant execute on function
     devart_private.store_github_files(text, int, text, jsonb, boolean, text),
     devart_private.record_github_grants(jsonb),
     devart_private.answer_for_asker(text, text, text, text),
+    devart_private.report_github_bridge, devart_private.github_deliveries_to_read,
+    devart_private.receive_polled_delivery,
     devart_private.github_missed(jsonb), devart_private.begin_redelivery(text)
     to devart_bridge_github;
 
@@ -71770,7 +73086,7 @@ grant execute on function
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
 
--- Issues and proposals
+-- Issues, assignments and proposals
 grant execute on function devart.edit_proposal to authenticated;
 grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket
     to devart_agent;
@@ -71779,7 +73095,11 @@ grant execute on function
     devart_private.start_issue_turn, devart_private.set_turn_commit, devart_private.git_source,
     devart_private.proposal_for_bridge, devart_private.store_proposal_diff,
     devart_private.keep_proposal_commit, devart_private.finish_proposal,
-    devart_private.abandon_proposal to devart_bridge_github;
+    devart_private.abandon_proposal, devart_private.pulls_to_check, devart_private.report_pull
+    to devart_bridge_github;
+grant execute on function
+    devart.assign, devart.continue_assignment, devart.assignment, devart.assignment_problems
+    to authenticated;
 
 -- Workspaces
 grant execute on function

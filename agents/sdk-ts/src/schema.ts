@@ -133,9 +133,9 @@ export interface components {
         Checkout: {
             /** @description Whether a proposal can have `verification`. */
             accepts_verification?: boolean;
-            /** @description For a turn: the head of the default branch when `commit` was fixed. */
+            /** @description For a turn: the head of the base branch when `commit` was fixed. */
             base_commit?: string | null;
-            /** @description For a turn: the name of the default branch. */
+            /** @description For a turn: the name of the base branch, which is usually the default branch. */
             base_ref?: string | null;
             branch?: string | null;
             /** @description False for a review, a fork and a replay. */
@@ -143,9 +143,14 @@ export interface components {
             /** @description Null until the bridge has fetched it. It is the same in every attempt. */
             commit?: string | null;
             environment?: components["schemas"]["RepositoryEnvironment"] | null;
+            /** @description Whether `environment` comes from the assignment, because the repository has no file. */
+            has_given_environment?: boolean;
             /** @description False for a review. */
             is_turn: boolean;
-            /** Format: int32 */
+            /**
+             * Format: int32
+             * @description Null for a review and for an assignment.
+             */
             issue_number?: number | null;
             /**
              * Format: int64
@@ -162,6 +167,10 @@ export interface components {
             patch?: components["schemas"]["EarlierPatch"] | null;
             /** @description The issue, the earlier turns and this turn's message. */
             prompt?: string | null;
+            /** @description The head of that branch when `commit` was fixed. */
+            pull_base_commit?: string | null;
+            /** @description The pull request's base, if a maintainer has chosen another than `base_ref`. */
+            pull_base_ref?: string | null;
             /** @description The current title. Null without a pull request. */
             pull_request_title?: string | null;
             repository: string;
