@@ -73,7 +73,7 @@ async function assign(body: Schemas["NewAssignment"], key: string) {
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 409) throw error;
     const query = apiQuery("/api/assignments/problems", { query: { repository: body.repository } });
-    const problems = await queryClient.fetchQuery({ ...query, staleTime: 0 }).catch(() => []);
+    const problems = await queryClient.query({ ...query, staleTime: 0 }).catch(() => []);
     throw problems.some((it) => it.is_blocking) ? new ApiError(409, { detail: words.blocked, field: "repository" }) : error;
   }
 }
