@@ -24,6 +24,8 @@ alter table devart_private.issue_turns
     drop constraint issue_turns_kind_check,
     add constraint issue_turns_kind_check check (
         kind in ('label', 'comment', 'review', 'checks', 'revision', 'outdated', 'prompt')),
+    -- The user or service account that continued an assignment with this turn.
+    add column author uuid,
     -- Whether environment comes from the assignment, because the repository has no file.
     add column has_given_environment boolean,
     -- The pull request's base and its head, if a maintainer has chosen another than base_ref.

@@ -177,6 +177,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue devart_private.issues;
     v_task devart.tasks;
+    v_turn_id uuid;
 begin
     perform devart_private.require_supervisor('tasks');
     perform devart_private.check_prompt('message', message);
@@ -208,7 +209,8 @@ begin
     else
         perform devart_private.reopen_assignment(v_task.id);
         perform devart_private.make_way_for_turn(v_issue.id, true);
-        perform devart_private.add_prompt_turn(v_issue.id, message);
+        v_turn_id := devart_private.add_prompt_turn(v_issue.id, message);
+        update devart_private.issue_turns u set author = devart.my_id() where u.task_id = v_turn_id;
     end if;
     return devart.assignment(v_task.id);
 end

@@ -131,7 +131,8 @@ end
 $$;
 
 -- Adds everything that may hold a copy of these tasks' content: children, forks, later turns of
--- their conversations, and their runs. Returns how many ids are new.
+-- their conversations, their runs, and an assignment that has a turn's prompt or error. Returns how
+-- many ids are new.
 create or replace function devart_private.follow_tasks(p_erasure_id uuid, p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -141,6 +142,12 @@ begin
     return devart_private.note_task_records(p_erasure_id, p_ids)
         + devart_private.note_erased(p_erasure_id, 'tasks', array(
             select t.id from devart.tasks t where t.parent_task_id = any (p_ids)
+            union all
+            select p.id from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+            join devart_private.assignments a on a.task_id = t.parent_task_id
+            join devart.tasks p on p.id = a.task_id
+            where u.task_id = any (p_ids) and (p.last_error = t.last_error
+                or strpos(coalesce(u.withheld_message, t.description), p.description) > 0)
             union all
             select c.id from devart_private.task_copies c
             where c.original_id = any (p_ids) and c.kind = 'tasks'
