@@ -21,7 +21,9 @@ set search_path = pg_catalog, pg_temp as $$
         select greatest(uuid_send(p_after), decode(lpad(to_hex((extract(
             epoch from now() - interval '30 days') * 1000)::bigint), 12, '0'), 'hex')) as after
     )
-    (select t.id, 'task', t.title::text, t.last_error::text, t.finished_at
+    (select t.id, 'task', concat(case when t.required_capabilities = '{devart:assignment}'
+             then t.payload ->> 'repository' || ': ' end, t.title),
+         t.last_error::text, t.finished_at
      from bounds b, unnest(enum_range(null::devart.task_priority)) p,
          unnest(enum_range(null::devart.task_trust)) r cross join lateral (
          select f.* from devart.tasks f

@@ -7,6 +7,14 @@ set search_path = pg_catalog, pg_temp as $$
         else '''' || replace(p_text, '''', '''"''"''') || '''' end
 $$;
 
+-- The user is in a clone of their own, whose .env must not get the secret.
+create or replace function devart_private.command_to_restart(p_setting text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '(cd CLONE_OF_DEVART && ' || coalesce('echo ' || p_setting || ' >>.env && ', '')
+        || 'make up)'
+$$;
+
 -- Setting a rule replaces all of its options, so the command repeats them.
 create or replace function devart_private.command_to_allow_assignments(
     p_repository text, p_rule devart.github_rules
@@ -42,6 +50,11 @@ declare
         case when v_any_rule.project_id = v_project_id then v_any_rule end;
     v_bridge constant devart_private.github_bridge :=
         (select b from devart_private.github_bridge b);
+    v_add_token constant text :=
+        devart_private.command_to_restart('GITHUB_BRIDGE_TOKEN=YOUR_TOKEN');
+    v_in_project constant text := (
+        select ' --project ' || devart_private.shell_word(p.name) from devart.projects p
+        where p.id = v_project_id and p.id <> devart.default_project());
     v_needs constant text[] := coalesce(v_rule.required_capabilities, '{coding}');
     v_runners constant uuid[] := array(
         select a.id from devart.agents a
@@ -61,7 +74,9 @@ begin
             'repository', 'must be owner/name, such as acme/shop');
     end if;
     return query
-    select p.code, p.problem, p.fix, p.is_blocking from (values
+    select p.code, p.problem,
+        concat(p.fix, case when p.code in ('rule', 'runner') then v_in_project end), p.is_blocking
+    from (values
         (v_rule.id is null, 'rule', true,
             format('No work rule of this project covers %s.', repository),
             devart_private.command_to_allow_assignments(repository, v_rule)),
@@ -70,20 +85,24 @@ begin
             devart_private.command_to_allow_assignments(repository, v_rule)),
         (not devart_private.setting('outbox_topics') ? 'github.checkout', 'bridge', true,
             'The GitHub bridge has never run. Give it a token, and start it.',
-            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+            v_add_token),
         (v_bridge.credential = 'none', 'credential', true,
             'The GitHub bridge has no token and no App.',
-            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+            v_add_token),
+        (v_bridge.seen_at < now() - interval '15 minutes', 'bridge', false,
+            'The GitHub bridge has not reported for 15 minutes, so it may have stopped.',
+            'devart status'),
         (v_bridge.is_demo, 'credential', false,
             'The GitHub bridge has no token and no App, so it reaches only the demo''s mock.',
-            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+            v_add_token),
         (v_model.id is null and v_runners = '{}', 'model', false,
             'There is no model of a real provider.',
             'devart model add gpt-6.1-terra --provider openai --budget 20/day'),
-        (v_model.health = 'no_gateway', 'model', false, 'No model gateway is running.', 'make up'),
+        (v_model.health = 'no_gateway', 'model', false, 'No model gateway is running.',
+            devart_private.command_to_restart(null)),
         (v_model.health = 'no_provider', 'model', false,
             format('The gateway has no key for the provider %s.', v_model.provider),
-            format('echo %s >>.env && make up', case
+            devart_private.command_to_restart(case
                 when v_model.provider in ('openai', 'anthropic')
                     then upper(v_model.provider) || '_API_KEY=YOUR_KEY'
                 else 'GATEWAY_PROVIDER_' || upper(v_model.provider) || '_URL=YOUR_URL' end)),

@@ -48,8 +48,11 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.judge_assignment(jsonb_build_object(
         'stage', case
-            when p_task.status = 'WAITING'
-                then case when a.is_started then 'started' else 'ready' end
+            when p_task.status = 'WAITING' then case when a.is_started then 'started'
+                when exists (
+                    select from devart.tasks c join devart_private.issue_turns u on u.task_id = c.id
+                    where c.parent_task_id = p_task.id) then 'retried'
+                else 'new' end
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
             else 'held' end,
         'pull_request', case when i.pull_state = 'open' and i.is_pull_missing then 'missing'
@@ -104,18 +107,50 @@ $$;
 
 -- Starts the first turn since the assignment was created or retried.
 create or replace function devart_private.start_assignment(
-    p_task devart.tasks, p_issue devart_private.issues
+    p_task devart.tasks, p_issue devart_private.issues, p_message text
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if (devart_private.rule_of_issue(p_issue)).assignable then
         perform devart_private.add_prompt_turn(
-            p_issue.id, coalesce(p_task.description, p_task.title));
+            p_issue.id, coalesce(p_message, p_task.description, p_task.title));
     else
         perform devart_private.end_assignment(p_task, null,
             format('No work rule of this project allows assignments in %s.', p_issue.name));
     end if;
+end
+$$;
+
+-- Moves a conversation's assignments, and so their files, to one with a new branch. Its first turn
+-- gets all of the users' prompts, with the replies that they may refer to.
+create or replace function devart_private.restart_assignment(
+    p_task devart.tasks, p_old devart_private.issues
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_new_id constant uuid :=
+        devart_private.begin_conversation(p_old.project_id, p_old.name, p_old.title, p_old.base);
+    v_prompts constant text := (
+        select string_agg(concat(w.description, e'\n\nYour reply was: ' || left(
+                case when (devart_private.last_proposal(t.id)).id is null
+                    then devart_private.reply_of_turn(w) end, 4000)),
+            e'\n\n---\n\n' order by u.created_at)
+        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+            devart_private.whole_turn(t) w
+        where u.issue_id = p_old.id and u.kind = 'prompt' and u.subject is not null);
+begin
+    update devart_private.assignments a set issue_id = v_new_id where a.issue_id = p_old.id;
+    if octet_length(v_prompts) > 900000 then
+        perform devart_private.end_assignment(
+            p_task, null, 'Its messages are too long for one turn. Make a new assignment.');
+        return;
+    end if;
+    perform devart_private.start_assignment(
+        p_task, devart_private.issue_of_assignment(p_task.id),
+        case when strpos(v_prompts, p_task.description) > 0 then v_prompts
+            else concat_ws(e'\n\n---\n\n', v_prompts, p_task.description) end);
 end
 $$;
 
@@ -132,14 +167,8 @@ begin
     where a.task_id = p_task.id and p_task.status = 'WAITING' and not a.is_started;
     case v_step ->> 'step'
     when 'wait', 'needs_attention' then null;
-    when 'start_turn' then perform devart_private.start_assignment(p_task, v_issue);
-    when 'start_conversation' then
-        update devart_private.assignments a
-        set issue_id = devart_private.begin_conversation(
-            v_issue.project_id, v_issue.name, v_issue.title, v_issue.base)
-        where a.task_id = p_task.id;
-        perform devart_private.start_assignment(
-            p_task, devart_private.issue_of_assignment(p_task.id));
+    when 'start_turn' then perform devart_private.start_assignment(p_task, v_issue, null);
+    when 'start_conversation' then perform devart_private.restart_assignment(p_task, v_issue);
     when 'retry_turn' then
         perform devart_private.as_devart(
             'select to_jsonb((devart.retry_task(($1 ->> 0)::uuid)).id)',
@@ -156,6 +185,8 @@ begin
         perform devart_private.end_assignment(p_task, null, case
             when v_turn.id is null then 'Its turn was deleted.'
             when v_turn.status = 'FAILED' then v_turn.last_error
+            when devart_private.was_cut_short(v_turn)
+                then 'Its turn needed more budget, and that request was not approved.'
             else concat('Its turn was cancelled', coalesce(': ' || v_turn.last_error, '.')) end);
         -- The inbox lists the assignment instead.
         insert into devart_private.acknowledged_failures (id, failed_at)

@@ -82,7 +82,10 @@ begin
             'status', v_task.status, 'state', devart_private.state_of_issue(
                 v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task),
             'outcome', v_task.result -> 'outcome',
-            'error', case when v_task.status in ('FAILED', 'CANCELLED') then v_task.last_error end,
+            'error', case when v_task.status not in ('FAILED', 'CANCELLED') then null
+                when strpos(v_task.last_error, devart_private.withheld_mark()) > 0
+                    then coalesce(v_turns #>> '{-1,error}', v_task.last_error)
+                else v_task.last_error end,
             'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
             'has_environment', v_task.payload ? 'environment',
             'budget_usd', (

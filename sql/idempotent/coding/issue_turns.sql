@@ -359,12 +359,15 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_ids uuid[];
     v_assigned uuid[];
+    v_open uuid[];
 begin
     with deleted as (
         delete from devart_private.assignments a
-        where a.task_id = any (array(select o.id from old_tasks o)) returning a.issue_id
+        where a.task_id = any (array(select o.id from old_tasks o)) returning a.task_id, a.issue_id
     )
-    select array_agg(d.issue_id) into v_assigned from deleted d;
+    select array_agg(d.issue_id),
+        array_agg(d.issue_id) filter (where o.status in ('WAITING', 'FAILED'))
+    into v_assigned, v_open from deleted d join old_tasks o on o.id = d.task_id;
     with deleted as (
         delete from devart_private.issue_turns u
         where u.task_id = any (array(select o.id from old_tasks o)) returning u.issue_id
@@ -375,8 +378,7 @@ begin
     end if;
     perform devart_private.cancel_turns(
         array(select u.task_id from devart_private.open_turns(i) u), 'Its assignment was deleted.')
-    from unnest(v_assigned) i
-    where not exists (select from devart_private.assignments a where a.issue_id = i);
+    from unnest(v_open) i;
     insert into devart_private.changed_assignments
     select a.task_id from devart_private.assignments a where a.issue_id = any (v_ids);
     delete from devart_private.issues i

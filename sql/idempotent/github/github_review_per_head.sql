@@ -156,11 +156,11 @@ begin
           and i.number is null
     ) and not exists (
         select from devart.agents a
-        where a.project_id = devart.default_project() and a.status <> 'DEACTIVATED'
+        where a.project_id = devart.default_project() and a.status in ('IDLE', 'BUSY')
           and a.capabilities @> '{code-review}'
     ) then
         return devart_private.github_answer(
-            'ignored', 'it belongs to an assignment, and no rule or agent reviews it');
+            'ignored', 'it belongs to an assignment, and no rule or online agent reviews it');
     end if;
     if not devart_private.is_from_fork(p_about) then
         perform devart_private.take_name_from_forks(p_pull_request);

@@ -357,7 +357,8 @@ begin
 end
 $$;
 
--- Returns a CANCELLED dependency of this task, which means that it can never run, or null.
+-- Returns a dependency because of which this task can never run, or null: one that is CANCELLED, or
+-- an assignment that is DONE without a merge.
 create or replace function devart_private.cancelled_dependency(p_task_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -366,7 +367,10 @@ set max_parallel_workers_per_gather = 0 as $$
     select d.depends_on
     from devart.task_dependencies d
     where d.task_id = p_task_id
-      and (select p.status from devart.tasks p where p.id = d.depends_on) = 'CANCELLED'
+      and (select p.status = 'CANCELLED' or exists (
+               select from devart_private.assignments a
+               where a.task_id = p.id and p.result ->> 'outcome' = 'replied')
+           from devart.tasks p where p.id = d.depends_on)
     limit 1
 $$;
 

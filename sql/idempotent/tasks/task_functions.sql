@@ -537,8 +537,11 @@ begin
     if v_cancelled is not null then
         perform devart_private.refuse_argument(
             'task_id',
-            format('The task depends on task %s, which is CANCELLED. Retry that task first.',
-                   v_cancelled), '55000');
+            format(case when (select t.status from devart.tasks t where t.id = v_cancelled) = 'DONE'
+                then 'The task depends on assignment %s, which ended without a merge. Create a new '
+                    'task instead.'
+                else 'The task depends on task %s, which is CANCELLED. Retry that task first.' end,
+                v_cancelled), '55000');
     end if;
     update devart.tasks t
     set status = 'TODO', retry_count = 0, rescue_count = 0, run_at = null,

@@ -6,8 +6,9 @@ use uuid::Uuid;
 
 use super::{Issues, RULE, event};
 use crate::support::budget::{charge_spent, service};
-use crate::support::projects::Project;
+use crate::support::projects::{Project, email_of};
 use crate::support::queue::{claim, start};
+use crate::support::wait::eventually;
 use crate::support::{Caller, run_sql};
 
 const ENVIRONMENT: &str = r#"environment => '{"verify": [{"name": "t", "command": "true"}]}'"#;
@@ -219,6 +220,10 @@ async fn a_reply_starts_no_dependent_and_its_answer_is_a_new_assignment() -> Res
     assert_eq!(replied["turns"][0]["reply"], "Which file?");
     assert_eq!(it.status(dependent).await?, "CANCELLED");
     assert_refused(
+        it.read("(devart.retry_task($1)).id", dependent).await,
+        "without a merge",
+    );
+    assert_refused(
         it.assign(&format!(", depends_on => '{{{id}}}'")).await,
         "without a merge",
     );
@@ -335,15 +340,14 @@ async fn after_a_cancellation_only_a_command_starts_a_turn_on_the_pull_request()
     let mut it = Issues::assignable("").await?;
     let id = it.assign("").await?;
     it.open_pull(id).await?;
-    let deactivate = "devart.set_agent_activation($1, false) is null";
-    it.read(deactivate, it.world.agent.id).await?;
+    it.run("update devart.agents set status = 'OFFLINE'")
+        .await?;
     assert_eq!(
         it.on_pull(id, "pull_request", event("opened", json!({})))
             .await?,
         None
     );
-    it.read(&deactivate.replace("false", "true"), it.world.agent.id)
-        .await?;
+    it.run("update devart.agents set status = 'IDLE'").await?;
     assert!(
         it.on_pull(id, "pull_request", event("reopened", json!({})))
             .await?
@@ -507,5 +511,75 @@ async fn every_missing_thing_is_named_at_once_with_its_command() -> Result<()> {
     assert_eq!(it.call_as(it.approver, codes).await?, json!([]));
     it.world.db.set("self_approval", json!(true)).await?;
     assert_eq!(it.call_as(admin, codes).await?, json!([]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_new_branch_keeps_every_prompt_and_a_deletion_loses_no_message() -> Result<()> {
+    let mut it = Issues::assignable("").await?;
+    let file = it
+        .call_as(it.approver, "devart.upload_file('notes', 'x') -> 'id'")
+        .await?;
+    let first = it.assign(&format!(", files => '{{{file}}}'")).await?;
+    it.reply(first).await?;
+    it.settled(first).await?;
+    let id = serde_json::from_value(it.say(first, "The second.").await?["id"].take())?;
+    it.open_pull(id).await?;
+    it.report_pull("closed").await?;
+    it.settled(id).await?;
+    it.read("(devart.retry_task($1)).id", id).await?;
+    let turn = it.turn(id).await?;
+    assert_eq!(
+        it.read("select description from devart.tasks where id = $1", turn)
+            .await?,
+        "Secret plan\n\nYour reply was: Which file?\n\n---\n\nThe second."
+    );
+    assert_eq!(
+        it.read("devart.task_files($1) #> '{0,name}'", turn).await?,
+        "notes"
+    );
+
+    it.open_pull(id).await?;
+    it.say(id, "More.").await?;
+    let waiting = it.change(id).await?;
+    it.read("devart.delete_task($1) is null", id).await?;
+    assert_eq!(it.state(waiting).await?, "withdrawn");
+    let again = it.say(first, "Go on.").await?;
+    let last = again["turns"].as_array().and_then(|it| it.last());
+    assert_eq!(last.context("a turn")?["message"], "Go on.");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_erasure_reaches_the_prompt_and_each_users_messages() -> Result<()> {
+    let mut it = Issues::assignable("").await?;
+    let id = it.assign("").await?;
+    let first = it.turn(id).await?;
+    let colleague = it.world.db.person("supervisor").await?;
+    it.call_as(
+        colleague,
+        &format!("devart.continue_assignment('{id}', 'Private remark')"),
+    )
+    .await?;
+    let email = email_of(&it.world.db, colleague).await?;
+    let texts = "select array[
+            count(*) filter (where description = 'Private remark'),
+            count(*) filter (where description = 'Secret plan'),
+            (select count(*) from devart_private.issues)]
+        from devart.tasks where $1 is not null";
+    for (subject, left) in [
+        (format!("user_email => '{email}'"), [0, 2, 1]),
+        (format!("task => '{first}'"), [0, 0, 0]),
+    ] {
+        it.run(&format!("select devart.erase({subject})")).await?;
+        eventually("the erasure has ended", async || {
+            it.world.db.maintain().await.ok()?;
+            let open = "select count(*) from devart_private.erasures
+                where finished_at is null and $1 is not null";
+            (it.read(open, id).await.ok()? == 0).then_some(())
+        })
+        .await;
+        assert_eq!(it.read(texts, id).await?, json!(left), "{subject}");
+    }
     Ok(())
 }

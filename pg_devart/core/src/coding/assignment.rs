@@ -18,8 +18,10 @@ pub struct Facts {
 pub enum Stage {
     /// It waits for a dependency, a time or its own approval.
     Held,
-    /// It is new or was retried, and nothing holds it.
-    Ready,
+    /// Nothing holds it, and it has had no turn.
+    New,
+    /// Nothing holds it, and it has not started since a retry.
+    Retried,
     Started,
     Done,
     Failed,
@@ -99,9 +101,10 @@ pub fn decide(facts: &Facts) -> Step {
         (Stage::Cancelled, Some(PullRequest::Open)) => Step::AnnounceCancellation,
         (Stage::Held | Stage::Done | Stage::Failed | Stage::Cancelled, _) => Step::Wait,
         (_, Some(PullRequest::Merged)) => Step::End(Outcome::Merged),
-        (Stage::Ready, Some(PullRequest::Closed)) => Step::StartConversation,
-        (Stage::Ready, _) if is_open || facts.has_open_turn => Step::Follow,
-        (Stage::Ready, _) => match facts.last_turn {
+        (Stage::New | Stage::Retried, Some(PullRequest::Closed)) => Step::StartConversation,
+        (Stage::New, _) => Step::StartTurn,
+        (Stage::Retried, _) if is_open || facts.has_open_turn => Step::Follow,
+        (Stage::Retried, _) => match facts.last_turn {
             Some(turn) if turn.end == TurnEnd::Failed && turn.is_pushed => Step::RetryTurn,
             _ => Step::StartTurn,
         },
@@ -146,7 +149,7 @@ mod tests {
 
     use super::Outcome::{Declined, Replied};
     use super::PullRequest::{Closed, Merged, Missing, Open};
-    use super::Stage::{Held, Ready, Started};
+    use super::Stage::{Held, New, Retried, Started};
     use super::Step::*;
     use super::*;
 
@@ -195,7 +198,8 @@ mod tests {
         let merged = End(Outcome::Merged);
         for (stage, pull, has_open_turn, turn, expected) in [
             (Held, None, false, None, Wait),
-            (Ready, None, false, None, StartTurn),
+            (New, None, false, None, StartTurn),
+            (New, Some(Open), true, Some(DONE), StartTurn),
             (Started, None, true, None, Wait),
             (Started, None, true, Some(CANCELLED), Wait),
             (Started, None, false, Some(DONE), End(Replied)),
@@ -214,13 +218,13 @@ mod tests {
             (Started, Some(Missing), false, Some(DONE), ATTENTION),
             (Started, Some(Closed), false, Some(DONE), End(Declined)),
             (Started, Some(Merged), false, Some(FAILED), merged),
-            (Ready, None, false, Some(FAILED), StartTurn),
-            (Ready, None, false, Some(REJECTED), StartTurn),
-            (Ready, None, false, Some(PUSHED), RetryTurn),
-            (Ready, None, true, Some(FAILED), Follow),
-            (Ready, Some(Open), false, Some(CANCELLED), Follow),
-            (Ready, Some(Closed), false, Some(DONE), StartConversation),
-            (Ready, Some(Merged), false, Some(DONE), merged),
+            (Retried, None, false, Some(FAILED), StartTurn),
+            (Retried, None, false, Some(REJECTED), StartTurn),
+            (Retried, None, false, Some(PUSHED), RetryTurn),
+            (Retried, None, true, Some(FAILED), Follow),
+            (Retried, Some(Open), false, Some(CANCELLED), Follow),
+            (Retried, Some(Closed), false, Some(DONE), StartConversation),
+            (Retried, Some(Merged), false, Some(DONE), merged),
             (Stage::Failed, None, false, Some(FAILED), Wait),
             (Stage::Failed, None, true, None, Reopen),
             (Stage::Failed, Some(Open), false, Some(CANCELLED), Reopen),
@@ -243,11 +247,12 @@ mod tests {
     }
 
     #[test]
-    fn only_a_merge_is_merged_and_only_a_ready_assignment_starts_a_turn() {
+    fn only_a_merge_is_merged_and_only_a_new_or_retried_assignment_starts_a_turn() {
         let turns = [DONE, FAILED, REJECTED, CANCELLED, LEAVES, PUSHED].map(Some);
         for stage in [
             Held,
-            Ready,
+            New,
+            Retried,
             Started,
             Stage::Done,
             Stage::Failed,
@@ -259,7 +264,9 @@ mod tests {
                         match step(stage, pull, has_open_turn, turn) {
                             End(Outcome::Merged) => assert_eq!(pull, Some(Merged)),
                             End(Replied) | Fail => assert!(pull.is_none() && !has_open_turn),
-                            StartTurn | RetryTurn | StartConversation => assert_eq!(stage, Ready),
+                            StartTurn | RetryTurn | StartConversation => {
+                                assert!(matches!(stage, New | Retried))
+                            }
                             _ => (),
                         }
                     }
