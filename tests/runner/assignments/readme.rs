@@ -22,6 +22,7 @@ const CODEX: &str = r#"#!/bin/sh
     curl -fsS "$OPENAI_BASE_URL/responses" -H "Authorization: Bearer $OPENAI_API_KEY" \
         --json '{"model": "gpt-6.1-terra", "input": "Hi", "max_output_tokens": 50}' >/dev/null
     case $prompt in
+        *Break*) echo 'not logged in' >&2; exit 3 ;;
         *Why?*) echo 'Because of the tax.' ;;
         *) FIX; echo 'Totals are rounded.' ;;
     esac"#;
@@ -133,5 +134,12 @@ async fn five_commands_take_a_prompt_to_a_merge_with_only_a_token() -> Result<()
         &["acme/shpo", "devart task retry"],
     );
     assert_eq!(site.provider.served().calls, calls);
+
+    let waiting = site.sh("devart assign Round --follow")?.ok().stdout;
+    site.sh(advice(&waiting, "devart reject")?)?.ok();
+    let follow = "devart assign Break --follow >~/followed &
+        until grep -q '^> .*not logged in' ~/followed; do kill -0 $!; sleep 0.1; done
+        kill $!; cat ~/followed";
+    assert_has(&site.sh(follow)?.ok().stdout, &["the attempt failed:"]);
     Ok(())
 }

@@ -42,9 +42,9 @@ async fn assign(change: Change<NewAssignment>) -> ApiResult<Response> {
 
 fn parse(environment: &str) -> ApiResult<RepositoryFile> {
     RepositoryFile::parse(environment.as_bytes()).map_err(|error| match error {
-        Error::TooLarge => ApiError::invalid("environment", "must have at most 64 KiB"),
+        Error::TooLarge => ApiError::invalid("environment", "environment must have at most 64 KiB"),
         Error::Invalid { line, cause } => {
-            ApiError::invalid("environment", format!("is invalid at line {line}: {cause}"))
+            ApiError::invalid("environment", format!("environment, line {line}: {cause}"))
         }
     })
 }

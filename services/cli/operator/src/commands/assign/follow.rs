@@ -48,10 +48,11 @@ pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
             let slot = readers.entry(task_id).or_insert(Some(new));
             if let Some(reader) = slot {
                 reader.print(remote).await?;
+                reader.print_error(turn);
             }
             slot.take_if(|_| is_finished(turn));
         }
-        if is_at_rest(&it) {
+        if is_at_rest(&it) || it["next_id"].is_string() {
             break it;
         }
         let (task_id, status) = match open_turn(&it) {
@@ -93,7 +94,7 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
         );
         say!("    devart approve {approval}");
         say!("    devart revise {approval} WHAT");
-        say!("    devart reject {approval}");
+        say!("    devart reject {approval} WHY");
         say!("To see what happens next: devart assign --show {id} --follow");
         return Ok(());
     }
@@ -135,6 +136,7 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
         say!("\nTo send the agent a message: devart assign --continue {id} MESSAGE");
         if it["status"] == "FAILED" {
             say!("To try again: devart task retry {id}");
+            say!("To change --repo, --base or --environment, make a new assignment.");
         }
     }
     Ok(())
@@ -150,7 +152,8 @@ async fn print_reason(remote: &Remote, task_id: &str) -> Result<()> {
 }
 
 async fn waiting_change(remote: &Remote, assignment: &Value) -> Result<Option<Value>> {
-    match open_turn(assignment).filter(|it| it["proposal_state"] == "pending") {
+    let is_own = |it: &&Value| it["proposal_state"] == "pending" && assignment["next_id"].is_null();
+    match open_turn(assignment).filter(is_own) {
         Some(turn) => {
             let path = format!("/api/proposals/{}", plain(&turn["proposal_id"]));
             remote.poll(&path).await.map(Some)
@@ -190,6 +193,7 @@ fn is_finished(task: &Value) -> bool {
 struct Reader {
     activity: Option<activity::Reader>,
     log: logs::Reader,
+    error: Value,
 }
 
 impl Reader {
@@ -198,7 +202,16 @@ impl Reader {
         Ok(Self {
             activity: Some(activity::Reader::without_prompt(task_id)),
             log: logs::Reader::of_runner(task_id),
+            error: Value::Null,
         })
+    }
+
+    /// Prints why an attempt has failed, while the turn waits for the next one.
+    fn print_error(&mut self, turn: &Value) {
+        if turn["status"] == "SCHEDULED" && turn["error"] != self.error {
+            self.error = turn["error"].clone();
+            proposal::print_text("the attempt failed", &self.error);
+        }
     }
 
     async fn print(&mut self, remote: &Remote) -> Result<()> {
