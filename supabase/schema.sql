@@ -8212,6 +8212,8 @@ alter table devart_private.issue_turns
     drop constraint issue_turns_kind_check,
     add constraint issue_turns_kind_check check (
         kind in ('label', 'comment', 'review', 'checks', 'revision', 'outdated', 'prompt')),
+    -- The user or service account that continued an assignment with this turn.
+    add column author uuid,
     -- Whether environment comes from the assignment, because the repository has no file.
     add column has_given_environment boolean,
     -- The pull request's base and its head, if a maintainer has chosen another than base_ref.
@@ -8237,7 +8239,7 @@ create index changed_assignments_task_idx on devart_private.changed_assignments 
 
 alter table devart.task_waits add column is_assignment boolean not null default false;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('1100_assignments.sql', 'a8ea7bd698bf7011c737e11466911ad150d2375dd87aa8d7847d9e5e3fdb2008');
+insert into devart_private.migrations (name, sha256) values ('1100_assignments.sql', '0d231e2dd436f6f6b0074e55022630714c515f23dd3f7f6d109bd4d0a703f17c');
 commit;
 
 -- ---- sql/incremental/1101_github_bridge.sql ----
@@ -14672,7 +14674,8 @@ begin
 end
 $$;
 
--- Returns a CANCELLED dependency of this task, which means that it can never run, or null.
+-- Returns a dependency because of which this task can never run, or null: one that is CANCELLED, or
+-- an assignment that is DONE without a merge.
 create or replace function devart_private.cancelled_dependency(p_task_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -14681,7 +14684,10 @@ set max_parallel_workers_per_gather = 0 as $$
     select d.depends_on
     from devart.task_dependencies d
     where d.task_id = p_task_id
-      and (select p.status from devart.tasks p where p.id = d.depends_on) = 'CANCELLED'
+      and (select p.status = 'CANCELLED' or exists (
+               select from devart_private.assignments a
+               where a.task_id = p.id and p.result ->> 'outcome' = 'replied')
+           from devart.tasks p where p.id = d.depends_on)
     limit 1
 $$;
 
@@ -15314,8 +15320,11 @@ begin
     if v_cancelled is not null then
         perform devart_private.refuse_argument(
             'task_id',
-            format('The task depends on task %s, which is CANCELLED. Retry that task first.',
-                   v_cancelled), '55000');
+            format(case when (select t.status from devart.tasks t where t.id = v_cancelled) = 'DONE'
+                then 'The task depends on assignment %s, which ended without a merge. Create a new '
+                    'task instead.'
+                else 'The task depends on task %s, which is CANCELLED. Retry that task first.' end,
+                v_cancelled), '55000');
     end if;
     update devart.tasks t
     set status = 'TODO', retry_count = 0, rescue_count = 0, run_at = null,
@@ -36467,7 +36476,9 @@ set search_path = pg_catalog, pg_temp as $$
         select greatest(uuid_send(p_after), decode(lpad(to_hex((extract(
             epoch from now() - interval '30 days') * 1000)::bigint), 12, '0'), 'hex')) as after
     )
-    (select t.id, 'task', t.title::text, t.last_error::text, t.finished_at
+    (select t.id, 'task', concat(case when t.required_capabilities = '{devart:assignment}'
+             then t.payload ->> 'repository' || ': ' end, t.title),
+         t.last_error::text, t.finished_at
      from bounds b, unnest(enum_range(null::devart.task_priority)) p,
          unnest(enum_range(null::devart.task_trust)) r cross join lateral (
          select f.* from devart.tasks f
@@ -54009,7 +54020,8 @@ end
 $$;
 
 -- Adds everything that may hold a copy of these tasks' content: children, forks, later turns of
--- their conversations, and their runs. Returns how many ids are new.
+-- their conversations, their runs, and an assignment that has a turn's prompt or error. Returns how
+-- many ids are new.
 create or replace function devart_private.follow_tasks(p_erasure_id uuid, p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -54019,6 +54031,12 @@ begin
     return devart_private.note_task_records(p_erasure_id, p_ids)
         + devart_private.note_erased(p_erasure_id, 'tasks', array(
             select t.id from devart.tasks t where t.parent_task_id = any (p_ids)
+            union all
+            select p.id from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+            join devart_private.assignments a on a.task_id = t.parent_task_id
+            join devart.tasks p on p.id = a.task_id
+            where u.task_id = any (p_ids) and (p.last_error = t.last_error
+                or strpos(coalesce(u.withheld_message, t.description), p.description) > 0)
             union all
             select c.id from devart_private.task_copies c
             where c.original_id = any (p_ids) and c.kind = 'tasks'
@@ -54548,7 +54566,8 @@ begin
         from {source} r where {batch}$sql$),
     ('find tasks of the user', v_kind = 'user', 'devart.tasks', 'id', 'r.id < ($1).id', $sql$
         select devart_private.note_erased(($1).id, 'tasks', array_agg(r.id)) from {source} r
-        where {batch} and r.created_by = ($1).subject_id and r.workflow_run_id is null
+        where {batch} and r.workflow_run_id is null and ($1).subject_id in (r.created_by, (
+            select u.author from devart_private.issue_turns u where u.task_id = r.id))
           and $sql$ || v_project),
     -- A schedule's runs are the project's work, although they name the schedule's creator.
     ('find runs', v_kind in ('customer', 'user'), 'devart.workflow_runs', 'id', v_earlier, $sql$
@@ -56677,11 +56696,11 @@ begin
           and i.number is null
     ) and not exists (
         select from devart.agents a
-        where a.project_id = devart.default_project() and a.status <> 'DEACTIVATED'
+        where a.project_id = devart.default_project() and a.status in ('IDLE', 'BUSY')
           and a.capabilities @> '{code-review}'
     ) then
         return devart_private.github_answer(
-            'ignored', 'it belongs to an assignment, and no rule or agent reviews it');
+            'ignored', 'it belongs to an assignment, and no rule or online agent reviews it');
     end if;
     if not devart_private.is_from_fork(p_about) then
         perform devart_private.take_name_from_forks(p_pull_request);
@@ -59470,12 +59489,15 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_ids uuid[];
     v_assigned uuid[];
+    v_open uuid[];
 begin
     with deleted as (
         delete from devart_private.assignments a
-        where a.task_id = any (array(select o.id from old_tasks o)) returning a.issue_id
+        where a.task_id = any (array(select o.id from old_tasks o)) returning a.task_id, a.issue_id
     )
-    select array_agg(d.issue_id) into v_assigned from deleted d;
+    select array_agg(d.issue_id),
+        array_agg(d.issue_id) filter (where o.status in ('WAITING', 'FAILED'))
+    into v_assigned, v_open from deleted d join old_tasks o on o.id = d.task_id;
     with deleted as (
         delete from devart_private.issue_turns u
         where u.task_id = any (array(select o.id from old_tasks o)) returning u.issue_id
@@ -59486,8 +59508,7 @@ begin
     end if;
     perform devart_private.cancel_turns(
         array(select u.task_id from devart_private.open_turns(i) u), 'Its assignment was deleted.')
-    from unnest(v_assigned) i
-    where not exists (select from devart_private.assignments a where a.issue_id = i);
+    from unnest(v_open) i;
     insert into devart_private.changed_assignments
     select a.task_id from devart_private.assignments a where a.issue_id = any (v_ids);
     delete from devart_private.issues i
@@ -61346,8 +61367,11 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.judge_assignment(jsonb_build_object(
         'stage', case
-            when p_task.status = 'WAITING'
-                then case when a.is_started then 'started' else 'ready' end
+            when p_task.status = 'WAITING' then case when a.is_started then 'started'
+                when exists (
+                    select from devart.tasks c join devart_private.issue_turns u on u.task_id = c.id
+                    where c.parent_task_id = p_task.id) then 'retried'
+                else 'new' end
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
             else 'held' end,
         'pull_request', case when i.pull_state = 'open' and i.is_pull_missing then 'missing'
@@ -61402,18 +61426,50 @@ $$;
 
 -- Starts the first turn since the assignment was created or retried.
 create or replace function devart_private.start_assignment(
-    p_task devart.tasks, p_issue devart_private.issues
+    p_task devart.tasks, p_issue devart_private.issues, p_message text
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if (devart_private.rule_of_issue(p_issue)).assignable then
         perform devart_private.add_prompt_turn(
-            p_issue.id, coalesce(p_task.description, p_task.title));
+            p_issue.id, coalesce(p_message, p_task.description, p_task.title));
     else
         perform devart_private.end_assignment(p_task, null,
             format('No work rule of this project allows assignments in %s.', p_issue.name));
     end if;
+end
+$$;
+
+-- Moves a conversation's assignments, and so their files, to one with a new branch. Its first turn
+-- gets all of the users' prompts, with the replies that they may refer to.
+create or replace function devart_private.restart_assignment(
+    p_task devart.tasks, p_old devart_private.issues
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_new_id constant uuid :=
+        devart_private.begin_conversation(p_old.project_id, p_old.name, p_old.title, p_old.base);
+    v_prompts constant text := (
+        select string_agg(concat(w.description, e'\n\nYour reply was: ' || left(
+                case when (devart_private.last_proposal(t.id)).id is null
+                    then devart_private.reply_of_turn(w) end, 4000)),
+            e'\n\n---\n\n' order by u.created_at)
+        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+            devart_private.whole_turn(t) w
+        where u.issue_id = p_old.id and u.kind = 'prompt' and u.subject is not null);
+begin
+    update devart_private.assignments a set issue_id = v_new_id where a.issue_id = p_old.id;
+    if octet_length(v_prompts) > 900000 then
+        perform devart_private.end_assignment(
+            p_task, null, 'Its messages are too long for one turn. Make a new assignment.');
+        return;
+    end if;
+    perform devart_private.start_assignment(
+        p_task, devart_private.issue_of_assignment(p_task.id),
+        case when strpos(v_prompts, p_task.description) > 0 then v_prompts
+            else concat_ws(e'\n\n---\n\n', v_prompts, p_task.description) end);
 end
 $$;
 
@@ -61430,14 +61486,8 @@ begin
     where a.task_id = p_task.id and p_task.status = 'WAITING' and not a.is_started;
     case v_step ->> 'step'
     when 'wait', 'needs_attention' then null;
-    when 'start_turn' then perform devart_private.start_assignment(p_task, v_issue);
-    when 'start_conversation' then
-        update devart_private.assignments a
-        set issue_id = devart_private.begin_conversation(
-            v_issue.project_id, v_issue.name, v_issue.title, v_issue.base)
-        where a.task_id = p_task.id;
-        perform devart_private.start_assignment(
-            p_task, devart_private.issue_of_assignment(p_task.id));
+    when 'start_turn' then perform devart_private.start_assignment(p_task, v_issue, null);
+    when 'start_conversation' then perform devart_private.restart_assignment(p_task, v_issue);
     when 'retry_turn' then
         perform devart_private.as_devart(
             'select to_jsonb((devart.retry_task(($1 ->> 0)::uuid)).id)',
@@ -61454,6 +61504,8 @@ begin
         perform devart_private.end_assignment(p_task, null, case
             when v_turn.id is null then 'Its turn was deleted.'
             when v_turn.status = 'FAILED' then v_turn.last_error
+            when devart_private.was_cut_short(v_turn)
+                then 'Its turn needed more budget, and that request was not approved.'
             else concat('Its turn was cancelled', coalesce(': ' || v_turn.last_error, '.')) end);
         -- The inbox lists the assignment instead.
         insert into devart_private.acknowledged_failures (id, failed_at)
@@ -61675,6 +61727,14 @@ set search_path = pg_catalog, pg_temp as $$
         else '''' || replace(p_text, '''', '''"''"''') || '''' end
 $$;
 
+-- The user is in a clone of their own, whose .env must not get the secret.
+create or replace function devart_private.command_to_restart(p_setting text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '(cd CLONE_OF_DEVART && ' || coalesce('echo ' || p_setting || ' >>.env && ', '')
+        || 'make up)'
+$$;
+
 -- Setting a rule replaces all of its options, so the command repeats them.
 create or replace function devart_private.command_to_allow_assignments(
     p_repository text, p_rule devart.github_rules
@@ -61710,6 +61770,11 @@ declare
         case when v_any_rule.project_id = v_project_id then v_any_rule end;
     v_bridge constant devart_private.github_bridge :=
         (select b from devart_private.github_bridge b);
+    v_add_token constant text :=
+        devart_private.command_to_restart('GITHUB_BRIDGE_TOKEN=YOUR_TOKEN');
+    v_in_project constant text := (
+        select ' --project ' || devart_private.shell_word(p.name) from devart.projects p
+        where p.id = v_project_id and p.id <> devart.default_project());
     v_needs constant text[] := coalesce(v_rule.required_capabilities, '{coding}');
     v_runners constant uuid[] := array(
         select a.id from devart.agents a
@@ -61729,7 +61794,9 @@ begin
             'repository', 'must be owner/name, such as acme/shop');
     end if;
     return query
-    select p.code, p.problem, p.fix, p.is_blocking from (values
+    select p.code, p.problem,
+        concat(p.fix, case when p.code in ('rule', 'runner') then v_in_project end), p.is_blocking
+    from (values
         (v_rule.id is null, 'rule', true,
             format('No work rule of this project covers %s.', repository),
             devart_private.command_to_allow_assignments(repository, v_rule)),
@@ -61738,20 +61805,24 @@ begin
             devart_private.command_to_allow_assignments(repository, v_rule)),
         (not devart_private.setting('outbox_topics') ? 'github.checkout', 'bridge', true,
             'The GitHub bridge has never run. Give it a token, and start it.',
-            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+            v_add_token),
         (v_bridge.credential = 'none', 'credential', true,
             'The GitHub bridge has no token and no App.',
-            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+            v_add_token),
+        (v_bridge.seen_at < now() - interval '15 minutes', 'bridge', false,
+            'The GitHub bridge has not reported for 15 minutes, so it may have stopped.',
+            'devart status'),
         (v_bridge.is_demo, 'credential', false,
             'The GitHub bridge has no token and no App, so it reaches only the demo''s mock.',
-            'echo GITHUB_BRIDGE_TOKEN=YOUR_TOKEN >>.env && make up'),
+            v_add_token),
         (v_model.id is null and v_runners = '{}', 'model', false,
             'There is no model of a real provider.',
             'devart model add gpt-6.1-terra --provider openai --budget 20/day'),
-        (v_model.health = 'no_gateway', 'model', false, 'No model gateway is running.', 'make up'),
+        (v_model.health = 'no_gateway', 'model', false, 'No model gateway is running.',
+            devart_private.command_to_restart(null)),
         (v_model.health = 'no_provider', 'model', false,
             format('The gateway has no key for the provider %s.', v_model.provider),
-            format('echo %s >>.env && make up', case
+            devart_private.command_to_restart(case
                 when v_model.provider in ('openai', 'anthropic')
                     then upper(v_model.provider) || '_API_KEY=YOUR_KEY'
                 else 'GATEWAY_PROVIDER_' || upper(v_model.provider) || '_URL=YOUR_URL' end)),
@@ -61866,7 +61937,10 @@ begin
             'status', v_task.status, 'state', devart_private.state_of_issue(
                 v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task),
             'outcome', v_task.result -> 'outcome',
-            'error', case when v_task.status in ('FAILED', 'CANCELLED') then v_task.last_error end,
+            'error', case when v_task.status not in ('FAILED', 'CANCELLED') then null
+                when strpos(v_task.last_error, devart_private.withheld_mark()) > 0
+                    then coalesce(v_turns #>> '{-1,error}', v_task.last_error)
+                else v_task.last_error end,
             'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
             'has_environment', v_task.payload ? 'environment',
             'budget_usd', (
@@ -62073,6 +62147,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue devart_private.issues;
     v_task devart.tasks;
+    v_turn_id uuid;
 begin
     perform devart_private.require_supervisor('tasks');
     perform devart_private.check_prompt('message', message);
@@ -62104,7 +62179,8 @@ begin
     else
         perform devart_private.reopen_assignment(v_task.id);
         perform devart_private.make_way_for_turn(v_issue.id, true);
-        perform devart_private.add_prompt_turn(v_issue.id, message);
+        v_turn_id := devart_private.add_prompt_turn(v_issue.id, message);
+        update devart_private.issue_turns u set author = devart.my_id() where u.task_id = v_turn_id;
     end if;
     return devart.assignment(v_task.id);
 end

@@ -555,6 +555,13 @@ STRICT STABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'is_api_caller_wrapper';
 
+CREATE  FUNCTION devart_private."judge_assignment"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_assignment_wrapper';
+
 CREATE  FUNCTION devart_private."judge_node_end"(
 	"key" TEXT, /* & str */
 	"when_unmet" TEXT, /* & str */
@@ -622,6 +629,13 @@ CREATE  FUNCTION devart_private."judge_tool_facts"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_tool_facts_wrapper';
+
+CREATE  FUNCTION devart_private."judge_verification"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_verification_wrapper';
 
 CREATE  FUNCTION devart_private."lock_lease"(
 	"task_id" uuid, /* Option < Uuid > */
@@ -899,17 +913,3 @@ CREATE FUNCTION devart_private."wake_listeners"()
 	RETURNS TRIGGER
 	LANGUAGE c
 	AS 'MODULE_PATHNAME', 'wake_listeners_wrapper';
-
-CREATE  FUNCTION devart_private."judge_assignment"(
-	"facts" jsonb /* RawJsonb */
-) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
-IMMUTABLE STRICT PARALLEL SAFE
-LANGUAGE c /* Rust */
-AS 'MODULE_PATHNAME', 'judge_assignment_wrapper';
-
-CREATE  FUNCTION devart_private."judge_verification"(
-	"facts" jsonb /* RawJsonb */
-) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
-IMMUTABLE STRICT PARALLEL SAFE
-LANGUAGE c /* Rust */
-AS 'MODULE_PATHNAME', 'judge_verification_wrapper';
