@@ -23,6 +23,7 @@ const CODEX: &str = r#"#!/bin/sh
         --json '{"model": "gpt-6.1-terra", "input": "Hi", "max_output_tokens": 50}' >/dev/null
     case $prompt in
         *Break*) echo 'not logged in' >&2; exit 3 ;;
+        *Jot*) echo note >notes; echo Noted. ;;
         *Why?*) echo 'Because of the tax.' ;;
         *) FIX; echo 'Totals are rounded.' ;;
     esac"#;
@@ -135,7 +136,7 @@ async fn five_commands_take_a_prompt_to_a_merge_with_only_a_token() -> Result<()
     );
     assert_eq!(site.provider.served().calls, calls);
 
-    let waiting = site.sh("devart assign Round --follow")?.ok().stdout;
+    let waiting = site.sh("devart assign Jot --follow")?.ok().stdout;
     site.sh(advice(&waiting, "devart reject")?)?.ok();
     let follow = "devart assign Break --follow >~/followed &
         until grep -q '^> .*not logged in' ~/followed; do kill -0 $!; sleep 0.1; done
