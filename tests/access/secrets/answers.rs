@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::world::{EMAIL, NEXT_PASSWORD, World};
 use crate::support::api::WEBHOOK_SECRET;
-use crate::support::github::{ISSUE_TURNS, PAYLOAD, deliver, sign};
+use crate::support::github::{ASSIGNMENT, ISSUE_TURNS, PAYLOAD, deliver, sign};
 use crate::support::http::Http;
 use crate::support::secrets::Answers;
 
@@ -20,6 +20,8 @@ async fn paths(world: &World) -> Result<Vec<String>> {
     sqlx::query(ISSUE_TURNS).execute(&world.db.owner).await?;
     let proposal = sqlx::query_scalar("select 'proposals/' || id from devart_private.proposals");
     let proposal: String = proposal.fetch_one(&world.db.owner).await?;
+    let assignment = sqlx::query_scalar::<_, uuid::Uuid>(ASSIGNMENT);
+    let assignment = assignment.fetch_one(&world.db.owner).await?;
     let mut paths = Vec::new();
     for (path, methods) in document["paths"].as_object().context("paths")? {
         if methods["get"].is_null() {
@@ -32,6 +34,11 @@ async fn paths(world: &World) -> Result<Vec<String>> {
             .replace("tool-callbacks/{name}", "tool-callbacks/s?state=a")
             .replace("policy-facts", "policy-facts?tool=*")
             .replace("proposals/{id}", &proposal)
+            .replace("assignments/{id}", &format!("assignments/{assignment}"))
+            .replace(
+                "assignments/problems",
+                "assignments/problems?repository=a/b",
+            )
             .replace("{version}", "1.0.0")
             .replace("{short_id}", &agent[agent.len() - 8..]);
         let Some((list, rest)) = path.split_once("/{") else {
