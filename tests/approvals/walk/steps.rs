@@ -250,6 +250,10 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
         "creates its task as replay_task does, which is a step",
         &["fork_task"],
     ),
+    (
+        "start turns only of an assignment that nothing holds (github::issues::assignments)",
+        &["assign", "continue_assignment"],
+    ),
     ("only reads its task", &["gateway_token"]),
     (
         "finds a child for create_task, and at most frees its key",
