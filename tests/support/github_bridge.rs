@@ -65,6 +65,7 @@ impl GithubBridge {
             .env("GITHUB_APP_PRIVATE_KEY", private_key())
             .env("GITHUB_BRIDGE_TOKEN", "")
             .env("GITHUB_API_URL", api_url)
+            .env("GITHUB_NEW_PULL_INTERVAL_MS", "0")
             .env("OUTBOX_RETRY_BASE_MS", "1")
             .env("OUTBOX_POLL_MS", "50")
             .env("RUST_LOG", "trace")

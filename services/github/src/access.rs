@@ -25,8 +25,8 @@ pub const PAGE: usize = 100;
 pub struct Access {
     /// For an installation, this is the App's client, which issues its tokens.
     client: Octocrab,
-    installation: Option<Installation>,
-    limit: Limit,
+    installation: Option<Arc<Installation>>,
+    limit: Arc<Limit>,
     health: Arc<Health>,
 }
 
@@ -62,7 +62,7 @@ impl Access {
         Self {
             client,
             installation: None,
-            limit: Limit::default(),
+            limit: Arc::default(),
             health,
         }
     }
@@ -70,14 +70,23 @@ impl Access {
     /// Authenticates as an installation of this App.
     pub fn installation(&self, id: u64) -> Self {
         Self {
-            installation: Some(Installation::new(id)),
+            installation: Some(Arc::new(Installation::new(id))),
             ..Self::own(self.client.clone(), Arc::clone(&self.health))
         }
     }
 
     /// The same credentials, for requests whose failures do not affect the bridge's health.
     pub fn without_health(&self) -> Self {
-        Self::own(self.client.clone(), Arc::default())
+        Self {
+            installation: self.installation.clone(),
+            limit: Arc::clone(&self.limit),
+            ..Self::own(self.client.clone(), Arc::default())
+        }
+    }
+
+    /// `None` for the App itself and for a token.
+    pub fn installation_id(&self) -> Option<u64> {
+        self.installation.as_ref().map(|it| it.id)
     }
 
     /// Returns an installation's tokens, which it renews if necessary.

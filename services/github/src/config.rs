@@ -17,6 +17,7 @@ use secrecy::{ExposeSecret, SecretString};
 
 use crate::downloads::Downloads;
 use crate::github::{Github, Identity};
+use crate::pace::Pace;
 use crate::transport;
 
 /// The API of github.com.
@@ -89,6 +90,25 @@ pub struct Config {
     )]
     pub github_pulls_interval: Duration,
 
+    /// How often to list the repositories that campaigns can match, in milliseconds; 0 for never.
+    #[arg(
+        long,
+        env = "GITHUB_REPOSITORIES_INTERVAL_MS",
+        default_value = "300000",
+        value_parser = milliseconds
+    )]
+    pub github_repositories_interval: Duration,
+
+    /// The time between an installation's new pull requests after a burst of ten, in milliseconds;
+    /// 0 for no pacing.
+    #[arg(
+        long,
+        env = "GITHUB_NEW_PULL_INTERVAL_MS",
+        default_value = "60000",
+        value_parser = milliseconds
+    )]
+    pub github_new_pull_interval: Duration,
+
     /// Set by `devart up` when GITHUB_API_URL is its mock, because no credential was given.
     #[arg(long, env = "GITHUB_BRIDGE_IS_DEMO")]
     pub github_bridge_is_demo: bool,
@@ -115,7 +135,8 @@ impl Config {
         let client = transport::client(url, self.http_options(), login)
             .context("GITHUB_API_URL or GITHUB_PROXY_URL cannot be used")?;
         let downloads = Downloads::new(url, &self.http_options())?;
-        Ok(Some(Github::new(identity, client, token, downloads)))
+        let pace = Pace::new(self.github_new_pull_interval);
+        Ok(Some(Github::new(identity, client, token, downloads, pace)))
     }
 
     fn login(&self, url: &str) -> anyhow::Result<Option<(Identity, AuthState)>> {

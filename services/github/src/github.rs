@@ -13,6 +13,7 @@ use tokio::sync::OnceCell;
 use crate::access::Access;
 use crate::downloads::Downloads;
 use crate::health::Health;
+use crate::pace::Pace;
 use crate::refusal::Refusal;
 use crate::repository::Repository;
 use crate::tokens::REPLICATION_TIME;
@@ -39,6 +40,7 @@ pub enum Identity {
 pub struct Github {
     pub identity: Identity,
     pub downloads: Downloads,
+    pub pace: Pace,
     /// The configured token, if there is no App.
     token: Option<SecretString>,
     read_tokens: Mutex<HashMap<Repository, (SecretString, Instant)>>,
@@ -76,11 +78,13 @@ impl Github {
         client: octocrab::Octocrab,
         token: Option<SecretString>,
         downloads: Downloads,
+        pace: Pace,
     ) -> Self {
         let health = Arc::new(Health::default());
         Self {
             identity,
             downloads,
+            pace,
             token,
             read_tokens: Mutex::default(),
             own: Arc::new(Access::own(client, Arc::clone(&health))),
@@ -99,6 +103,14 @@ impl Github {
     /// The App's own client, used for webhook deliveries. `None` with a token.
     pub fn app(&self) -> Option<&Access> {
         matches!(self.identity, Identity::App(_)).then_some(&*self.own)
+    }
+
+    /// An installation's client or the bridge's own, for requests that no message waits for.
+    pub fn in_background(&self, installation_id: Option<u64>) -> Access {
+        match installation_id {
+            Some(id) => self.open(id).without_health(),
+            None => self.own.without_health(),
+        }
     }
 
     /// Returns the client for a repository. Looks up the installation if the message has no ID, or

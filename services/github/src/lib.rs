@@ -3,7 +3,7 @@
 //!
 //! `topics` handles outbox messages and calls GitHub through `access` (an installation's token and
 //! rate limits) and `transport`. `deliveries` and `open_pulls` ask GitHub for what no webhook has
-//! told. `store` has the calls of the database.
+//! told, and `repository_list` for the repositories. `store` has the calls of the database.
 //!
 //! Everything posted can be found again on GitHub: check runs by name, comments and reviews by a
 //! hidden marker. A redelivered message therefore changes nothing, and the bridge persists no
@@ -26,6 +26,7 @@ mod hidden_text;
 mod limit;
 mod markdown;
 mod open_pulls;
+mod pace;
 mod proposal;
 mod pull;
 mod recent_ids;
@@ -33,6 +34,7 @@ mod refs;
 mod refusal;
 mod remote;
 mod repository;
+mod repository_list;
 mod store;
 mod tokens;
 mod topics;
@@ -85,5 +87,7 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     let _deliveries = AbortOnDropHandle::new(tokio::spawn(deliveries));
     let pulls = open_pulls::watch(Arc::clone(&bridge), config.github_pulls_interval);
     let _pulls = AbortOnDropHandle::new(tokio::spawn(pulls));
+    let list = repository_list::watch(Arc::clone(&bridge), config.github_repositories_interval);
+    let _list = AbortOnDropHandle::new(tokio::spawn(list));
     topics::deliver(&bridge, &sidecar).await
 }

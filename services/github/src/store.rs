@@ -76,6 +76,16 @@ impl Store {
         Ok(missed.unwrap_or_default())
     }
 
+    /// Replaces the list of repositories, except for those of the failed installations.
+    pub async fn report_repositories(&self, list: &Value, failed: &[u64]) -> sqlx::Result<()> {
+        sqlx::query("select devart_private.report_repositories($1, $2)")
+            .bind(list)
+            .bind(Vec::from_iter(failed.iter().map(|it| it.cast_signed())))
+            .execute(OneTrip::Alone(&self.pool))
+            .await
+            .map(drop)
+    }
+
     /// Records the start of an event's redelivery request. Returns true only the first time.
     pub async fn begin_redelivery(&self, guid: &str) -> Result<bool, HandlerError> {
         sqlx::query_scalar("select devart_private.begin_redelivery($1)")

@@ -22,7 +22,7 @@ pub const REPLICATION_TIME: Duration = Duration::from_secs(10);
 pub const REPLICATION_POLL: Duration = Duration::from_secs(1);
 
 pub struct Installation {
-    id: u64,
+    pub id: u64,
     /// The lock lets concurrent callers share one renewal.
     tokens: Mutex<Option<Arc<Tokens>>>,
 }

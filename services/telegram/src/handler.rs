@@ -272,6 +272,7 @@ fn together(outcomes: Vec<Result<(), HandlerError>>) -> Result<(), HandlerError>
         .max_by_key(|error| match error {
             HandlerError::Permanent(_) => (0, Duration::ZERO),
             HandlerError::Retry { after, .. } => (1, after.unwrap_or_default()),
+            HandlerError::Deferred { after, .. } => (1, *after),
         });
     worst.map_or(Ok(()), Err)
 }

@@ -354,9 +354,12 @@ begin
 end
 $$;
 
--- Releases unused leases, so that the rows can be claimed immediately. Returns how many.
+-- Releases leases without counting an attempt, and returns how many. A row can be claimed
+-- immediately, unless it is deferred by a delay of up to a day in seconds, with a reason.
+drop function if exists devart_private.return_outbox(text, bigint[], uuid[]);
 create or replace function devart_private.return_outbox(
-    p_topic text, p_ids bigint[], p_tokens uuid[]
+    p_topic text, p_ids bigint[], p_tokens uuid[], p_reasons text[] default null,
+    p_delays float8[] default null
 )
 returns int language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -365,8 +368,12 @@ declare
     v_count int;
 begin
     perform devart_private.require_bridge_of(p_topic);
-    update devart_private.outbox o set lease_token = null, lease_expires_at = null
-    from unnest(p_ids, p_tokens) h (id, token)
+    update devart_private.outbox o
+    set lease_token = null, lease_expires_at = null,
+        last_error = coalesce(left(h.reason, 2000), o.last_error),
+        next_attempt_at = case when h.delay > 0
+            then now() + make_interval(secs => least(h.delay, 86400)) else o.next_attempt_at end
+    from unnest(p_ids, p_tokens, p_reasons, p_delays) h (id, token, reason, delay)
     where o.id = h.id and o.topic = p_topic and o.lease_token = h.token;
     get diagnostics v_count = row_count;
     if v_count > 0 then

@@ -10,6 +10,7 @@ mod limits;
 mod logins;
 mod openapi;
 mod refusals;
+mod repositories;
 mod reviews;
 mod way_round;
 mod work;

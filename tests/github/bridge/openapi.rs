@@ -231,7 +231,7 @@ async fn bridge_requests_and_mock_responses_match_the_spec() -> Result<()> {
 
 #[tokio::test]
 async fn the_requests_and_responses_of_work_on_an_issue_are_described() -> Result<()> {
-    let work = Work::create().await?;
+    let work = Work::create_with(&[("GITHUB_REPOSITORIES_INTERVAL_MS", "60000")]).await?;
     let rulesets = json!([{"name": "Branches", "rules": ["creation"], "bypass": "always"}]);
     work.act("settings", json!({"rulesets": rulesets}))?;
     let first = work.new_issue().await?;

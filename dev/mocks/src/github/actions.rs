@@ -38,7 +38,15 @@ impl World {
             self.grants.permissions["workflows"] = json!("write");
         }
         if matches!(kind, "push" | "settings") && !self.hosted.contains_key(name) {
-            self.hosted.insert(name.to_owned(), Hosted::create(name)?);
+            self.host(name)?;
+        }
+        let old = name;
+        let name = match kind {
+            "rename" => action.text("name", ""),
+            _ => name,
+        };
+        if name != old {
+            self.rename(old, name)?;
         }
         let hosted = self.hosted.get_mut(name);
         let hosted = hosted.with_context(|| format!("{name} does not exist: push to it first"))?;
@@ -57,6 +65,20 @@ impl World {
                 changed(hosted, action.number(), "closed")
             }
             "settings" => action.settings(hosted)?,
+            "rename" => {
+                let changes = json!({"repository": {"name": {"from": old.rsplit('/').next()}}});
+                (
+                    "repository",
+                    json!({"action": "renamed", "changes": changes}),
+                )
+            }
+            "install" => {
+                self.installations.install(name, fields)?;
+                let is_suspended = fields["suspended"] == true;
+                let action = if is_suspended { "suspend" } else { "created" };
+                let payload = json!({"action": action, "installation": self.installation(name)});
+                ("installation", payload)
+            }
             "set_base" => {
                 let pull = hosted.issues.get_mut(&action.number()).context(NO_ISSUE)?;
                 action.text("base", "main").clone_into(&mut pull.base);
@@ -82,12 +104,12 @@ impl World {
             "permissions" => self.accept(name, &fields["permissions"]),
             _ => bail!(
                 "action must be push, open_issue, open_pull, label, comment, close, review, check, \
-                 edit_comment, status, merge, set_base, settings or permissions"
+                 edit_comment, status, merge, set_base, settings, rename, install or permissions"
             ),
         };
         payload["repository"] = repository;
         payload["sender"] = user(sender);
-        payload["installation"]["id"] = json!(1);
+        payload["installation"]["id"] = json!(self.installations.id_of(name));
         let webhook = json!({"event": event, "payload": payload});
         if self.deliveries.has_no_url && fields["is_logged"] != false {
             self.deliveries.record_event(&webhook, Duration::ZERO);
@@ -190,9 +212,13 @@ impl Action<'_> {
         ))
     }
 
-    /// Replaces `archived`, `read_only` and `rulesets`. A new repository is empty.
+    /// Replaces `archived`, `disabled`, `read_only`, `topics` and `rulesets`. A new repository is
+    /// empty.
     fn settings(&self, hosted: &mut Hosted) -> Result<Webhook> {
         hosted.is_archived = self.fields["archived"] == true;
+        hosted.is_disabled = self.fields["disabled"] == true;
+        let topics: Option<_> = serde_json::from_value(self.fields["topics"].clone())?;
+        hosted.topics = topics.unwrap_or_default();
         hosted.is_read_only = self.fields["read_only"] == true;
         let rulesets: Option<_> = serde_json::from_value(self.fields["rulesets"].clone())?;
         hosted.rulesets = rulesets.unwrap_or_default();

@@ -62,6 +62,16 @@ impl Grants {
             && covers(&self.permissions[permission], writes)
     }
 
+    /// A token's access follows the repository, and not its name.
+    pub fn rename(&mut self, old: &str, new: &str) {
+        let [old, new] = [old, new].map(|it| json!(it.rsplit('/').next()));
+        let scopes = self.tokens.values_mut();
+        let names = scopes.filter_map(|it| it.1.as_array_mut()).flatten();
+        for name in names.filter(|it| **it == old) {
+            name.clone_from(&new);
+        }
+    }
+
     pub fn is_replicated(&self, token: &str) -> bool {
         self.tokens
             .get(token)

@@ -15,11 +15,14 @@ use super::rulesets::Ruleset;
 use super::world::{Asked, Reply, World, author};
 
 pub struct Hosted {
+    pub id: u32,
     pub name: String,
     pub bare: Bare,
     /// Whether git can fetch it without a token.
     pub is_public: bool,
     pub is_archived: bool,
+    pub is_disabled: bool,
+    pub topics: Vec<String>,
     /// Whether the caller's role is only "read".
     pub is_read_only: bool,
     /// Whether it has no commit.
@@ -59,12 +62,15 @@ pub struct Issue {
 }
 
 impl Hosted {
-    pub fn create(name: &str) -> Result<Self> {
+    fn create(id: u32, name: &str) -> Result<Self> {
         Ok(Self {
+            id,
             name: name.to_owned(),
             bare: Bare::create()?,
             is_public: false,
             is_archived: false,
+            is_disabled: false,
+            topics: Vec::new(),
             is_read_only: false,
             is_empty: true,
             rulesets: Vec::new(),
@@ -78,13 +84,11 @@ impl Hosted {
     }
 
     pub fn json(&self) -> Value {
-        let id = self
-            .name
-            .bytes()
-            .fold(0_u32, |id, it| id.wrapping_mul(31) ^ u32::from(it));
+        let id = self.id;
         let owner = json!({"login": self.name.split('/').next()});
         let known = json!({
             "id": id, "node_id": format!("R_{id}"), "owner": owner, "archived": self.is_archived,
+            "disabled": self.is_disabled, "topics": self.topics,
             "permissions": {"admin": false, "pull": true, "push": !self.is_read_only},
         });
         answer("repository", &self.name, known)
@@ -237,6 +241,18 @@ impl Hosted {
 }
 
 impl World {
+    /// Creates a repository. Its id comes from its name, so that it is the same after a restart.
+    pub fn host(&mut self, name: &str) -> Result<()> {
+        let bytes = name.bytes();
+        let mut id = bytes.fold(0_u32, |id, it| id.wrapping_mul(31) ^ u32::from(it));
+        while self.by_id(id).is_some() {
+            id = id.wrapping_add(1);
+        }
+        self.hosted
+            .insert(name.to_owned(), Hosted::create(id, name)?);
+        Ok(())
+    }
+
     /// Enforces permissions and rate limits in a hosted repository, and serves its own routes.
     pub fn answer_hosted(
         &mut self,
@@ -247,6 +263,9 @@ impl World {
         let hosted = self.hosted.get_mut(repository)?;
         if !self.grants.is_replicated(&asked.token) {
             return Some(Reply::refusal(404, "Not Found"));
+        }
+        if hosted.is_disabled {
+            return Some(Reply::refusal(403, "Repository access blocked"));
         }
         if !self
             .grants

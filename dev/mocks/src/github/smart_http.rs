@@ -20,12 +20,14 @@ use super::world::World;
 
 pub fn serve(world: &World, head: &Parts, body: &[u8]) -> io::Result<Response> {
     let (repository, route) = head.uri.path()[1..].split_once(".git/").unwrap_or_default();
+    let found = world.by_any_name(repository);
+    let repository = found.map_or(repository, |it| &it.name);
     let token = token(&text(&head.headers, "authorization"));
     let may_read = |token: &str| {
         world.grants.is_replicated(token)
             && world.grants.allows(token, repository, "contents", false)
     };
-    let hosted = match world.hosted.get(repository) {
+    let hosted = match found {
         Some(hosted) if hosted.is_public || token.as_deref().is_some_and(may_read) => hosted,
         _ if token.is_none() => {
             let challenge = [("www-authenticate", "Basic realm=\"GitHub\"")];

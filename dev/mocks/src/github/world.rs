@@ -10,6 +10,7 @@ use super::answers::answer;
 use super::deliveries::Deliveries;
 use super::grants::Grants;
 use super::hosted::Hosted;
+use super::installations::Installations;
 use super::pull::Pull;
 use super::seen::{Check, Comment};
 use super::user_reviews::on_pull;
@@ -42,12 +43,15 @@ pub struct Reply {
 #[derive(Default)]
 pub struct World {
     pub hosted: BTreeMap<String, Hosted>,
+    /// The id of the repository that had each name before it was renamed.
+    pub old_names: BTreeMap<String, u32>,
+    pub installations: Installations,
     pub grants: Grants,
     pub pulls: BTreeMap<String, Pull>,
     /// By repository.
-    checks: BTreeMap<String, Vec<Check>>,
+    pub checks: BTreeMap<String, Vec<Check>>,
     /// The commit of each repository that was named last.
-    named: BTreeMap<String, String>,
+    pub named: BTreeMap<String, String>,
     pub deliveries: Deliveries,
     /// Who may only read.
     pub readers: Vec<String>,
@@ -137,7 +141,12 @@ impl World {
     pub fn answer(&mut self, asked: &Asked) -> Reply {
         let parts: Vec<&str> = asked.path.trim_matches('/').split('/').collect();
         match (asked.method.as_str(), &parts[..]) {
-            ("POST", ["app", "installations", _, "access_tokens"]) => self.token(asked),
+            ("POST", ["app", "installations", id, "access_tokens"]) => {
+                self.token(id.parse().unwrap_or_default(), asked)
+            }
+            ("GET", ["app", "installations"]) => self.list_installations(asked),
+            ("GET", ["installation", "repositories"]) => self.repositories_of_installation(asked),
+            ("GET", ["user", "repos"]) => self.repositories_of_user(asked),
             ("POST", ["graphql"] | ["api", "graphql"]) => self.answer_graphql(asked),
             ("GET", ["app"]) => {
                 let known = json!({"id": APP, "slug": SLUG, "name": SLUG});
@@ -157,7 +166,16 @@ impl World {
                 Reply::new(200, self.installation(repository))
             }
             (_, ["repos", owner, name, rest @ ..]) => {
-                self.answer_about(&format!("{owner}/{name}"), rest, asked)
+                let name = format!("{owner}/{name}");
+                let redirect = self.redirect(&name, rest, asked);
+                redirect.unwrap_or_else(|| self.answer_about(&name, rest, asked))
+            }
+            (_, ["repositories", id, rest @ ..]) => {
+                let hosted = id.parse().ok().and_then(|id| self.by_id(id));
+                match hosted.map(|it| it.name.clone()) {
+                    Some(name) => self.answer_about(&name, rest, asked),
+                    None => Reply::refusal(404, "Not Found"),
+                }
             }
             _ => Reply::refusal(404, "Not Found"),
         }
@@ -389,14 +407,19 @@ impl World {
     }
 
     pub fn installation(&self, repository: &str) -> Value {
+        let id = self.installations.id_of(repository);
         let known = json!({
-            "id": 1, "app_id": APP, "permissions": self.grants.permissions,
+            "id": id, "app_id": APP, "permissions": self.grants.permissions,
+            "suspended_at": self.installations.suspended_at(id),
             "account": {"login": repository.split('/').next()},
         });
         answer("installation", repository, known)
     }
 
-    fn token(&mut self, asked: &Asked) -> Reply {
+    fn token(&mut self, installation: u64, asked: &Asked) -> Reply {
+        if self.installations.suspended_at(installation).is_some() {
+            return Reply::refusal(403, "This installation has been suspended");
+        }
         let life = self.life_of_tokens.unwrap_or(time::Duration::HOUR);
         let end = time::OffsetDateTime::now_utc() + life;
         let rfc3339 = time::format_description::well_known::Rfc3339;
@@ -408,6 +431,9 @@ impl World {
                 "The permissions requested are not granted to this installation.",
             );
         };
+        self.installations
+            .tokens
+            .insert(token.clone(), installation);
         Reply::new(
             201,
             json!({"token": token, "expires_at": expires_at, "permissions": permissions}),

@@ -6,11 +6,13 @@
 mod commit;
 mod pull;
 
+use std::time::Instant;
+
 use super::work::{Stage, Work};
 use crate::agent_text::Destination;
 use crate::proposal::{Branch, Proposal};
 use crate::refs;
-use crate::refusal::Refusal;
+use crate::refusal::{Kind, Refusal};
 use crate::remote::Remote;
 use crate::store::Store;
 use pull::Pull;
@@ -43,6 +45,7 @@ impl Stage for Publish {
             let Some(proposal) = store.proposal(id).await?.filter(is_due) else {
                 return Ok(());
             };
+            require_its_time(remote, id, &proposal)?;
             match self.publish(store, remote, work, &proposal).await? {
                 Outcome::Finished(commit, pull) => {
                     let pull = pull.as_ref().map(|it| (it.number, it.html_url.as_str()));
@@ -175,6 +178,22 @@ impl Publish {
             return Ok(None);
         }
         outcome.map(|()| Some(commit))
+    }
+}
+
+/// Defers a proposal that would open a pull request too soon after others. One that has a commit
+/// has had its time.
+fn require_its_time(remote: &Remote<'_>, id: &str, proposal: &Proposal) -> Result<(), Refusal> {
+    if proposal.pull_number.is_some() || proposal.commit.is_some() {
+        return Ok(());
+    }
+    let (pace, installation) = (&remote.github.pace, remote.access.installation_id());
+    match pace.delay(installation, id, Instant::now()) {
+        None => Ok(()),
+        delay => Err(Refusal {
+            words: "new pull requests are paced to stay below GitHub's limits".to_owned(),
+            kind: Kind::Limited(delay),
+        }),
     }
 }
 

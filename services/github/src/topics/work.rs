@@ -2,17 +2,23 @@
 //! their messages, so a message that fails for the last time reports the cause to the database.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use serde::Deserialize;
 use serde_json::Value;
+use time::OffsetDateTime;
 
 use super::{Bridge, CONSISTENCY_DELAY};
 use crate::github::{Github, NOT_CONFIGURED};
-use crate::refusal::Refusal;
+use crate::refusal::{Kind, Refusal};
 use crate::remote::Remote;
 use crate::repository::Repository;
 use crate::store::Store;
+
+/// A rate limit uses up no attempt until the message is this old. A limit that never ends must
+/// still fail the task.
+const LONGEST_DEFERRAL: Duration = Duration::from_hours(72);
 
 #[derive(Deserialize)]
 pub struct Work {
@@ -60,7 +66,12 @@ impl<S: Stage> OutboxHandler for Handler<S> {
         work.message = delivery.message;
         work.attempt = delivery.attempt;
         let mut stage = S::default();
+        let may_wait = OffsetDateTime::now_utc() < delivery.created_at + LONGEST_DEFERRAL;
         match self.run(&mut stage, &work).await {
+            Err(Refusal {
+                words: reason,
+                kind: Kind::Limited(Some(after)),
+            }) if may_wait => Err(HandlerError::Deferred { reason, after }),
             Err(refusal) if refusal.is_permanent() || delivery.attempt >= self.0.max_attempts => {
                 tracing::warn!(
                     topic = S::TOPIC,

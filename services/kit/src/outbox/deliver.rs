@@ -15,6 +15,9 @@ use super::outcome::Outcome;
 use super::store::Row;
 use super::worker::Worker;
 
+/// More would reorder messages that a handler has deferred one after the other.
+const LONGEST_JITTER: Duration = Duration::from_secs(10);
+
 /// Handles one row as soon as a slot is free. Returns before the row's lease expires.
 pub(super) async fn deliver<H: OutboxHandler>(
     worker: &Worker<H>,
@@ -94,6 +97,11 @@ fn panic_text(panic: &(dyn Any + Send)) -> String {
 fn failed(error: HandlerError, attempt: u32, backoff: Backoff) -> Outcome {
     match error {
         HandlerError::Permanent(error) => Outcome::Failed { error, delay: None },
+        HandlerError::Deferred { reason, after } => {
+            let jitter = (after / 5).min(LONGEST_JITTER).mul_f64(rand::random());
+            let delay = after + jitter;
+            Outcome::Deferred { reason, delay }
+        }
         HandlerError::Retry { error, after } => {
             let delay = after
                 .map_or(backoff, exactly)

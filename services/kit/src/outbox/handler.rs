@@ -59,6 +59,14 @@ pub enum HandlerError {
         /// The delay that the external system requested.
         after: Option<Duration>,
     },
+    /// The message must wait, which does not count as an attempt.
+    #[error("{reason}")]
+    Deferred {
+        /// Shown in place of the message's last error.
+        reason: String,
+        /// The delay, to which a few seconds of jitter can be added.
+        after: Duration,
+    },
     /// A permanent failure. The message is dead-lettered, and later messages with its key proceed.
     #[error("{0}")]
     Permanent(String),

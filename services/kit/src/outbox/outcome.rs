@@ -17,6 +17,8 @@ pub(super) enum Outcome {
         error: String,
         delay: Option<Duration>,
     },
+    /// The row is retried after the delay, without counting an attempt.
+    Deferred { reason: String, delay: Duration },
     /// The worker is stopping, so the row is requeued.
     Returned,
     /// The lease was lost. Another worker may already have the row.

@@ -53,6 +53,10 @@ async fn settle<H: OutboxHandler>(
 ) -> Result<(), sqlx::Error> {
     acknowledge(worker, batch).await?;
     fail(worker, batch).await?;
+    let deferred: Vec<Failure> = batch.iter().filter_map(deferral).collect();
+    if !deferred.is_empty() {
+        until_done(H::TOPIC, "defer", || worker.store.defer(&deferred)).await?;
+    }
     let returned = leases(batch, |outcome| *outcome == Outcome::Returned);
     if !returned.is_empty() {
         until_done(H::TOPIC, "return", || worker.store.give_back(&returned)).await?;
@@ -121,6 +125,17 @@ fn failure(settled: &Settled) -> Option<Failure> {
             // Postgres text cannot contain NUL.
             error: error.replace('\0', "\u{fffd}"),
             delay: *delay,
+        }),
+        _ => None,
+    }
+}
+
+fn deferral(settled: &Settled) -> Option<Failure> {
+    match &settled.outcome {
+        Outcome::Deferred { reason, delay } => Some(Failure {
+            lease: settled.lease,
+            error: reason.replace('\0', "\u{fffd}"),
+            delay: Some(*delay),
         }),
         _ => None,
     }

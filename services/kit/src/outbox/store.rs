@@ -101,11 +101,7 @@ impl Store {
     /// dead-lettered.
     pub async fn fail(&self, failures: &[Failure], max_attempts: u32) -> Result<Vec<(i64, bool)>> {
         let (ids, tokens) = columns(failures.iter().map(|failure| &failure.lease));
-        let errors: Vec<&str> = failures.iter().map(|it| it.error.as_str()).collect();
-        let delays: Vec<Option<f64>> = failures
-            .iter()
-            .map(|failure| failure.delay.map(|delay| delay.as_secs_f64()))
-            .collect();
+        let (errors, delays) = errors_and_delays(failures);
         sqlx::query_as("select id, buried from devart_private.fail_outbox($1, $2, $3, $4, $5, $6)")
             .bind(self.topic)
             .bind(ids)
@@ -141,6 +137,21 @@ impl Store {
             .map(drop)
     }
 
+    /// As [`Self::give_back`], for rows that become due after their delays.
+    pub async fn defer(&self, deferrals: &[Failure]) -> Result<()> {
+        let (ids, tokens) = columns(deferrals.iter().map(|it| &it.lease));
+        let (reasons, delays) = errors_and_delays(deferrals);
+        sqlx::query("select devart_private.return_outbox($1, $2, $3, $4, $5)")
+            .bind(self.topic)
+            .bind(ids)
+            .bind(tokens)
+            .bind(reasons)
+            .bind(delays)
+            .execute(OneTrip::Alone(&self.pool))
+            .await
+            .map(drop)
+    }
+
     pub async fn depth(&self) -> Result<Depth> {
         sqlx::query_as("select * from devart_private.outbox_depth($1)")
             .bind(self.topic)
@@ -158,6 +169,13 @@ fn columns<'a>(leases: impl IntoIterator<Item = &'a Lease>) -> (Vec<i64>, Vec<Uu
     leases
         .into_iter()
         .map(|lease| (lease.id, lease.token))
+        .unzip()
+}
+
+fn errors_and_delays(failures: &[Failure]) -> (Vec<&str>, Vec<Option<f64>>) {
+    failures
+        .iter()
+        .map(|it| (it.error.as_str(), it.delay.map(|it| it.as_secs_f64())))
         .unzip()
 }
 

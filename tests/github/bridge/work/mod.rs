@@ -5,6 +5,7 @@ mod checkouts;
 mod conflicts;
 mod crashes;
 mod environments;
+mod pacing;
 mod permissions;
 mod polling;
 mod proxy;
@@ -45,15 +46,18 @@ impl Deref for Work {
 
 impl Work {
     pub async fn create() -> Result<Self> {
-        let mut work = Self::without_bridge(&[]).await?;
+        Self::create_with(&[]).await
+    }
+
+    pub async fn create_with(settings: &[(&'static str, &'static str)]) -> Result<Self> {
+        let mut work = Self::without_bridge(settings).await?;
         work.restart().await?;
         Ok(work)
     }
 
     /// With a rule that takes assignments, and a bridge that has reported its credential.
     async fn for_assignments(settings: &[(&'static str, &'static str)]) -> Result<Self> {
-        let mut work = Self::without_bridge(settings).await?;
-        work.restart().await?;
+        let work = Self::create_with(settings).await?;
         work.allow_assignments().await?;
         work.until("select count(*) = 1 from devart_private.github_bridge")
             .await;
@@ -87,6 +91,8 @@ impl Work {
             ("RUST_LOG", "info"),
             ("OUTBOX_MAX_ATTEMPTS", "8"),
             ("OUTBOX_POLL_MS", "200"),
+            // A listing would get its tokens while a test changes the installation.
+            ("GITHUB_REPOSITORIES_INTERVAL_MS", "0"),
         ];
         settings.extend(&self.settings);
         GithubBridge::start_with(&self.db, &self.github.url(), &settings).await
