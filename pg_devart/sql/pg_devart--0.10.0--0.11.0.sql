@@ -7,6 +7,13 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_assignment_wrapper';
 
+CREATE  FUNCTION devart_private."judge_goal"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_goal_wrapper';
+
 CREATE  FUNCTION devart_private."judge_verification"(
 	"facts" jsonb /* RawJsonb */
 ) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */

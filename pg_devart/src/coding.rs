@@ -1,6 +1,6 @@
 //! The decisions about assignments and proposals, for `sql/idempotent/coding/`.
 
-use devart_core::coding::{assignment, verification};
+use devart_core::coding::{assignment, goal, verification};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::json;
@@ -25,6 +25,14 @@ mod devart_private {
         let facts = json::read("facts", &facts, MAX_FACTS_BYTES)?;
         let facts = serde_json::from_value(facts).map_err(invalid)?;
         Ok(RawJsonb::of(&json!(assignment::decide(&facts))))
+    }
+
+    /// Returns the `goal::Outcome` for `goal::Facts`.
+    #[pg_extern(immutable, parallel_safe)]
+    fn judge_goal(facts: RawJsonb) -> Result<RawJsonb, ErrorReport> {
+        let facts = json::read("facts", &facts, MAX_FACTS_BYTES)?;
+        let goal::Facts { command, run } = serde_json::from_value(facts).map_err(invalid)?;
+        Ok(RawJsonb::of(&json!(goal::judge(&command, &run))))
     }
 
     /// Returns the `verification::Verdict` for `verification::Facts`.

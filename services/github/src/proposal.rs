@@ -31,7 +31,8 @@ pub struct Proposal {
     /// The base's commit, which becomes the second parent.
     merge_commit: Option<String>,
     pub verification: Option<Verification>,
-    /// Whether the rule asks for pull requests that are not drafts.
+    pub goal: Option<Goal>,
+    /// Whether the rule asks for pull requests that are not drafts, and no goal is missed.
     pub is_ready: bool,
     /// The user who started the work.
     pub reviewer: Option<String>,
@@ -53,6 +54,15 @@ pub struct Verification {
     pub has_passed: bool,
     pub passed: Vec<String>,
     pub failed: Vec<String>,
+}
+
+/// The status of an assignment's goal. Its command is private, like the prompt.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Goal {
+    Met,
+    Failed,
+    NotRun,
 }
 
 #[derive(Deserialize)]

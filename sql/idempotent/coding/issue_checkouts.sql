@@ -157,8 +157,13 @@ set search_path = pg_catalog, pg_temp as $$
     where u.task_id = p_task_id
 $$;
 
--- Errors: those of lock_lease.
-create or replace function devart.task_checkout(task_id uuid, lease_token uuid)
+drop function if exists devart.task_checkout(uuid, uuid);
+
+-- Without runs_goals, a turn with a goal is declined, and the result has only the reason, as
+-- `declined`. Errors: those of lock_lease.
+create or replace function devart.task_checkout(
+    task_id uuid, lease_token uuid, runs_goals boolean default false
+)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -168,6 +173,8 @@ declare
     v_turn devart_private.issue_turns;
     v_issue devart_private.issues;
     v_patch jsonb;
+    v_goal jsonb;
+    v_declined text;
 begin
     perform devart_private.lock_lease(task_id, lease_token);
     select t.* into v_task from devart.tasks t where t.id = task_id;
@@ -178,6 +185,16 @@ begin
     if v_turn.task_id is null then
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
+    end if;
+    v_goal := devart_private.goal_of_turn(v_turn);
+    if v_goal is not null then
+        update devart_private.issue_turns u set goal_lease_digest = sha256(uuid_send(lease_token))
+        where u.task_id = task_id and runs_goals
+          and u.goal_lease_digest is distinct from sha256(uuid_send(lease_token));
+        v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
+        if v_declined is not null then
+            return jsonb_build_object('declined', v_declined);
+        end if;
     end if;
     v_issue := devart_private.issue_of_task(task_id);
     if v_turn.commit_id is null and not exists (
@@ -204,7 +221,7 @@ begin
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
         'has_given_environment', v_turn.has_given_environment is true,
-        'accepts_verification', true,
+        'accepts_verification', true, 'goal', v_goal,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),

@@ -41,6 +41,13 @@ begin
 end
 $$;
 
+-- Whether a verdict or a verification has a goal that is required and not met.
+create or replace function devart_private.misses_goal(p_verdict jsonb)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_verdict @> '{"goal": {"is_required": true}}' and p_verdict #>> '{goal,status}' <> 'met'
+$$;
+
 -- Whether a user must approve it, whatever the policies say. An edit alone never publishes.
 create or replace function devart_private.proposal_needs_approval(p_id uuid)
 returns boolean language sql stable
@@ -48,6 +55,7 @@ set search_path = pg_catalog, pg_temp as $$
     select (devart_private.rule_of_issue(i)).needs_approval is not false
         or p.edited_by is not null
         or (v -> 'is_required')::boolean and v ->> 'status' <> 'passed'
+        or devart_private.misses_goal(v)
         or devart_private.commands_from(p.task_id) is not distinct from 'assignment'
         or exists (
             select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
@@ -66,7 +74,7 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'repository', p.arguments -> 'repository',
         'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
-        'verification_text', devart_private.verification_in_words(v),
+        'verification_text', devart_private.verification_in_words(v), 'goal', v #> '{goal,status}',
         'files', jsonb_array_length(p.diff),
         'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
         'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),

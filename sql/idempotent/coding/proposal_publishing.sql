@@ -41,7 +41,10 @@ begin
             'issue_number', i.number, 'commit', p.commit_id, 'commit_message', p.commit_message,
             'pull_request_title', p.pull_request_title, 'merge_commit', p.merge_commit,
             'verification', devart_private.public_verification(p.id),
-            'is_ready', (devart_private.rule_of_issue(i)).ready is true, 'reviewer', (
+            'goal', v #> '{goal,status}',
+            'is_ready', (devart_private.rule_of_issue(i)).ready is true
+                and not devart_private.misses_goal(v),
+            'reviewer', (
                 select f.sender from devart_private.issue_turns f
                 where f.issue_id = i.id and f.is_on_issue and f.subject is not null
                 order by f.created_at limit 1)),
@@ -49,6 +52,7 @@ begin
     from devart_private.proposals p
     join devart_private.issue_turns u on u.task_id = p.task_id
     join devart_private.issues i on i.id = u.issue_id
+    cross join devart_private.verdict_of_proposal(p.id) v
     where p.id = id and (p.state in ('inspecting', 'publishing')
         or p.state = 'withdrawn' and p.commit_id is not null);
 end

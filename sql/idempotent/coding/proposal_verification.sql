@@ -13,20 +13,27 @@ begin
 end
 $$;
 
+-- The JSON Schema of one script's run.
+create or replace function devart_private.schema_of_run()
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb '{"type": "object", "required": ["stage", "name", "command", "seconds"],
+        "additionalProperties": false, "properties": {
+            "stage": {"enum": ["setup", "services", "verify", "goal"]},
+            "name": {"type": "string"}, "command": {"type": "string"},
+            "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
+            "problem": {"type": "string"},
+            "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
+            "output": {"type": "string", "maxLength": 16384}}}'
+$$;
+
 -- Returns the record to store, without its null fields. Errors: 22023, 42501 a task token.
 create or replace function devart_private.checked_verification(p_record jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_runs constant jsonb := '{"type": "array", "items": {
-        "type": "object", "required": ["stage", "name", "command", "seconds"],
-        "additionalProperties": false, "properties": {
-            "stage": {"enum": ["setup", "services", "verify"]},
-            "name": {"type": "string"}, "command": {"type": "string"},
-            "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
-            "problem": {"type": "string"},
-            "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
-            "output": {"type": "string", "maxLength": 16384}}}}';
+    v_runs constant jsonb :=
+        jsonb_build_object('type', 'array', 'items', devart_private.schema_of_run());
     v_schema jsonb := '{"type": "object", "required": ["tree", "commands"],
         "additionalProperties": false, "properties": {
             "tree": {"type": "string", "pattern": "^[0-9a-f]{40}$"},
@@ -69,7 +76,10 @@ set search_path = pg_catalog, pg_temp as $$
             when i.base is null then 'default_branch' else 'base_branch' end,
         -- The bridge stores the diff only after it has derived the same tree from the files.
         'is_tree_confirmed', p.diff is not null,
-        'changes_only_title', p.files = '[]' and p.merge_commit is null))
+        'changes_only_title', p.files = '[]' and p.merge_commit is null,
+        'goal', (
+            select jsonb_build_object('command', g -> 'goal', 'is_required', p.opens_pull_request)
+            from devart_private.goal_of_issue(i.id) g where g is not null)))
     from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
     join devart_private.issues i on i.id = u.issue_id
     where p.id = p_id
@@ -83,6 +93,24 @@ set search_path = pg_catalog, pg_temp as $$
         'output', case when p_has_output then coalesce(r.run ->> 'output', '') end
     ) order by r.place), '[]')
     from jsonb_array_elements(p_runs) with ordinality r (run, place)
+    where r.run ->> 'stage' <> 'goal'
+$$;
+
+-- The core's GoalVerdict with the command and its run. The core has checked that it is the last.
+create or replace function devart_private.goal_in_verification(
+    p_task_id uuid, p_verdict jsonb, p_record jsonb, p_has_output boolean
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_verdict || jsonb_build_object(
+        'command', devart_private.goal_of_issue(u.issue_id) -> 'goal',
+        'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
+        'seconds', r.run -> 'seconds', 'output',
+        case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
+    from devart_private.issue_turns u, lateral (
+        select case when p_verdict ->> 'status' <> 'not_run' then p_record #> '{commands,-1}' end
+    ) r (run)
+    where u.task_id = p_task_id and p_verdict <> 'null'
 $$;
 
 -- It omits a record that does not count, whose commands could be taken for a pass.
@@ -91,7 +119,9 @@ create or replace function devart_private.verification_of(
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.verdict - 'is_required' || jsonb_build_object(
+    select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
+        'goal', devart_private.goal_in_verification(
+            p.task_id, w.verdict -> 'goal', v.record, p_has_output),
         'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
         'agent', (
             select a.name from devart.agents a where a.id = p.agent_id and v.record is not null),
@@ -102,7 +132,8 @@ set search_path = pg_catalog, pg_temp as $$
         'repairs', coalesce((v.record -> 'repairs')::int, 0),
         'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
     from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
-        lateral (select case when w.verdict ->> 'reason' is null then p.verification end) v (record)
+        lateral (select case when w.verdict -> 'has_record' = 'true' then p.verification end)
+            v (record)
     where p.id = p_id
 $$;
 
@@ -111,13 +142,16 @@ create or replace function devart_private.verification_in_words(p_verification j
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
-        'Verification ', p_verification ->> 'status', ': ',
-        left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
+        'Verification ', p_verification ->> 'status',
+        ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
         case when (p_verification -> 'also_fails_without_change')::boolean
             then ' It also fails without this change.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
         case when p_verification ->> 'commands_from' = 'assignment'
             then ' The requester chose these commands.' end))
+        || case p_verification #>> '{goal,status}' when 'met' then ' The goal is met.'
+            when 'failed' then ' The goal is not met.'
+            when 'not_run' then ' The goal was not checked.' else '' end
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
     where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
        or c.run ->> 'problem' is not null

@@ -45,7 +45,11 @@ comment on function devart.turn_texts is
     'For approvers, and for members who may read prompts.';
 comment on function devart.task_checkout is
     'Returns the repository, commit and prompt of a task, or null if it has no checkout. The '
-    'commit is null until the bridge has fetched it.';
+    'commit is null until the bridge has fetched it. Declines a turn with a goal, unless '
+    'runs_goals is true.';
+comment on function devart.report_goal is
+    'Takes the run of a turn''s goal on the base. Ends the turn if the goal is met or broken, or '
+    'in a dry run.';
 comment on function devart.git_ticket is
     'Returns the proof that the git proxy needs to serve a running task its repository, or the '
     'submodule with this index in its checkout.';

@@ -25,7 +25,8 @@ $$;
 
 -- Returns the token with which a task calls the gateway. It is valid only there, and only until the
 -- lease ends. Without provider_fetch, the gateway refuses its requests that ask the provider to
--- fetch a URL, search the web or call an MCP server.
+-- fetch a URL, search the web or call an MCP server. Returns null after it has declined a turn
+-- whose goal the agent cannot run, since an SDK may call a model before it asks for the checkout.
 -- Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
 drop function if exists devart.gateway_token(uuid, uuid);
 create or replace function devart.gateway_token(
@@ -52,6 +53,9 @@ begin
             where t.id = gateway_token.task_id and t.lease_token = v_sealed)
     ) then
         raise exception 'only the agent that works on the task may do this' using errcode = '42501';
+    end if;
+    if devart_private.decline_unless_goal_runs(task_id, lease_token) is not null then
+        return null;
     end if;
     return format('dvg_%s_%s', replace(gateway_token.task_id::text, '-', ''),
         encode(case when gateway_token.provider_fetch

@@ -1,4 +1,5 @@
 //! The decisions about a coding agent's work, for `sql/idempotent/coding/`.
 
 pub mod assignment;
+pub mod goal;
 pub mod verification;

@@ -3,6 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::goal::{self, Outcome};
+
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Facts {
@@ -15,6 +17,14 @@ pub struct Facts {
     /// Whether the bridge has derived the same tree from the proposal's files.
     pub is_tree_confirmed: bool,
     pub changes_only_title: bool,
+    pub goal: Option<Goal>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct Goal {
+    pub command: String,
+    /// False once a pull request exists, since a reviewer may want an exception.
+    pub is_required: bool,
 }
 
 /// Where a turn's scripts come from.
@@ -45,6 +55,7 @@ pub struct Check {
 pub struct Record {
     pub skipped: Option<String>,
     pub tree: Option<String>,
+    /// The goal is the last.
     pub commands: Vec<Run>,
     /// The same scripts without the change.
     pub parent_commands: Vec<Run>,
@@ -71,12 +82,37 @@ pub enum Status {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Verdict {
     pub status: Status,
-    /// Why the record does not count.
+    /// Why it is not verified.
     pub reason: Option<&'static str>,
-    /// Whether every failed command also failed without the change.
+    /// Whether every failed command also failed without the change. A missed goal rules that out.
     pub also_fails_without_change: bool,
     /// Whether there is a `verify` command that the change should pass.
     pub is_required: bool,
+    /// Whether the record counts. Without `verify`, it counts only for the goal.
+    pub has_record: bool,
+    pub goal: Option<GoalVerdict>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct GoalVerdict {
+    pub status: GoalStatus,
+    pub is_required: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum GoalStatus {
+    Met,
+    /// Also if it is broken, which the change may have caused.
+    Failed,
+    NotRun,
+}
+
+/// The runs of a record that counts.
+struct Ran<'a> {
+    commands: &'a [Run],
+    parent_commands: &'a [Run],
+    goal: Option<&'a Run>,
 }
 
 /// A stage, a name and a command.
@@ -85,12 +121,19 @@ type Script<'a> = (&'a str, &'a str, &'a str);
 /// The runner's own script, for a repository without `setup`.
 const RUNNERS_SETUP: Script = ("setup", "--setup", "");
 
-impl Environment {
-    /// In the order in which they run. Empty without `verify`.
-    fn scripts(&self) -> Vec<Script<'_>> {
-        if self.verify.is_empty() {
-            return Vec::new();
+impl Source {
+    fn lacks_verify(self) -> &'static str {
+        match self {
+            Self::DefaultBranch => "The default branch has no verify in .github/devart.yml.",
+            Self::BaseBranch => "The base branch has no verify in .github/devart.yml.",
+            Self::Assignment => "The assignment's environment has no verify.",
         }
+    }
+}
+
+impl Environment {
+    /// In the order in which they run.
+    fn scripts(&self) -> Vec<Script<'_>> {
         let preparation = [("setup", &self.setup), ("services", &self.services)]
             .into_iter()
             .filter_map(|(key, script)| Some((key, key, script.as_deref()?)));
@@ -112,26 +155,47 @@ impl Run {
 }
 
 pub fn judge(facts: &Facts) -> Verdict {
-    let expected = facts.environment.as_ref().map(Environment::scripts);
-    let expected = expected.unwrap_or_default();
+    let environment = facts.environment.as_ref();
+    let has_verify = environment.is_some_and(|it| !it.verify.is_empty());
+    let expected = environment.map(Environment::scripts).unwrap_or_default();
+    let ran = valid_record(facts, expected);
+    let goal = facts.goal.as_ref().map(|it| judge_goal(it, &ran));
+    let missed = goal.filter(|it| it.is_required && it.status != GoalStatus::Met);
     let mut verdict = Verdict {
         status: Status::NotVerified,
         reason: None,
         also_fails_without_change: false,
-        is_required: !expected.is_empty(),
+        is_required: has_verify,
+        has_record: ran.is_ok() && (has_verify || goal.is_some()),
+        goal,
     };
-    match valid_record(facts, expected) {
+    match ran {
+        _ if !has_verify => verdict.reason = Some(facts.source.lacks_verify()),
         Err(reason) => verdict.reason = Some(reason),
-        Ok(record) => match failed(&record.commands).as_slice() {
-            [] => verdict.status = Status::Passed,
-            scripts => {
-                let before = failed(&record.parent_commands);
+        Ok(ran) => match (failed(ran.commands).as_slice(), missed.map(|it| it.status)) {
+            ([], None) => verdict.status = Status::Passed,
+            ([], Some(GoalStatus::NotRun)) => verdict.reason = Some("The goal did not run."),
+            (scripts, missed) => {
+                let before = failed(ran.parent_commands);
                 verdict.status = Status::Failed;
-                verdict.also_fails_without_change = scripts.iter().all(|it| before.contains(it));
+                verdict.also_fails_without_change = missed != Some(GoalStatus::Failed)
+                    && scripts.iter().all(|it| before.contains(it));
             }
         },
     }
     verdict
+}
+
+fn judge_goal(goal: &Goal, ran: &Result<Ran, &'static str>) -> GoalVerdict {
+    let run = ran.as_ref().ok().and_then(|it| it.goal);
+    GoalVerdict {
+        status: match run.filter(|it| it.command == goal.command) {
+            None => GoalStatus::NotRun,
+            Some(run) if goal::judge(&goal.command, run) == Outcome::Met => GoalStatus::Met,
+            Some(_) => GoalStatus::Failed,
+        },
+        is_required: goal.is_required,
+    }
 }
 
 fn failed(runs: &[Run]) -> Vec<Script<'_>> {
@@ -139,18 +203,11 @@ fn failed(runs: &[Run]) -> Vec<Script<'_>> {
     failed.map(Run::script).collect()
 }
 
-/// Returns the record if it counts, and otherwise why it does not.
+/// Returns the record's runs if they count, and otherwise why they do not.
 fn valid_record<'a>(
     facts: &'a Facts,
     mut expected: Vec<Script<'a>>,
-) -> Result<&'a Record, &'static str> {
-    if expected.is_empty() {
-        return Err(match facts.source {
-            Source::DefaultBranch => "The default branch has no verify in .github/devart.yml.",
-            Source::BaseBranch => "The base branch has no verify in .github/devart.yml.",
-            Source::Assignment => "The assignment's environment has no verify.",
-        });
-    }
+) -> Result<Ran<'a>, &'static str> {
     let record = facts
         .record
         .as_ref()
@@ -158,8 +215,12 @@ fn valid_record<'a>(
             true => "Only the title changes.",
             false => "The change comes from an SDK or an older runner, which do not run verify.",
         })?;
-    let ran = Vec::from_iter(record.commands.iter().map(Run::script));
-    if ran.first() == Some(&RUNNERS_SETUP) && expected[0].0 != "setup" {
+    let (goal, commands) = match record.commands.split_last() {
+        Some((last, others)) if last.stage == goal::STAGE => (Some(last), others),
+        _ => (None, record.commands.as_slice()),
+    };
+    let ran = Vec::from_iter(commands.iter().map(Run::script));
+    if ran.first() == Some(&RUNNERS_SETUP) && expected.first().is_none_or(|it| it.0 != "setup") {
         expected.insert(0, RUNNERS_SETUP);
     }
     if record.skipped.is_some() {
@@ -170,10 +231,14 @@ fn valid_record<'a>(
         Err("The bridge has not confirmed the proposed tree.")
     } else if !expected.starts_with(&ran) {
         Err("The commands that ran differ from those in .github/devart.yml.")
-    } else if ran.len() < expected.len() && failed(&record.commands).is_empty() {
+    } else if ran.len() < expected.len() && (goal.is_some() || failed(commands).is_empty()) {
         Err("Not all commands in .github/devart.yml ran.")
     } else {
-        Ok(record)
+        Ok(Ran {
+            commands,
+            parent_commands: &record.parent_commands,
+            goal,
+        })
     }
 }
 
@@ -188,6 +253,7 @@ mod tests {
         let (stage, command) = match name {
             "setup" => ("setup", "make deps"),
             "--setup" => ("setup", ""),
+            "goal" => ("goal", "done"),
             _ => ("verify", name),
         };
         json!({"stage": stage, "name": name, "command": command, "exit_code": exit_code})
@@ -251,6 +317,60 @@ mod tests {
             let found = verdict(pointer, value);
             let found = (found.status, found.also_fails_without_change, found.reason);
             assert_eq!(found, (status, also_fails, None), "{pointer}");
+        }
+    }
+
+    #[test]
+    fn a_required_goal_can_fail_a_verification_and_never_makes_one_pass() {
+        use GoalStatus::{Failed as Missed, Met, NotRun};
+        let [met, missed, missing] = [0, 1, 127].map(|it| run("goal", it));
+        let [good, bad] = [0, 1].map(|it| run("test", it));
+        let mut other = met.clone();
+        other["command"] = json!("true");
+        for (has_verify, is_required, commands, expected) in [
+            (true, true, json!([good, met]), (Passed, Met, false)),
+            (true, true, json!([good, missed]), (Failed, Missed, false)),
+            (true, true, json!([good, missing]), (Failed, Missed, false)),
+            (true, true, json!([good]), (NotVerified, NotRun, false)),
+            (
+                true,
+                true,
+                json!([good, other]),
+                (NotVerified, NotRun, false),
+            ),
+            (true, true, json!([met, good]), (NotVerified, NotRun, false)),
+            (true, true, json!([met]), (NotVerified, NotRun, false)),
+            (true, true, json!([bad, met]), (Failed, Met, true)),
+            (true, true, json!([bad, missed]), (Failed, Missed, false)),
+            (true, false, json!([good, missed]), (Passed, Missed, false)),
+            (true, false, json!([bad, missed]), (Failed, Missed, true)),
+            (false, true, json!([met]), (NotVerified, Met, false)),
+            (
+                false,
+                true,
+                json!([run("--setup", 0), met]),
+                (NotVerified, Met, false),
+            ),
+            (false, true, json!([missed]), (NotVerified, Missed, false)),
+            (false, true, json!([]), (NotVerified, NotRun, false)),
+        ] {
+            let verify = json!({"verify": [{"name": "test", "command": "test"}]});
+            let mut facts = json!({
+                "environment": has_verify.then_some(verify), "source": "default_branch",
+                "tree": "a", "is_tree_confirmed": true, "changes_only_title": false,
+                "goal": {"command": "done", "is_required": is_required},
+                "record": {"tree": "a", "commands": commands, "parent_commands": [bad, missed]}});
+            let outcome = |facts: &Value| {
+                let it = judge(&serde_json::from_value(facts.clone()).expect("facts"));
+                (
+                    it.status,
+                    it.goal.expect("a goal").status,
+                    it.also_fails_without_change,
+                )
+            };
+            assert_eq!(outcome(&facts), expected, "{facts}");
+            facts["tree"] = json!("b");
+            assert_eq!(outcome(&facts), (NotVerified, NotRun, false), "{facts}");
         }
     }
 

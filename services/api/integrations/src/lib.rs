@@ -2,12 +2,17 @@
 
 mod assignments {
     mod data;
-    mod model;
+    pub mod model;
     pub mod routes;
 }
 pub mod broker {
     mod data;
     pub mod model;
+    pub mod routes;
+}
+mod campaigns {
+    mod data;
+    mod model;
     pub mod routes;
 }
 mod git {
@@ -26,6 +31,7 @@ mod issue_reports {
 }
 mod issues {
     mod data;
+    mod goal;
     pub mod model;
     pub mod routes;
     mod verification;
@@ -81,6 +87,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         issues::routes::router,
         issue_reports::routes::router,
         assignments::routes::router,
+        campaigns::routes::router,
         broker::routes::router,
     ])
 }

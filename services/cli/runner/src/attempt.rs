@@ -2,6 +2,7 @@
 
 mod checkout;
 mod execution;
+mod goal;
 mod outage;
 mod setup;
 mod turn;
@@ -40,6 +41,8 @@ enum Outcome {
     Completed(String),
     /// The request for a proposal whose files are uploaded.
     Proposed(Value),
+    /// The database has ended the attempt, for this reason.
+    Ended(String),
     Failed(String),
     /// Another attempt would fail in the same way.
     FailedPermanently(String),
@@ -60,6 +63,8 @@ impl From<anyhow::Error> for Outcome {
             Self::Interrupted(interruption.clone())
         } else if matches!(obstacle, Some(Obstacle::Temporary(_))) || error.is::<InUse>() {
             Self::Deferred(text)
+        } else if matches!(obstacle, Some(Obstacle::Ended(_))) {
+            Self::Ended(text)
         } else if obstacle.is_some() || error.is::<TooLarge>() {
             Self::FailedPermanently(text)
         } else {
@@ -100,7 +105,10 @@ impl Attempt<'_> {
         };
         let is_final = matches!(
             outcome,
-            Outcome::Completed(_) | Outcome::Proposed(_) | Outcome::FailedPermanently(_)
+            Outcome::Completed(_)
+                | Outcome::Proposed(_)
+                | Outcome::Ended(_)
+                | Outcome::FailedPermanently(_)
         );
         let reported = self.report(outcome).await;
         let has_ended = is_final && reported.is_ok();
@@ -251,6 +259,7 @@ impl Attempt<'_> {
                     });
                 }
             },
+            Outcome::Ended(reason) => return Ok(format!("ended: {}", one_line(&reason))),
             Outcome::Failed(error) | Outcome::FailedPermanently(error) => error,
             // Let the lease expire, because reporting a failure would disable replay.
             Outcome::Crashed(cause) => {

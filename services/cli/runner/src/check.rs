@@ -20,7 +20,7 @@ use crate::obstacle::Interruption;
 use crate::options::SandboxOptions;
 use crate::output::{Log, without_tabs};
 use crate::sandbox::Sandbox;
-use crate::scripts::{Scripts, Start};
+use crate::scripts::{Checks, Scripts, Start};
 use crate::secrets;
 use crate::shell::Shell;
 
@@ -99,7 +99,7 @@ pub async fn check(options: CheckOptions) -> Result<()> {
     repository.run(shell, Stage::Carry).await?;
     shell.timeout = options.timeout;
     let mut scripts = Scripts::new(&file, &repository, Start::Clean, variables);
-    let result = scripts.run_all(shell, None).await;
+    let result = scripts.run_all(shell, None, Checks::All).await;
     report_egress(&sandbox, &confinement.egress, result.is_ok());
     for note in uncovered {
         say!("Not covered: {note}");

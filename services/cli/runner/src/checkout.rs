@@ -1,6 +1,7 @@
 //! The checkout of a task's repository, for a turn or for a review.
 
 mod change;
+mod goal;
 mod repository;
 
 use std::time::Duration;
@@ -17,11 +18,14 @@ use crate::api::Api;
 use crate::leases::Lease;
 use crate::obstacle::Obstacle;
 pub use change::{BLOBS_FILE, Change, PATCH_FILE};
+pub use goal::Goal;
 pub use repository::{GitFailed, Remote, Repository, Stage};
 
 pub const INSTRUCTIONS: &str = include_str!("checkout/instructions.txt");
 /// How long an attempt waits for the bridge to choose the commit.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(20);
+/// The bridge is often done within milliseconds, so the pause between two requests starts short.
+const PAUSES: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(250)];
 
 #[derive(Default, Deserialize)]
 pub struct Checkout {
@@ -51,6 +55,7 @@ pub struct Checkout {
     /// False if the server takes only the arguments of 0.9.0 for a proposal.
     #[serde(default)]
     pub accepts_verification: bool,
+    pub goal: Option<Goal>,
 }
 
 #[derive(Deserialize)]
@@ -79,6 +84,16 @@ impl Checkout {
         self.environment.as_ref().unwrap_or(&EMPTY)
     }
 
+    /// Whether the goal has yet to run before any change. No model may be called until then.
+    pub fn awaits_goal(&self) -> bool {
+        self.goal.as_ref().is_some_and(|it| it.checks_base)
+    }
+
+    /// Whether the change must meet a goal.
+    pub fn requires_goal(&self) -> bool {
+        self.goal.as_ref().is_some_and(|it| it.is_required)
+    }
+
     /// Where those scripts come from, for messages.
     pub fn origin_of_file(&self) -> &'static str {
         match self.has_given_environment {
@@ -100,7 +115,7 @@ impl Checkout {
         name.zip(self.pull_base_commit.as_ref())
     }
 
-    /// The commit against which a proposal lists its files.
+    /// The commit against which a proposal lists its files. It has no goal, which fails there.
     pub fn without_change(&self) -> Self {
         Self {
             repository: self.repository.clone(),
@@ -123,14 +138,32 @@ impl Checkout {
             .is_none_or(|it| *it == self.commit)
     }
 
-    /// Returns `None` if the task has no checkout.
-    pub async fn of(api: &Api, lease: Lease, task: &Value) -> Result<Option<Self>> {
+    /// Returns `None` if the task has no checkout. Without `runs_goals`, the API declines a turn
+    /// that has a goal.
+    pub async fn of(
+        api: &Api,
+        lease: Lease,
+        task: &Value,
+        mut runs_goals: bool,
+    ) -> Result<Option<Self>> {
         let path = format!("/api/tasks/{}/checkout", lease.task_id);
-        let body = json!({"lease_token": lease.lease_token});
-        let request = || api.send(Method::POST, &path, Some(&body), None);
+        let [mut pause, longest_pause] = PAUSES;
         let deadline = Instant::now() + COMMIT_TIMEOUT;
         while Instant::now() < deadline {
+            let body = match runs_goals {
+                true => json!({"lease_token": lease.lease_token, "runs_goals": true}),
+                false => json!({"lease_token": lease.lease_token}),
+            };
+            let request = || api.send(Method::POST, &path, Some(&body), None);
             let found = match api.retrying(request).await {
+                // An API without goals refuses the member.
+                Err(failure) if runs_goals && matches!(failure.status, Some(400 | 422)) => {
+                    runs_goals = false;
+                    continue;
+                }
+                Err(failure) if failure.code == "lease_lost" => {
+                    return Err(Obstacle::Ended(failure.to_string()).into());
+                }
                 // An older API lacks the route.
                 Err(failure) if matches!(failure.status, Some(404 | 405)) => {
                     let payload = &task["payload"];
@@ -146,7 +179,8 @@ impl Checkout {
             if !found["commit"].is_null() {
                 return Ok(Some(serde_json::from_value(found)?));
             }
-            sleep(Duration::from_millis(250)).await;
+            sleep(pause).await;
+            pause = longest_pause.min(pause * 5 / 4);
         }
         let reason = "the GitHub bridge has not chosen the commit yet; see `devart outbox list`";
         Err(Obstacle::Temporary(reason.to_owned()).into())

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::access::Access;
 use crate::api::{Api, gateway_root};
-use crate::checkout::Checkout;
+use crate::checkout::{Checkout, Goal};
 use crate::directory::OWN_FOLDER;
 use crate::environment::{self, Variables};
 use crate::executable;
@@ -74,7 +74,12 @@ impl<'a> Launcher<'a> {
             true => CONTINUE.to_owned() + &notes.map(Notes::prompt).unwrap_or_default(),
             false => program.preset.prompt_prefix.clone(),
         };
-        let mut variables = credentials(api, program, lease).await?;
+        let mut variables = api_access(api, lease).await?;
+        if !checkout.is_some_and(Checkout::awaits_goal) {
+            variables.extend(gateway_access(api, program, lease).await?);
+        }
+        let goal = checkout.and_then(|it| it.goal.as_ref());
+        variables.extend(goal.map(Goal::variables).unwrap_or_default());
         for (name, path) in PATHS {
             variables.insert(name.to_owned(), directory.join(path).display().to_string());
         }
@@ -287,16 +292,19 @@ fn servers(program: &Program, variables: &Variables, continues_session: bool) ->
     program.tools.iter().map(server).collect()
 }
 
-/// The addresses of the API and the gateway, with tokens that are limited to this task.
-async fn credentials(api: &Api, program: &Program, lease: Lease) -> Result<Variables> {
+/// The API's addresses, with a token that is limited to this task.
+async fn api_access(api: &Api, lease: Lease) -> Result<Variables> {
     let token = lease.change(api, Method::POST, "token", json!({})).await?;
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let mut variables = vec![
+    Ok(named([
         ("DEVART_API_URL", api.url.clone()),
         ("DEVART_MCP_URL", format!("{}/mcp", api.url)),
         ("DEVART_TASK_ID", lease.task_id.to_string()),
         ("DEVART_TASK_TOKEN", text(&token["token"])),
-    ];
+    ]))
+}
+
+/// The same for the gateway.
+async fn gateway_access(api: &Api, program: &Program, lease: Lease) -> Result<Variables> {
     // An older API refuses the member, so it is sent only when it matters.
     let limits = match program.no_provider_fetch {
         true => json!({"provider_fetch": false}),
@@ -305,24 +313,30 @@ async fn credentials(api: &Api, program: &Program, lease: Lease) -> Result<Varia
     match lease.change(api, Method::POST, "gateway", limits).await {
         Ok(access) => {
             let root = gateway_root(&text(&access["base_url"]));
-            variables.extend([
+            Ok(named([
                 ("DEVART_GATEWAY_URL", root.clone()),
                 ("DEVART_GATEWAY_KEY", text(&access["api_key"])),
                 ("OPENAI_BASE_URL", format!("{root}/v1")),
                 ("OPENAI_API_KEY", text(&access["api_key"])),
                 ("ANTHROPIC_BASE_URL", root),
                 ("ANTHROPIC_AUTH_TOKEN", text(&access["api_key"])),
-            ]);
+            ]))
         }
-        Err(failure) if failure.code == "no_gateway" && !program.needs_gateway() => (),
+        Err(failure) if failure.code == "no_gateway" && !program.needs_gateway() => {
+            Ok(Variables::new())
+        }
         Err(failure) if program.no_provider_fetch && matches!(failure.status, Some(400 | 422)) => {
             let cause = format!("--no-provider-fetch needs a server of 0.10.0 or later: {failure}");
-            return Err(Obstacle::Temporary(cause).into());
+            Err(Obstacle::Temporary(cause).into())
         }
-        Err(failure) => return Err(failure.into()),
+        Err(failure) => Err(failure.into()),
     }
-    Ok(variables
-        .into_iter()
-        .map(|(name, value)| (name.to_owned(), value))
-        .collect())
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().unwrap_or_default().to_owned()
+}
+
+fn named<const N: usize>(variables: [(&str, String); N]) -> Variables {
+    variables.map(|(name, it)| (name.to_owned(), it)).into()
 }

@@ -8,11 +8,13 @@ pub enum Obstacle {
     Temporary(String),
     /// The task fails permanently.
     Permanent(String),
+    /// The database has already ended the attempt.
+    Ended(String),
 }
 
 impl fmt::Display for Obstacle {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Self::Temporary(cause) | Self::Permanent(cause)) = self;
+        let (Self::Temporary(cause) | Self::Permanent(cause) | Self::Ended(cause)) = self;
         formatter.write_str(cause)
     }
 }

@@ -9,6 +9,7 @@ use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
 
 use crate::api::Api;
 use crate::leases::Lease;
@@ -19,6 +20,8 @@ const LINE_BYTES: u64 = 4096;
 /// The API takes 1,000 lines and 1 MiB, and JSON can make a text six times as long.
 const LINES_PER_REQUEST: usize = 1000;
 const BYTES_PER_REQUEST: usize = 150 * 1024;
+/// The time in which lines are gathered for the next request, unless the output ends first.
+const LOG_INTERVAL: Duration = Duration::from_millis(100);
 /// Bounds the memory of a stream's queued lines. A task's log is full before this is reached.
 const QUEUED_BYTES: usize = 16 * 1024 * 1024;
 const BYTES_PER_QUEUED_LINE: usize = 64;
@@ -221,12 +224,13 @@ async fn read(
 /// Appends lines to the task's log until all senders are gone or the log takes no more.
 async fn send(api: Api, lease: Lease, mut log: mpsc::UnboundedReceiver<String>) {
     let path = format!("/api/tasks/{}/logs", lease.task_id);
+    let mut due = Instant::now();
     while let Some(first) = log.recv().await {
         let mut bytes = first.len();
         let mut lines = vec![json!({"message": first})];
         while lines.len() < LINES_PER_REQUEST
             && bytes < BYTES_PER_REQUEST
-            && let Ok(next) = log.try_recv()
+            && let Ok(Some(next)) = timeout_at(due, log.recv()).await
         {
             bytes += next.len();
             lines.push(json!({"message": next}));
@@ -238,8 +242,6 @@ async fn send(api: Api, lease: Lease, mut log: mpsc::UnboundedReceiver<String>) 
             Err(failure) if failure.is_lease_lost() => return,
             Err(failure) => warn!("task {}: log lines were lost: {failure}", lease.task_id),
         }
-        if log.is_empty() && !log.is_closed() {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+        due = Instant::now() + LOG_INTERVAL;
     }
 }

@@ -1,5 +1,6 @@
-//! Runs the scripts of a repository's `.github/devart.yml` in its checkout.
+//! Runs the scripts of a repository's `.github/devart.yml` in its checkout, and a turn's goal.
 
+mod goal;
 mod record;
 mod strict;
 
@@ -15,10 +16,11 @@ use tokio::task::block_in_place;
 
 use crate::access::Access;
 use crate::cache::Cache;
-use crate::checkout::{Repository, Stage};
+use crate::checkout::{Goal, Repository, Stage};
 use crate::environment::{self, Variables};
 use crate::shell::{Ended, Group, Shell};
 use crate::{directory, executable};
+use goal::Finding;
 pub use record::Run;
 
 /// Runs the script `$2`, and writes its variables to the file `$1` before each command. So they are
@@ -31,6 +33,16 @@ const WRAPPER: &str = concat!(
 /// That file, in the state directory.
 const EXPORTS: &str = ".devart-exports";
 const MAX_EXPORTS_BYTES: u64 = 2 << 20;
+/// The trace of the goal's commands, in the same directory.
+const TRACE: &str = ".devart-goal";
+const MAX_TRACE_BYTES: u64 = 16 << 20;
+
+/// What follows `setup` and `services`.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Checks {
+    All,
+    OnlyGoal,
+}
 
 /// The code on which the scripts run.
 #[derive(Clone, Copy, PartialEq)]
@@ -162,25 +174,81 @@ impl<'a> Scripts<'a> {
         Ok(group)
     }
 
-    /// Runs `setup`, `services` and the commands of `verify`.
-    pub async fn run_all(&mut self, shell: &mut Shell<'_>, cache: Option<Cache<'_>>) -> Result<()> {
+    /// Runs `setup`, `services` and the checks.
+    pub async fn run_all(
+        &mut self,
+        shell: &mut Shell<'_>,
+        cache: Option<Cache<'_>>,
+        checks: Checks,
+    ) -> Result<()> {
         self.set_up(shell, cache).await?;
         let mut group = self.start_services(shell, &Access::for_scripts()).await?;
-        let verified = self.verify(shell, &mut group).await;
+        let verified = self.verify(shell, &mut group, checks).await;
         group.end().await;
         verified
     }
 
     /// A verification goes on after a failed command, so that one repair can address all of them.
-    async fn verify(&mut self, shell: &mut Shell<'_>, group: &mut Group) -> Result<()> {
-        for Check { name, command } in &self.file.verify {
+    async fn verify(
+        &mut self,
+        shell: &mut Shell<'_>,
+        group: &mut Group,
+        checks: Checks,
+    ) -> Result<()> {
+        let commands = self.file.verify.iter().filter(|_| checks == Checks::All);
+        for Check { name, command } in commands {
             let name = format!("verify.{name}");
             let ended = self.run(shell, group, &name, command).await?;
             let can_go_on = self.start == Start::Verification && ended.status.is_ok();
             let error = ended.error(&self.title(&name)).filter(|_| !can_go_on);
             self.conclude(shell, &self.title(&name), error).await?;
         }
+        if let Some(goal) = &self.repository.checkout.goal {
+            shell.log.note("running the goal").await;
+            let run = self.run_goal(shell, group, goal).await?;
+            shell.log.note(&run.summary()).await;
+            self.runs.push(run);
+        }
         Ok(())
+    }
+
+    /// Nothing follows the goal, so it may change tracked files.
+    async fn run_goal(&self, shell: &mut Shell<'_>, group: &mut Group, goal: &Goal) -> Result<Run> {
+        let (bash, state) = (executable::find("bash")?, shell.directory.join("state"));
+        if let Some(name) = goal.missing_variable() {
+            let problem = format!(
+                "{name} is not set: the run has no such variable, or its value is too large"
+            );
+            return Ok(Run::of_invalid_goal(&goal.command, problem));
+        }
+        let Some(code) = block_in_place(|| goal::code(&bash, &goal.command))? else {
+            let problem = "it has a syntax error. Check it with `bash -n`".to_owned();
+            return Ok(Run::of_invalid_goal(&goal.command, problem));
+        };
+        Folder::open(&state)?.write(TRACE, "")?;
+        let mut command = Command::new(bash);
+        command
+            .args(["-eo", "pipefail", "-c", goal::WRAPPER, "goal"])
+            .arg(state.join(TRACE))
+            .arg(code)
+            .envs(&self.variables)
+            .envs(goal.variables());
+        let ended = shell.run_script(group, command).await?;
+        let mut run = Run::new("goal", &goal.command, &ended, self.file.verify.len() + 3);
+        if let Some(exit_code) = run.exit_code {
+            let trace = Folder::open(&state)?.read(TRACE)?.take(MAX_TRACE_BYTES);
+            let trace = std::io::read_to_string(trace)?;
+            ensure!(
+                (trace.len() as u64) < MAX_TRACE_BYTES,
+                "the goal runs too many commands"
+            );
+            match goal::examine(&goal.command, exit_code, &trace) {
+                Finding::Nothing => (),
+                Finding::Failed(status) => run.exit_code = Some(status),
+                Finding::Broken(cause) => run.problem = Some(cause),
+            }
+        }
+        Ok(run)
     }
 
     /// Prepares for another run of `services`, after the agent has changed the checkout.
@@ -316,6 +384,19 @@ impl<'a> Scripts<'a> {
             for Check { name, command } in &file.verify {
                 text += &indented(&format!("# {name}\n{command}"));
             }
+        }
+        if let Some(goal) = &self.repository.checkout.goal {
+            text += match goal.is_required {
+                true => {
+                    "\nThe work is done when this command, its goal, passes in a fresh checkout of \
+                    your change. Do what it stands for, and do not just evade it:\n\n"
+                }
+                false => {
+                    "\nThis command was the goal of the work. Keep it passing, unless you are \
+                    asked for an exception:\n\n"
+                }
+            };
+            text += &indented(&goal.command);
         }
         for error in &self.failures {
             text += &format!(

@@ -147,7 +147,7 @@ pub async fn token(
     db: &mut PgConnection,
     task_id: Uuid,
     request: &GatewayTokenRequest,
-) -> sqlx::Result<String> {
+) -> sqlx::Result<Option<String>> {
     sqlx::query_scalar("select devart.gateway_token($1, $2, $3)")
         .bind(task_id)
         .bind(request.lease_token)

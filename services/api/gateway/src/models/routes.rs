@@ -184,7 +184,12 @@ async fn access(
     session: Session,
     JsonBody(request): JsonBody<GatewayTokenRequest>,
 ) -> ApiResult<Json<GatewayAccess>> {
-    let api_key = data::token(&mut *session.begin().await?, id, &request).await?;
+    let mut db = session.begin().await?;
+    let Some(api_key) = data::token(&mut db, id, &request).await? else {
+        db.commit().await?;
+        let detail = "the turn was declined, because it has a goal that this agent does not run";
+        return Err(ApiError::new(StatusCode::CONFLICT, "lease_lost", detail));
+    };
     let url = state.gateway_url.as_ref().ok_or_else(|| {
         let detail = "no model gateway is configured: set GATEWAY_URL for the API";
         ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_gateway", detail)

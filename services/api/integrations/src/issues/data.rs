@@ -1,19 +1,47 @@
 //! Checkouts, proposals and the conversations of issues.
 
+use serde_json::Value;
 use sqlx::PgConnection;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::model::{Checkout, Issue, NewProposal, Proposal, ProposalEdit, StoredProposal};
+use super::goal::{GoalOnBase, GoalReport};
+use super::model::{
+    Checkout, CheckoutRequest, Issue, NewProposal, Proposal, ProposalEdit, StoredProposal,
+};
 
+/// The error is the reason for which devart has declined the task.
 pub async fn checkout(
     db: &mut PgConnection,
     task_id: Uuid,
-    lease_token: Uuid,
-) -> sqlx::Result<Option<Checkout>> {
-    let query = sqlx::query_scalar("select devart.task_checkout($1, $2)");
-    let found: Option<Json<Checkout>> = query.bind(task_id).bind(lease_token).fetch_one(db).await?;
-    Ok(found.map(|Json(found)| found))
+    request: &CheckoutRequest,
+) -> sqlx::Result<Result<Option<Checkout>, String>> {
+    let found: Option<Value> = sqlx::query_scalar("select devart.task_checkout($1, $2, $3)")
+        .bind(task_id)
+        .bind(request.lease_token)
+        .bind(request.runs_goals.unwrap_or_default())
+        .fetch_one(db)
+        .await?;
+    let found = found.unwrap_or_default();
+    if let Some(reason) = found["declined"].as_str() {
+        return Ok(Err(reason.to_owned()));
+    }
+    let checkout = serde_json::from_value(found).map_err(|it| sqlx::Error::Decode(it.into()))?;
+    Ok(Ok(checkout))
+}
+
+pub async fn report_goal(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    report: &GoalReport,
+) -> sqlx::Result<GoalOnBase> {
+    let Json(outcome) = sqlx::query_scalar("select devart.report_goal($1, $2, $3)")
+        .bind(task_id)
+        .bind(report.lease_token)
+        .bind(Json(&report.run))
+        .fetch_one(db)
+        .await?;
+    Ok(outcome)
 }
 
 pub async fn propose(

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use super::goal::Goal;
 use super::verification::{NewVerification, Verification};
 
 /// The attempt that needs a checkout.
@@ -15,6 +16,8 @@ use super::verification::{NewVerification, Verification};
 #[serde(deny_unknown_fields)]
 pub struct CheckoutRequest {
     pub lease_token: Uuid,
+    /// Whether the agent runs goals. If not, devart declines a turn that has one.
+    pub runs_goals: Option<bool>,
 }
 
 /// The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`.
@@ -56,6 +59,7 @@ pub struct Checkout {
     /// Whether a proposal can have `verification`.
     #[serde(default)]
     pub accepts_verification: bool,
+    pub goal: Option<Goal>,
     /// The limit on a proposal's changed files.
     pub max_files: i64,
     /// The limit on their total size.

@@ -1,6 +1,7 @@
 //! From an issue to a pull request.
 
 use axum::Json;
+use axum::http::StatusCode;
 use axum::response::Response;
 use devart_api_base::auth::Session;
 use devart_api_base::error::{ApiError, ApiResult};
@@ -13,6 +14,7 @@ use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
+use super::goal::{GoalOnBase, GoalReport};
 use super::model::{
     Checkout, CheckoutRequest, Issue, NewProposal, Proposal, ProposalEdit, StoredProposal,
 };
@@ -20,6 +22,7 @@ use super::model::{
 pub fn router() -> OpenApiRouter<AppState> {
     routes![
         task_checkout,
+        report_goal,
         propose_change,
         task_issue,
         proposal,
@@ -29,17 +32,39 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Get a task's checkout
 ///
-/// Repeat the request until it has a commit. Returns 404 if the task has no checkout.
+/// Repeat the request until it has a commit. Returns 404 if the task has no checkout. A turn with
+/// a goal is declined unless `runs_goals` is true, and the response is then 409 `lease_lost`.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/checkout", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = CheckoutRequest, responses((status = 200, body = Checkout), Problems),
 )]
 async fn task_checkout(Id(id): Id, change: Change<CheckoutRequest>) -> ApiResult<Response> {
     change
-        .run(async |db, request| {
-            let found = data::checkout(db, id, request.lease_token).await?;
-            Reply::ok(&found.ok_or_else(|| ApiError::not_found("the task has no checkout"))?)
-        })
+        .run(
+            async |db, request| match data::checkout(db, id, &request).await? {
+                Ok(Some(found)) => Reply::ok(&found),
+                Ok(None) => Err(ApiError::not_found("the task has no checkout")),
+                Err(reason) => Ok(Reply::refused(&ApiError::new(
+                    StatusCode::CONFLICT,
+                    "lease_lost",
+                    reason,
+                ))),
+            },
+        )
+        .await
+}
+
+/// Report a goal's run on the base
+///
+/// For a checkout whose goal has `checks_base`. The turn is done if the goal is met or the assignment
+/// is a dry run, and fails if the goal is broken.
+#[utoipa::path(
+    post, path = "/api/tasks/{id}/goal", tag = "agent work", params(("id" = Uuid, Path)),
+    request_body = GoalReport, responses((status = 200, body = GoalOnBase), Problems),
+)]
+async fn report_goal(Id(id): Id, change: Change<GoalReport>) -> ApiResult<Response> {
+    change
+        .run(async |db, report| Reply::ok(&data::report_goal(db, id, &report).await?))
         .await
 }
 

@@ -4,6 +4,8 @@ use devart_api_base::model::json::StorableText;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::goal::VerifiedGoal;
+
 /// A runner's record: either `skipped` alone, or at least `tree` and `commands`. It needs the
 /// agent's key, and may have 1 MiB.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -13,7 +15,7 @@ pub struct NewVerification {
     pub skipped: Option<String>,
     /// The id of the tree on which `commands` ran.
     pub tree: Option<String>,
-    /// The checkout's scripts in order. The list may end after a failure.
+    /// The checkout's scripts in order, and then its goal. The list may end after a failure.
     pub commands: Option<Vec<VerificationRun>>,
     /// The same scripts without the change.
     pub parent_commands: Option<Vec<VerificationRun>>,
@@ -26,9 +28,9 @@ pub struct NewVerification {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VerificationRun {
-    /// `setup`, `services` or `verify`.
+    /// `setup`, `services`, `verify` or `goal`.
     pub stage: String,
-    /// The key under `verify`, or `setup`, `services` or `--setup`.
+    /// The key under `verify`, or `setup`, `services`, `--setup` or `goal`.
     pub name: String,
     /// Empty for `--setup`.
     pub command: String,
@@ -42,7 +44,8 @@ pub struct VerificationRun {
     pub output: Option<StorableText>,
 }
 
-/// `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree.
+/// `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree, and
+/// so did a required goal.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum VerificationStatus {
@@ -55,8 +58,10 @@ pub enum VerificationStatus {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Verification {
     pub status: VerificationStatus,
-    /// Why it is not verified. The fields below are then empty.
+    /// Why it is not verified. The fields below are then empty, unless a goal was to run.
     pub reason: Option<String>,
+    /// Null without a goal.
+    pub goal: Option<VerifiedGoal>,
     /// Whose commands apply: those of the `repository`, or those that the requester of the
     /// `assignment` chose. Null without any.
     pub commands_from: Option<String>,

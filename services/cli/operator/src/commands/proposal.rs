@@ -137,11 +137,11 @@ fn print_verification(verification: &Value) {
     };
     let [reason, agent, tree] =
         ["reason", "agent", "tree"].map(|it| one_line(&plain(&verification[it])));
-    if status == "not_verified" {
-        return say!("\nNot verified. {reason}");
+    match status {
+        "not_verified" => say!("\nNot verified. {reason}"),
+        _ => say!("\nVerification {status}, run by {agent} on the tree {tree}"),
     }
-    say!("\nVerification {status}, run by {agent} on the tree {tree}");
-    if verification["commands_from"] == "assignment" {
+    if verification["commands_from"] == "assignment" && !tree.is_empty() {
         say!("The requester chose these commands, because the repository has no devart.yml.");
     }
     let runs = verification["commands"].as_array();
@@ -149,10 +149,29 @@ fn print_verification(verification: &Value) {
     if verification["also_fails_without_change"] == true {
         say!("It also fails without this change.");
     }
+    print_goal(&verification["goal"]);
     if verification["repairs"] != 0 {
         say!("repairs: {}", verification["repairs"]);
         print_paths("changed by repairs", &verification["repaired_paths"]);
     }
+}
+
+fn print_goal(goal: &Value) {
+    match goal["status"].as_str() {
+        None => return,
+        Some("not_run") => {
+            return say!(
+                "The goal was not checked: {}",
+                one_line(&plain(&goal["command"]))
+            );
+        }
+        Some("met") => say!("The goal is met."),
+        Some(_) if goal["is_required"] == true => say!("The goal is NOT MET."),
+        Some(_) => say!("The goal is NOT MET, which is only reported once a pull request exists."),
+    }
+    let mut run = goal.clone();
+    run["name"] = "goal".into();
+    print_run(&run);
 }
 
 /// Prints the output only of a command that failed.

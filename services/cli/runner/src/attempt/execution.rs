@@ -1,5 +1,7 @@
 //! Opens an attempt's directory, and runs the command in it.
 
+use std::path::Path;
+
 use anyhow::Result;
 use devart_common::say;
 use tokio::sync::oneshot::Receiver;
@@ -28,15 +30,22 @@ impl Attempt<'_> {
         interrupted: &mut Receiver<Interruption>,
     ) -> Result<Outcome, Outcome> {
         let (api, program, lease) = (self.api, self.program, self.lease);
-        let checkout = tokio::select! {
-            checkout = Checkout::of(api, lease, &self.task) => checkout?,
+        let mut checkout = tokio::select! {
+            checkout = Checkout::of(api, lease, &self.task, self.sandbox.is_some()) => checkout?,
             Ok(interruption) = &mut *interrupted => return Err(Outcome::Interrupted(interruption)),
         };
-        let checkout = checkout.as_ref();
-        let is_turn = checkout.is_some_and(|it| it.is_turn);
+        let is_turn = checkout.as_ref().is_some_and(|it| it.is_turn);
         if is_turn && let Some(problem) = &program.sandbox_problem {
             return Err(Outcome::Deferred(problem.clone()));
         }
+        if let Some(checkout) = checkout.as_mut().filter(|it| it.awaits_goal()) {
+            self.check_goal_on_base(checkout, interrupted).await?;
+            checkout
+                .goal
+                .iter_mut()
+                .for_each(|it| it.checks_base = false);
+        }
+        let checkout = checkout.as_ref();
         let saved = match self.options.workspace.is_enabled || is_turn {
             true => Some(Saved::open(api, lease, &program.preset, is_turn).await?),
             false => None,
@@ -58,14 +67,7 @@ impl Attempt<'_> {
         if resumes {
             self.resume(&directory, launcher.continues_session).await?;
         }
-        let shell = &mut Shell {
-            sandbox: self.sandbox,
-            directory: &directory.path,
-            timeout: self.options.timeout,
-            log: Log::Task(api.clone(), lease),
-            secrets: launcher.secrets(),
-            interrupted,
-        };
+        let shell = &mut self.shell(&directory.path, &launcher, interrupted);
         let repository = checkout.map(|it| Repository::create(it, &directory.path));
         match &repository.transpose()? {
             Some(repository) if is_turn => {
@@ -75,6 +77,22 @@ impl Attempt<'_> {
                 self.run_task(shell, &launcher, repository.as_ref(), saved)
                     .await
             }
+        }
+    }
+
+    pub(super) fn shell<'s>(
+        &'s self,
+        directory: &'s Path,
+        launcher: &Launcher<'_>,
+        interrupted: &'s mut Receiver<Interruption>,
+    ) -> Shell<'s> {
+        Shell {
+            sandbox: self.sandbox,
+            directory,
+            timeout: self.options.timeout,
+            log: Log::Task(self.api.clone(), self.lease),
+            secrets: launcher.secrets(),
+            interrupted,
         }
     }
 

@@ -7,13 +7,14 @@ use devart_snapshot::Folder;
 use serde_json::json;
 
 use super::{Attempt, Outcome};
+use crate::access::Access;
 use crate::cache::Cache;
 use crate::checkout::{Checkout, Repository, Stage};
 use crate::crashes;
 use crate::directory::OWN_FOLDER;
 use crate::environment::{self, Variables};
 use crate::launch::Launcher;
-use crate::scripts::{Scripts, Start};
+use crate::scripts::{Checks, Run, ScriptFailed, Scripts, Start};
 use crate::secrets;
 use crate::shell::{Group, Shell};
 
@@ -41,7 +42,7 @@ impl Attempt<'_> {
         })
     }
 
-    pub(super) fn cache(&self, checkout: &Checkout) -> Option<Cache<'_>> {
+    fn cache(&self, checkout: &Checkout) -> Option<Cache<'_>> {
         let variables = environment::with(&self.program.passed);
         let inputs = json!([self.api.fingerprint(), checkout.cache_inputs(), variables]);
         self.caches.map(|it| it.of(&inputs))
@@ -109,6 +110,45 @@ impl Attempt<'_> {
             },
             scripts,
         ))
+    }
+
+    /// Runs the scripts in a checkout of their own. Also returns the error that has ended them early.
+    pub(super) async fn run_scripts(
+        &self,
+        shell: &mut Shell<'_>,
+        launcher: &Launcher<'_>,
+        fresh: &Repository<'_>,
+        start: Start,
+        checks: Checks,
+    ) -> Result<(Vec<Run>, Option<ScriptFailed>)> {
+        let (file, variables) = (
+            fresh.checkout.file(),
+            environment::with(&self.program.passed),
+        );
+        let mut scripts = Scripts::new(file, fresh, start, variables);
+        let running = async {
+            if let (None, Some(script)) = (&file.setup, &self.options.setup) {
+                let command = launcher.setup_in(shell.directory, script)?;
+                let mut group = shell.open(&Access::for_scripts()).await?;
+                let ended = shell.run_script(&mut group, command).await;
+                group.end().await;
+                let ended = ended?;
+                // The runner's flag may contain a credential.
+                scripts.record("--setup", "", &ended);
+                scripts
+                    .conclude(shell, "--setup", ended.error("--setup"))
+                    .await?;
+            }
+            scripts
+                .run_all(shell, self.cache(fresh.checkout), checks)
+                .await
+        };
+        let failure = running
+            .await
+            .err()
+            .map(anyhow::Error::downcast)
+            .transpose()?;
+        Ok((scripts.runs, failure))
     }
 
     /// Runs `--setup`, and returns its error.

@@ -46,6 +46,9 @@ pub(super) async fn run(
     while turn.repair(&mut draft, &runs).await? {
         runs = turn.verify(&draft).await?;
     }
+    if turn.lacks_change(&draft) {
+        return Ok(turn.end_without_change(draft.text.summary).await?);
+    }
     Ok(turn.propose(draft, &runs).await?)
 }
 
@@ -61,7 +64,7 @@ impl<'t, 's> Turn<'t, 's> {
         // Without a sandbox, the agent's code could read the runner's key and report any result.
         let verifies = attempt.sandbox.is_some()
             && checkout.accepts_verification
-            && !checkout.file().verify.is_empty();
+            && (!checkout.file().verify.is_empty() || checkout.goal.is_some());
         Ok(Self {
             checked_out: attempt.check_out(shell, &launcher, repository).await?,
             workspace: Workspace {

@@ -23,7 +23,8 @@ pub struct Run {
 }
 
 impl Run {
-    /// `key` is `setup`, `--setup`, `services` or `verify.NAME`. `count` scripts share the record.
+    /// `key` is `setup`, `--setup`, `services`, `verify.NAME` or `goal`. `count` scripts share the
+    /// record.
     pub fn new(key: &str, command: &str, ended: &Ended, count: usize) -> Self {
         let (stage, name) = key
             .split_once('.')
@@ -47,6 +48,27 @@ impl Run {
         }
     }
 
+    /// The record of a goal that cannot be started.
+    pub fn of_invalid_goal(command: &str, problem: String) -> Self {
+        Self {
+            stage: "goal".to_owned(),
+            name: "goal".to_owned(),
+            command: command.to_owned(),
+            exit_code: None,
+            problem: Some(problem),
+            seconds: 0.0,
+            output: String::new(),
+        }
+    }
+
+    pub fn is_check(&self) -> bool {
+        self.stage == "verify"
+    }
+
+    pub fn is_goal(&self) -> bool {
+        self.stage == "goal"
+    }
+
     pub fn has_passed(&self) -> bool {
         self.exit_code == Some(0) && self.problem.is_none()
     }
@@ -54,12 +76,20 @@ impl Run {
     /// The result in one line, for the log.
     pub fn summary(&self) -> String {
         let (name, seconds) = (&self.name, self.seconds);
-        let stage = if self.stage == "verify" {
-            "verify."
-        } else {
-            ""
-        };
+        let stage = if self.is_check() { "verify." } else { "" };
         match self.has_passed() {
+            true if self.is_goal() => format!("the goal is met, after {seconds:.1} s"),
+            false if self.is_goal() => {
+                let state = if self.problem.is_some() {
+                    "broken"
+                } else {
+                    "not met"
+                };
+                format!(
+                    "the goal is {state}, after {seconds:.1} s ({})",
+                    self.cause()
+                )
+            }
             true => format!("{stage}{name} passed in {seconds:.1} s"),
             false => format!(
                 "{stage}{name} failed after {seconds:.1} s ({})",

@@ -11,7 +11,7 @@ use std::process::Command;
 const CHECK: &str = "; (exit $?) ";
 /// A syntax error in code, but not in a string, a comment or a here-document.
 const INVALID: &str = "; ; ";
-const EXPLANATION: &str = concat!(
+pub const EXPLANATION: &str = concat!(
     r#"trap '[[ $- != *e* || $BASH_COMMAND != "( exit \$? )" ]] || echo "A command with && or ! "#,
     r#"failed. If it may fail, write it with \"if\" or end it with \"|| true\"." >&2' ERR; "#,
 );
@@ -76,7 +76,7 @@ fn handles_pipe_status(before: &str, after: &str) -> bool {
 }
 
 /// With `-n`, bash runs nothing.
-fn parses(bash: &Path, script: &str) -> io::Result<bool> {
+pub fn parses(bash: &Path, script: &str) -> io::Result<bool> {
     let arguments = ["--norc", "-O", "extglob", "-nc", "--", script];
     let output = Command::new(bash).env_clear().args(arguments).output()?;
     Ok(output.status.success())

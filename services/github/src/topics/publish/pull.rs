@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use crate::agent_text::Destination;
 use crate::markdown::{self, LONGEST};
-use crate::proposal::Proposal;
+use crate::proposal::{Goal, Proposal, Verification};
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 use crate::repository::encoded;
@@ -134,9 +134,20 @@ fn with_note(text: &str, proposal: &Proposal, commit: &str) -> String {
     let kept: String = lines
         .filter(|it| !it.trim_end().ends_with(NOTE_MARKER))
         .collect();
-    let Some(it) = &proposal.verification else {
-        return kept.trim_end().to_owned();
-    };
+    let goal = proposal.goal.as_ref().map(|it| match it {
+        Goal::Met => format!("Commit {commit} meets the assignment's goal."),
+        Goal::Failed => format!("**Commit {commit} does not meet the assignment's goal.**"),
+        Goal::NotRun => format!("**The assignment's goal was not checked on commit {commit}.**"),
+    });
+    let verification = proposal.verification.as_ref();
+    let verification = verification.map(|it| verification_note(it, commit));
+    match Vec::from_iter(verification.into_iter().chain(goal)).join(" ") {
+        note if note.is_empty() => kept.trim_end().to_owned(),
+        note => format!("{}\n\n{note} {NOTE_MARKER}", kept.trim_end()),
+    }
+}
+
+fn verification_note(it: &Verification, commit: &str) -> String {
     let mut note = match it.has_passed {
         true => format!("devart verified commit {commit}."),
         false => format!("**Commit {commit} failed devart's verification.**"),
@@ -150,6 +161,5 @@ fn with_note(text: &str, proposal: &Proposal, commit: &str) -> String {
             note += &format!(" {outcome}: `{}`.", names.join("`, `"));
         }
     }
-    let note = markdown::short(&note, LONGEST_NOTE);
-    format!("{}\n\n{note} {NOTE_MARKER}", kept.trim_end())
+    markdown::short(&note, LONGEST_NOTE)
 }

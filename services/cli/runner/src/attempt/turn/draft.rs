@@ -49,7 +49,8 @@ pub struct Repairs {
 }
 
 impl Turn<'_, '_> {
-    /// Completes the turn if there is nothing to propose.
+    /// Completes the turn if there is nothing to propose, unless the agent only claims to have met
+    /// a goal. That draft is verified and repaired like any other.
     pub(super) async fn collect(&mut self, summary: String) -> Result<Draft, Outcome> {
         let change = self.read_change().await?;
         let stranded = self.repository.text("stranded")?;
@@ -61,20 +62,31 @@ impl Turn<'_, '_> {
             )));
         }
         let text = self.read_text(summary)?;
-        if !self.is_empty(&change, &text) {
+        let claims_goal =
+            self.repository.checkout.requires_goal() && !summary::has_reply(&text.summary);
+        if claims_goal || !self.is_empty(&change, &text) {
             return Ok(Draft {
                 change,
                 text,
                 repairs: Repairs::default(),
             });
         }
+        Err(self.end_without_change(text.summary).await?)
+    }
+
+    /// Whether it is such a claim.
+    pub(super) fn lacks_change(&self, draft: &Draft) -> bool {
+        self.repository.checkout.requires_goal() && draft.change.files.is_empty()
+    }
+
+    pub(super) async fn end_without_change(&self, summary: String) -> Result<Outcome> {
         self.attempt
             .log("git sees no change, so nothing is proposed")
             .await;
         if self.attempt.program.has_preset {
-            self.store(REPLY_FILE, text.summary.as_bytes()).await?;
+            self.store(REPLY_FILE, summary.as_bytes()).await?;
         }
-        Err(Outcome::Completed(text.summary))
+        Ok(Outcome::Completed(summary))
     }
 
     pub(super) async fn read_change(&mut self) -> Result<Change, Outcome> {

@@ -3,14 +3,10 @@
 use anyhow::{Result, ensure};
 
 use super::{Draft, Turn};
-use crate::access::Access;
-use crate::attempt::{Attempt, Outcome};
+use crate::attempt::Outcome;
 use crate::checkout::{Repository, Stage};
 use crate::directory::Directory;
-use crate::environment;
-use crate::launch::Launcher;
-use crate::scripts::{Run, ScriptFailed, Scripts, Start};
-use crate::shell::Shell;
+use crate::scripts::{Checks, Run, Start};
 use crate::summary;
 
 const MAX_REPAIRS: u32 = 2;
@@ -26,13 +22,20 @@ impl Turn<'_, '_> {
             .log(&format!("verifying the tree {tree} in a fresh checkout"))
             .await;
         let runs = self.run_afresh(Some(draft)).await?;
-        let result = if runs.iter().all(Run::has_passed) {
-            "passed"
-        } else {
-            "failed"
-        };
-        attempt.log(&format!("the verification {result}")).await;
+        if self.has_failed(&runs) {
+            attempt.log("the verification failed").await;
+        } else if runs.iter().any(Run::is_check) {
+            attempt.log("the verification passed").await;
+        }
         Ok(runs)
+    }
+
+    /// Once a pull request exists, the goal is only reported.
+    fn has_failed(&self, runs: &[Run]) -> bool {
+        let checkout = self.repository.checkout;
+        let has_verify = !checkout.file().verify.is_empty();
+        let counts = |it: &Run| checkout.requires_goal() || has_verify && !it.is_goal();
+        runs.iter().any(|it| !it.has_passed() && counts(it))
     }
 
     /// Has the agent repair a failure. Returns whether the draft has a new tree to verify.
@@ -41,10 +44,11 @@ impl Turn<'_, '_> {
         draft: &mut Draft,
         runs: &[Run],
     ) -> Result<bool, Outcome> {
-        if runs.iter().all(Run::has_passed) {
+        if !self.has_failed(runs) {
             return Ok(false);
         }
-        if draft.repairs.parent_runs.is_none() {
+        let has_failed_script = runs.iter().any(|it| !it.has_passed() && !it.is_goal());
+        if draft.repairs.parent_runs.is_none() && has_failed_script {
             self.attempt
                 .log("running the same scripts without the change")
                 .await;
@@ -68,7 +72,11 @@ impl Turn<'_, '_> {
             ))
             .await;
         let missed_beats = self.attempt.api.missed_beats();
-        match self.run_repair(&prompt(draft, runs)).await {
+        let prompt = match self.lacks_change(draft) {
+            true => format!(include_str!("unmet_goal.txt"), report(runs)),
+            false => prompt(draft, runs),
+        };
+        match self.run_repair(&prompt).await {
             Ok(repaired) => Ok(self.adopt(draft, repaired).await?),
             // After an outage of devart, the next attempt repeats the repair.
             Err(Outcome::Failed(error) | Outcome::FailedPermanently(error))
@@ -117,6 +125,10 @@ impl Turn<'_, '_> {
     /// Runs the scripts in a new directory, with the change or without it.
     async fn run_afresh(&mut self, draft: Option<&Draft>) -> Result<Vec<Run>> {
         let parent = self.repository.checkout.without_change();
+        let checks = match draft.is_some_and(|it| self.lacks_change(it)) {
+            true => Checks::OnlyGoal,
+            false => Checks::All,
+        };
         let (checkout, name) = match draft {
             Some(_) => (self.repository.checkout, "change"),
             None => (&parent, "parent"),
@@ -145,54 +157,31 @@ impl Turn<'_, '_> {
         for path in &self.checked_out.submodules {
             fresh.run(shell, Stage::Submodule(&source, path)).await?;
         }
-        run_scripts(self.attempt, &self.launcher, shell, &fresh).await
+        let running =
+            self.attempt
+                .run_scripts(shell, &self.launcher, &fresh, Start::Verification, checks);
+        Ok(running.await?.0)
     }
 }
 
-async fn run_scripts(
-    attempt: &Attempt<'_>,
-    launcher: &Launcher<'_>,
-    shell: &mut Shell<'_>,
-    fresh: &Repository<'_>,
-) -> Result<Vec<Run>> {
-    let (file, variables) = (
-        fresh.checkout.file(),
-        environment::with(&attempt.program.passed),
-    );
-    let mut scripts = Scripts::new(file, fresh, Start::Verification, variables);
-    let running = async {
-        if let (None, Some(script)) = (&file.setup, &attempt.options.setup) {
-            let command = launcher.setup_in(shell.directory, script)?;
-            let mut group = shell.open(&Access::for_scripts()).await?;
-            let ended = shell.run_script(&mut group, command).await;
-            group.end().await;
-            let ended = ended?;
-            // The runner's flag may contain a credential.
-            scripts.record("--setup", "", &ended);
-            scripts
-                .conclude(shell, "--setup", ended.error("--setup"))
-                .await?;
-        }
-        scripts.run_all(shell, attempt.cache(fresh.checkout)).await
-    };
-    match running.await {
-        Err(error) if !error.is::<ScriptFailed>() => Err(error),
-        _ => Ok(scripts.runs),
-    }
+fn report(runs: &[Run]) -> String {
+    runs.iter().map(Run::report).collect()
 }
 
 fn prompt(draft: &Draft, runs: &[Run]) -> String {
-    let report = |runs: &[Run]| String::from_iter(runs.iter().map(Run::report));
     let left_out = match draft.text.left_out.join(", ") {
         paths if paths.is_empty() => paths,
         paths => format!(
             "\nThese ignored files were left out. Use `git add --force` for those that belong to your change: {paths}\n"
         ),
     };
+    let without_change = draft.repairs.parent_runs.as_deref();
+    let without_change =
+        without_change.map(|it| format!("\nWithout your change:\n\n{}", report(it)));
     format!(
         include_str!("repair.txt"),
         with_change = report(runs),
-        without_change = report(draft.repairs.parent_runs.as_deref().unwrap_or_default()),
+        without_change = without_change.unwrap_or_default(),
         left_out = left_out
     )
 }
