@@ -70,7 +70,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.find_runs devart.find_sandboxes devart.find_tasks devart.inbox devart.name_of_budget devart.next_starts
          devart.preview_starts devart.run_cost devart.schedule_problem devart.search_marketplace
          devart.service_account_keys devart.stuck_tasks devart.task_messages
-         devart.webhook_deliveries devart.list_issues devart.issue_totals",
+         devart.webhook_deliveries devart.list_issues devart.issue_totals devart.campaign",
         "gives only what the caller may see, by an index that policies would keep it from",
     ),
     (
@@ -87,7 +87,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.create_workflow devart.delete_schedule devart.delete_task devart.emit_event
          devart.fork_run devart.replay_task devart.retry_run devart.retry_task devart.set_workflow_activation devart.trigger_workflow
          devart.fork_task devart.update_schedule devart.update_task
-         devart.assign devart.continue_assignment devart.assignment_problems",
+         devart.assign devart.continue_assignment devart.assignment_problems
+         devart.match_repositories",
         "refuses who may not manage work, and writes a history that nobody may write by hand",
     ),
     (

@@ -15,6 +15,8 @@ pub const PAYLOAD: &str = include_str!("../../dev/demo/src/pull_request.opened.j
 pub const ISSUE_TURNS: &str = include_str!("issue_turns.sql");
 /// For sweeps: a query that makes an assignment in `assigned/PROJECT`.
 pub const ASSIGNMENT: &str = include_str!("assignment.sql");
+/// For sweeps: a query that starts a campaign, and marks the repositories as listed.
+pub const CAMPAIGN: &str = include_str!("campaign.sql");
 
 /// What the bridge to GitHub delivers.
 pub fn topics() -> &'static [&'static str] {

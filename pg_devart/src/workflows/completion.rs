@@ -45,7 +45,7 @@ mod devart_private {
         reason: Option<&str>,
     ) -> Result<RawJsonb, ErrorReport> {
         let outcome = Outcome::named(outcome)
-            .ok_or_else(|| Error::invalid("outcome", "must be done, unmet, failed or cascaded"))?;
+            .ok_or_else(|| Error::invalid("outcome", "is not an outcome of a node"))?;
         let node = Node {
             key,
             when_unmet: Rule::named(when_unmet),

@@ -54,7 +54,11 @@ set search_path = pg_catalog, pg_temp as $$
                     where c.parent_task_id = p_task.id) then 'retried'
                 else 'new' end
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
-            else 'held' end,
+            when p_task.status = 'SKIPPED' then 'done' else 'held' end,
+        'goal', case when p_task.payload ? 'dry_run' then 'dry_run'
+            when p_task.payload ? 'goal' then 'required' end,
+        'taken_key', case when not a.is_started and a.key is not null
+            then (devart_private.taken_key(a)).kind end,
         'pull_request', case when i.pull_state = 'open' and i.is_pull_missing then 'missing'
             else i.pull_state end,
         'has_open_turn', exists (select from devart_private.open_turns(i.id)),
@@ -63,6 +67,7 @@ set search_path = pg_catalog, pg_temp as $$
                 'end', case when p.state = 'rejected' then 'rejected'
                     when t.status = 'SKIPPED' then 'cancelled' else lower(t.status::text) end,
                 'is_for_checks', u.kind = 'checks', 'is_pushed', p.commit_id is not null,
+                'goal_on_base', u.goal_on_base,
                 'leaves_change', p.id is null and (
                     u.continues is not null and devart_private.has_only_replied(t)
                     or u.is_on_branch and i.pull_number is null) is true)
@@ -91,18 +96,41 @@ create or replace function devart_private.end_assignment(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    -- DONE would start them.
+    -- DONE and SKIPPED would start them.
     perform devart_private.cancel_unfinished(
         array(select d from devart_private.dependents(p_task.id) d where devart_private.waits(d)),
-        format('depends on assignment %s, whose agent only replied', p_task.id))
-    where p_outcome = 'replied';
+        format('depends on assignment %s, which ended without a merge', p_task.id))
+    where p_outcome not in ('merged', 'not_needed');
     update devart.tasks t
     set status = case when p_outcome is null then 'FAILED'
-            when p_outcome = 'declined' then 'CANCELLED' else 'DONE' end::devart.task_status,
+            when p_outcome = 'declined' and t.template_id is null then 'CANCELLED'
+            when p_outcome in ('declined', 'already_open') then 'SKIPPED'
+            else 'DONE' end::devart.task_status,
         finished_at = now(), last_error = p_error,
         result = jsonb_build_object('outcome', p_outcome)
     where t.id = p_task.id;
 end
+$$;
+
+-- Why an assignment cannot have a turn, or null. Those of a run are first checked here.
+create or replace function devart_private.why_not_started(
+    p_task devart.tasks, p_issue devart_private.issues
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when devart_private.github_full_name(p_issue.name) is null
+            then format('%s is not a repository''s name, such as acme/shop.', p_issue.name)
+        when (devart_private.rule_of_issue(p_issue)).assignable is not true
+            then format('No work rule of this project allows assignments in %s.', p_issue.name)
+        when a.work is not null and a.key is null then format(
+            'The GitHub bridge does not list %s. Check its current name, and the access of the App '
+            'or the token. A new repository is listed within a few minutes.', p_issue.name)
+        when not devart_private.is_branch_name(p_issue.base)
+            or devart_private.is_agents_branch(p_issue.base)
+            then format('The branch %s cannot be a base.', to_jsonb(p_issue.base))
+        when p_task.description !~ '[^[:space:]]' then 'Its prompt is empty.' end
+    from devart_private.assignments a where a.task_id = p_task.id
 $$;
 
 -- Starts the first turn since the assignment was created or retried.
@@ -111,13 +139,14 @@ create or replace function devart_private.start_assignment(
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_problem constant text := devart_private.why_not_started(p_task, p_issue);
 begin
-    if (devart_private.rule_of_issue(p_issue)).assignable then
+    if v_problem is null then
         perform devart_private.add_prompt_turn(
             p_issue.id, coalesce(p_message, p_task.description, p_task.title));
     else
-        perform devart_private.end_assignment(p_task, null,
-            format('No work rule of this project allows assignments in %s.', p_issue.name));
+        perform devart_private.end_assignment(p_task, null, v_problem);
     end if;
 end
 $$;
@@ -162,6 +191,9 @@ declare
     v_issue constant devart_private.issues := devart_private.issue_of_assignment(p_task.id);
     v_step constant jsonb := devart_private.step_of_assignment(p_task);
     v_turn constant devart.tasks := devart_private.last_finished_turn(v_issue.id);
+    v_why_taken constant text := (
+        select (devart_private.taken_key(a)).reason from devart_private.assignments a
+        where a.task_id = p_task.id and not a.is_started and a.key is not null);
 begin
     update devart_private.assignments a set is_started = true
     where a.task_id = p_task.id and p_task.status = 'WAITING' and not a.is_started;
@@ -178,9 +210,13 @@ begin
         perform devart_private.report_assignment(v_issue, p_task.status = 'CANCELLED');
     when 'end' then
         perform devart_private.end_assignment(p_task, v_step ->> 'detail', case
-            when v_step ->> 'detail' <> 'declined' then null
+            when v_step ->> 'detail' not in ('declined', 'already_open') then null
+            when v_why_taken is not null then v_why_taken
             when v_issue.pull_state = 'closed' then 'The pull request was closed.'
             else v_turn.last_error end);
+    when 'miss_goal' then
+        perform devart_private.end_assignment(
+            p_task, null, 'The agent made no change, and the goal is not met.');
     when 'fail' then
         perform devart_private.end_assignment(p_task, null, case
             when v_turn.id is null then 'Its turn was deleted.'
@@ -211,6 +247,9 @@ begin
         continue when cardinality(v_all) > cardinality(array(
             select t.id from devart.tasks t where t.id = any (v_all)
             order by t.id for no key update skip locked));
+        continue when not devart_private.try_lock_key(v_id);
+        perform devart_private.identify_assignments(array[v_id]) from devart_private.assignments a
+        where a.task_id = v_id and a.work is not null and a.key is null;
         -- A change that commits after this statement leaves its row for the next round.
         delete from devart_private.changed_assignments c where c.task_id = v_id;
         perform devart_private.advance_assignment(t) from devart.tasks t where t.id = v_id;
@@ -223,11 +262,21 @@ $$;
 create or replace function devart_private.advance_changed_assignments(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_until constant timestamptz := clock_timestamp() + interval '1 second';
+    v_count int := 0;
+    v_more int;
 begin
-    return devart_private.do_rows('advance_assignments', array(
-        select distinct c.task_id from devart_private.changed_assignments c
-        where c.task_id <> all ((select devart_private.put_off('advance_assignments'))::uuid[])
-        order by c.task_id limit p_limit));
+    -- The end of one assignment can give its place to the next, which then starts in this round.
+    loop
+        v_more := devart_private.do_rows('advance_assignments', array(
+            select distinct c.task_id from devart_private.changed_assignments c
+            where c.task_id <> all ((select devart_private.put_off('advance_assignments'))::uuid[])
+            order by c.task_id limit p_limit - v_count));
+        v_count := v_count + v_more;
+        exit when v_more = 0 or clock_timestamp() > v_until;
+    end loop;
+    return v_count;
 end
 $$;
 
@@ -251,9 +300,16 @@ begin
         new.result := jsonb_build_object(
             'outcome', new.result -> 'outcome', 'repository', v_issue.name,
             'pull_request', devart_private.pull_request_json(v_issue));
+        update devart_private.assignments a set is_cancelled_with_run = true
+        from devart.workflow_runs r
+        where new.status = 'CANCELLED' and a.task_id = new.id and r.id = new.workflow_run_id
+          and r.reason is not null;
     elsif old.status = any (devart_private.finished_statuses()) then
         new.result := null;
-        update devart_private.assignments a set is_started = false where a.task_id = new.id;
+        update devart_private.assignments a set is_started = false, is_cancelled_with_run = false
+        where a.task_id = new.id;
+        delete from devart_private.declined_keys d using devart_private.assignments a
+        where old.result ->> 'outcome' = 'declined' and a.task_id = new.id and d.key = a.key;
     end if;
     if new.status = 'TODO' then
         insert into devart.task_waits (task_id, kind, expires_at, project_id, is_assignment)
@@ -297,7 +353,8 @@ begin
     if exists (select from devart_private.assignments a where a.task_id = new.depends_on) then
         perform devart_private.refuse_argument('depends_on',
             'A task cannot depend on an assignment that has ended without a merge.')
-        from devart.tasks t where t.id = new.depends_on and t.result ->> 'outcome' = 'replied';
+        from devart.tasks t where t.id = new.depends_on and t.status <> 'CANCELLED'
+          and t.result ->> 'outcome' not in ('merged', 'not_needed');
     end if;
     return new;
 end

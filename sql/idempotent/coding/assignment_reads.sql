@@ -6,7 +6,12 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when i.pull_state = 'merged' then 'Its pull request was merged. Make a new assignment.'
-        when p_task.status = 'CANCELLED' or p_task.status = 'FAILED' and p_task.needs_approval
+        when p_task.payload ? 'dry_run' then 'A dry run has no agent. Make a new assignment.'
+        when p_task.result ->> 'outcome' = 'not_needed'
+            then 'Its goal already passes. Make a new assignment.'
+        when p_task.result ->> 'outcome' = 'already_open' then p_task.last_error
+        when p_task.status in ('CANCELLED', 'SKIPPED')
+            or p_task.status = 'FAILED' and not devart_private.can_reopen(p_task)
             then format(
                 'The assignment has ended. Retry it first: devart task retry %s', p_task.id)
         when i.pull_state = 'closed' then 'Its pull request was closed.'
@@ -82,12 +87,13 @@ begin
             'status', v_task.status, 'state', devart_private.state_of_issue(
                 v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task),
             'outcome', v_task.result -> 'outcome',
-            'error', case when v_task.status not in ('FAILED', 'CANCELLED') then null
+            'error', case when v_task.status not in ('FAILED', 'CANCELLED', 'SKIPPED') then null
                 when strpos(v_task.last_error, devart_private.withheld_mark()) > 0
                     then coalesce(v_turns #>> '{-1,error}', v_task.last_error)
                 else v_task.last_error end,
             'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
-            'has_environment', v_task.payload ? 'environment',
+            'has_environment', v_task.payload ? 'environment', 'goal', v_task.payload -> 'goal',
+            'dry_run', v_task.payload ? 'dry_run', 'run_id', v_task.workflow_run_id,
             'budget_usd', (
                 select b.budget_usd from devart.budgets b
                 where b.scope = 'task' and b.scope_id = id),

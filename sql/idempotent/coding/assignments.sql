@@ -1,13 +1,14 @@
 -- Creates and continues assignments. An assignment's task has its prompt as the description, and
--- its repository, base and environment as the payload, so that an approval of the task covers them.
+-- its other settings as the payload, so that an approval of the task covers them.
 
 -- Returns the environment to store, in the form of a parsed .github/devart.yml. Errors: 22023.
-create or replace function devart_private.checked_environment(p_environment jsonb)
+drop function if exists devart_private.checked_environment(jsonb);
+create or replace function devart_private.checked_environment(p_environment jsonb, p_field text)
 returns jsonb language plpgsql strict
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 begin
-    perform devart_private.check_json(p_environment, 'environment', 1 << 17);
-    perform devart_private.check_proposed_json('environment', p_environment, '{
+    perform devart_private.check_json(p_environment, p_field, 1 << 17);
+    perform devart_private.check_proposed_json(p_field, p_environment, '{
         "type": "object", "additionalProperties": false, "properties": {
             "setup": {"type": ["string", "null"]}, "services": {"type": ["string", "null"]},
             "verify": {"type": "array", "items": {
@@ -50,7 +51,10 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_id constant uuid := devart.uuid_v7();
 begin
-    insert into devart_private.assignments (task_id, issue_id) values (v_id, p_issue_id);
+    -- One that continues a run's assignment has the same key.
+    insert into devart_private.assignments (task_id, issue_id, work, key)
+    select v_id, p_issue_id, o.work, o.key from (values (1)) one
+    left join devart_private.assignments o on o.task_id = p_new.id;
     insert into devart.tasks (
         id, title, description, priority, payload, required_capabilities, max_retries, status,
         trust, idempotency_key, request_digest)
@@ -104,8 +108,9 @@ begin
 end
 $$;
 
--- environment is a parsed devart.yml, which counts only if the repository has none. The other
--- optional arguments work as in create_task.
+-- environment is a parsed devart.yml, which counts only if the repository has none. goal is a
+-- command that passes when the work is done, and dry_run only checks it. The other optional
+-- arguments work as in create_task.
 -- Errors: 22023, 23503 a dependency, 23505 the key was used with other arguments, 55000 a rule, the
 -- bridge or its credential is missing, 42501.
 create or replace function devart.assign(
@@ -113,7 +118,8 @@ create or replace function devart.assign(
     environment jsonb default null, budget_usd numeric default null,
     priority devart.task_priority default null, files uuid[] default null,
     depends_on uuid[] default null, needs_approval boolean default false,
-    untrusted boolean default false, idempotency_key text default null
+    untrusted boolean default false, idempotency_key text default null, goal text default null,
+    dry_run boolean default false
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -128,7 +134,12 @@ begin
     perform devart_private.check_length('title', title, 300);
     perform devart_private.check_base(base);
     perform devart_private.check_list('depends_on', depends_on);
-    environment := devart_private.checked_environment(nullif(environment, 'null'));
+    environment := devart_private.checked_environment(nullif(environment, 'null'), 'environment');
+    if goal !~ '[^[:space:]]' or octet_length(goal) > 10000 then
+        perform devart_private.refuse_argument('goal', 'must be a command of at most 10,000 bytes');
+    elsif dry_run and goal is null then
+        perform devart_private.refuse_argument('dry_run', 'needs a goal');
+    end if;
     if budget_usd is not null then
         budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
     end if;
@@ -136,7 +147,8 @@ begin
         v_new.idempotency_key := idempotency_key;
         v_new.request_digest := sha256(convert_to(jsonb_build_array(
             'assign', prompt, repository, title, base, environment, trim_scale(budget_usd),
-            priority, files, depends_on, needs_approval is true, untrusted is true)::text, 'UTF8'));
+            priority, files, depends_on, needs_approval is true, untrusted is true, goal,
+            dry_run is true)::text, 'UTF8'));
         -- Makes a repeated request wait for the standbys, as in begin_idempotent.
         perform pg_logical_emit_message(true, 'devart.repeated', '');
         if devart_private.earlier_assignment(v_new) is not null then
@@ -152,7 +164,8 @@ begin
     v_new.needs_approval := needs_approval is true;
     v_new.trust := case when untrusted then 'external' else 'internal' end;
     v_new.payload := jsonb_strip_nulls(jsonb_build_object(
-        'repository', repository, 'base', coalesce(base, v_rule.base), 'environment', environment));
+        'repository', repository, 'base', coalesce(base, v_rule.base), 'environment', environment,
+        'goal', goal, 'dry_run', nullif(dry_run, false)));
     v_new.id := devart_private.insert_assignment(
         v_new, devart_private.begin_conversation(
             v_project_id, repository, v_new.title, v_new.payload ->> 'base'),

@@ -26,6 +26,10 @@ returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when p_assignment.result ->> 'outcome' = 'replied' then 'no_change'
+        when p_assignment.result ->> 'outcome' in ('not_needed', 'needed', 'already_open')
+            or p_assignment.result ->> 'outcome' = 'declined'
+                and p_pull_state is null and p_proposal_state is distinct from 'rejected'
+            then p_assignment.result ->> 'outcome'
         when p_assignment.status = 'AWAITING_APPROVAL' then 'needs_approval'
         when p_assignment.status in ('BLOCKED', 'SCHEDULED')
             or p_assignment.status = 'WAITING' and p_status is null then 'queued'
@@ -55,10 +59,19 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
+-- Whether an assignment has only checked its goal.
+create or replace function devart_private.had_no_work(p_assignment devart.tasks)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_assignment.payload ? 'dry_run' or p_assignment.result ->> 'outcome' = 'not_needed')
+        is true
+$$;
+
 drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();
 
 -- task_id is the current turn, or the assignment before its first turn. Assignments are listed only
--- on request, because they have no number. Errors: 22023 max_rows out of range.
+-- on request, because they have no number, and those of runs only if they had work for an agent.
+-- Errors: 22023 max_rows out of range.
 create or replace function devart.list_issues(
     repository text default null, before uuid default null, max_rows int default 50,
     with_assignments boolean default false
@@ -86,6 +99,7 @@ begin
     left join devart_private.current_turn_of_issue(i.id) c on true
     where i.project_id = v_project_id and devart_private.sees_project(v_project_id)
       and coalesce(c.id, a.id) is not null and (i.number is not null or with_assignments)
+      and (a.template_id is null or c.id is not null and not devart_private.had_no_work(a))
       and (repository is null or lower(i.name) = lower(repository))
       and (before is null or i.id < before)
     order by i.id desc limit max_rows;
@@ -112,6 +126,7 @@ set search_path = pg_catalog, pg_temp as $$
           and (i.number is not null or with_assignments) and exists (
               select from devart_private.issue_turns u
               where u.issue_id = i.id and u.subject is not null)
+          and not devart_private.had_no_work(devart_private.assignment_of_issue(i.id))
         group by i.name) s
     order by lower(s.name)
 $$;

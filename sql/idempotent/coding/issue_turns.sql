@@ -301,6 +301,15 @@ begin
 end
 $$;
 
+-- Whether a turn can reopen a failed assignment. Otherwise it needs its approval, its place in a
+-- run or its key again, which only a retry gives it.
+create or replace function devart_private.can_reopen(p_assignment devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select not p_assignment.needs_approval and p_assignment.template_id is null and a.work is null
+    from devart_private.assignments a where a.task_id = p_assignment.id
+$$;
+
 -- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn,
 -- or of one whose assignment cannot reopen.
 create or replace function devart_private.follow_issue_turn()
@@ -323,7 +332,7 @@ begin
     elsif old.status = any (devart_private.finished_statuses()) and exists (
         select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
         where a.task_id = new.parent_task_id and t.status <> 'WAITING'
-          and (t.status <> 'FAILED' or t.needs_approval)
+          and (t.status <> 'FAILED' or not devart_private.can_reopen(t))
     ) then
         perform devart_private.refuse_argument('task_id', format('The turn''s assignment has '
             'ended. Retry or continue that instead: %s', new.parent_task_id), '55000');

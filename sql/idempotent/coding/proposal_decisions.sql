@@ -224,6 +224,7 @@ begin
         perform devart_private.end_proposal(
             v_id, 'refused', 'The approval request expired. Retry the task to ask again.');
     else
+        perform devart_private.decline_key_of_turn(p_approval.subject_id);
         perform devart_private.end_proposal(
             v_id, 'rejected', concat('The approver rejected the change: ', p_approval.note));
     end if;

@@ -21,7 +21,19 @@ comment on function devart.find_runs is
 comment on function devart.cancel_run is
     'Cancels a run and its open tasks.';
 comment on function devart.retry_run is
-    'Continues a failed or cancelled run. Tasks that succeeded are not run again.';
+    'Continues a failed or cancelled run, or the failed assignments of an open campaign. Tasks '
+    'that succeeded are not run again.';
+comment on function devart.campaign is
+    'Returns a run''s assignments with their state, verification and cost, or null if its workflow '
+    'has none.';
+comment on function devart.match_repositories is
+    'Returns the repositories that a campaign would select, with their open assignments.';
+comment on column devart.task_templates.assign is
+    'What its assignments ask for. Null if its tasks are ordinary ones.';
+comment on column devart.workflow_runs.initial_budget_usd is
+    'The budget that it started with. devart.budgets has the current one.';
+comment on column devart.schedules.budget_usd is
+    'The budget of each run. Null for that of the workflow.';
 comment on function devart.fork_run is
     'Starts a new run at the template from_key, reusing the results that do not depend on it. '
     'variables overrides variables, and without removes them.';

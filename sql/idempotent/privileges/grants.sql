@@ -157,12 +157,12 @@ grant execute on function
     devart.create_slack_link_code(), devart.unlink_slack(), devart.slack_status(),
     devart.set_slack_channel(text),
     devart.create_workflow(jsonb), devart.set_workflow_activation(uuid, boolean),
-    devart.trigger_workflow(uuid, jsonb, text, text), devart.check_workflow_completion(uuid),
+    devart.trigger_workflow, devart.check_workflow_completion(uuid),
     devart.cancel_run(uuid, text), devart.retry_run(uuid),
     devart.fork_run(uuid, text, jsonb, text, text[]),
     devart.run_cost(uuid), devart.run_costs(uuid), devart.run_templates(uuid),
     devart.find_runs(devart.run_status, uuid, uuid, int),
-    devart.create_schedule(text, text, text, text, jsonb, text, int, int, int),
+    devart.create_schedule, devart.campaign, devart.match_repositories,
     devart.update_schedule(uuid, jsonb), devart.delete_schedule(uuid),
     devart.schedule_problem(uuid),
     devart.next_starts(uuid, int), devart.preview_starts(text, text, int),
@@ -260,7 +260,7 @@ grant execute on function
     devart_private.acknowledge_outbox(text, bigint[], uuid[]),
     devart_private.fail_outbox(text, bigint[], uuid[], text[], float8[], int),
     devart_private.extend_outbox(text, bigint[], uuid[], interval),
-    devart_private.return_outbox(text, bigint[], uuid[]),
+    devart_private.return_outbox(text, bigint[], uuid[], text[], float8[]),
     devart_private.outbox_depth(text),
     devart_private.create_task_as, devart_private.complete_task_as,
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
@@ -305,7 +305,7 @@ begin
                 devart_private.acknowledge_outbox(text, bigint[], uuid[]),
                 devart_private.fail_outbox(text, bigint[], uuid[], text[], float8[], int),
                 devart_private.extend_outbox(text, bigint[], uuid[], interval),
-                devart_private.return_outbox(text, bigint[], uuid[]),
+                devart_private.return_outbox(text, bigint[], uuid[], text[], float8[]),
                 devart_private.outbox_depth(text), devart_private.is_ready(),
                 devart_private.readiness(text[]), devart_private.register_topic(text)
                 to %I', v_role);
@@ -356,7 +356,7 @@ grant execute on function
     devart_private.record_github_grants(jsonb),
     devart_private.answer_for_asker(text, text, text, text),
     devart_private.report_github_bridge, devart_private.github_deliveries_to_read,
-    devart_private.receive_polled_delivery,
+    devart_private.receive_polled_delivery, devart_private.report_repositories,
     devart_private.github_missed(jsonb), devart_private.begin_redelivery(text)
     to devart_bridge_github;
 
@@ -399,7 +399,8 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 
 -- Issues, assignments and proposals
 grant execute on function devart.edit_proposal to authenticated;
-grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket
+grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket,
+    devart.report_goal
     to devart_agent;
 grant execute on function devart.task_issue, devart.proposal to authenticated;
 grant execute on function

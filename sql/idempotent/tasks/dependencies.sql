@@ -358,7 +358,7 @@ end
 $$;
 
 -- Returns a dependency because of which this task can never run, or null: one that is CANCELLED, or
--- an assignment that is DONE without a merge.
+-- an assignment that has ended without a merge.
 create or replace function devart_private.cancelled_dependency(p_task_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -369,7 +369,7 @@ set max_parallel_workers_per_gather = 0 as $$
     where d.task_id = p_task_id
       and (select p.status = 'CANCELLED' or exists (
                select from devart_private.assignments a
-               where a.task_id = p.id and p.result ->> 'outcome' = 'replied')
+               where a.task_id = p.id and p.result ->> 'outcome' not in ('merged', 'not_needed'))
            from devart.tasks p where p.id = d.depends_on)
     limit 1
 $$;

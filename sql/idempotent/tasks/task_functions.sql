@@ -530,14 +530,19 @@ declare
     v_task devart.tasks;
     v_cancelled uuid;
 begin
-    v_task := devart_private.task_in_state(retry_task.task_id, '{FAILED,CANCELLED}', 'retried');
+    -- A run skips an assignment that was declined.
+    v_task := devart_private.task_in_state(retry_task.task_id, case when exists (
+            select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+            where a.task_id = retry_task.task_id and t.result ->> 'outcome' = 'declined')
+        then '{SKIPPED,CANCELLED}' else '{FAILED,CANCELLED}' end::devart.task_status[], 'retried');
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.refuse_without_run(retry_task.task_id);
     v_cancelled := devart_private.cancelled_dependency(retry_task.task_id);
     if v_cancelled is not null then
         perform devart_private.refuse_argument(
             'task_id',
-            format(case when (select t.status from devart.tasks t where t.id = v_cancelled) = 'DONE'
+            format(case when (select t.status from devart.tasks t where t.id = v_cancelled)
+                in ('DONE', 'SKIPPED')
                 then 'The task depends on assignment %s, which ended without a merge. Create a new '
                     'task instead.'
                 else 'The task depends on task %s, which is CANCELLED. Retry that task first.' end,

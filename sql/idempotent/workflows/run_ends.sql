@@ -36,19 +36,21 @@ end
 $$;
 
 -- Sends an alert about a failed run, unless another run of the workflow failed in the last ten
--- minutes. A flood of these would delay other alerts.
+-- minutes. A flood of these would delay other alerts. A campaign may have sent its alert earlier.
 create or replace function devart_private.tell_of_failed_run(p_run_id uuid)
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.alert('run_failed', 'run ' || r.id, jsonb_build_object(
+begin
+    perform devart_private.alert('run_failed', 'run ' || r.id, jsonb_build_object(
         'run_id', r.id, 'workflow', w.name, 'reason', left(r.reason, 1000)), r.project_id)
     from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
-    where r.id = p_run_id and not exists (
+    where r.id = p_run_id and not devart_private.has_campaign_alert(r) and not exists (
         select from (
             select o.id, o.status, o.finished_at from devart.workflow_runs o
             where o.workflow_id = r.workflow_id order by o.id desc limit 100) o
         where o.id <> r.id and o.status = 'FAILED'
-          and o.finished_at > now() - interval '10 minutes')
+          and o.finished_at > now() - interval '10 minutes');
+end
 $$;
 
 -- Fails a run. If compensation is pending, the run ends when that finishes, and only its other
@@ -167,6 +169,8 @@ begin
               and (t.template_id = p_work.template_id
                    or p_work.template_id = '00000000-0000-0000-0000-000000000000')
               and not (t.status = 'DONE' and t.template_id = any (v_lasting))
+              -- An assignment cancels its own turns.
+              and t.required_capabilities <> '{devart:assignment}'
             union
             select c.id from below b join devart.tasks c on c.parent_task_id = b.id
         )
@@ -319,6 +323,9 @@ begin
     delete from devart.run_nodes n where n.run_id = old.id;
     delete from devart_private.run_slots s where s.run_id = old.id;
     delete from devart_private.due_runs d where d.run_id = old.id;
+    delete from devart.budgets b where old.initial_budget_usd is not null and b.id = (
+        select o.id from devart.budgets o where o.scope = 'run' and o.scope_id = old.id
+        for update skip locked);
     return null;
 end
 $$;

@@ -29,9 +29,9 @@ drop function if exists
     devart_private.leave_to_maintain(uuid, int[], int[]),
     devart_private.complete_run(uuid, int);
 
--- Ends a node with p_outcome: done, unmet, failed or cascaded. Returns the effect: ends (its
--- successors continue), cascades (its successors are skipped), over (the run fails) or compensates
--- (its compensation starts).
+-- Ends a node with p_outcome: done, unmet, failed, cascaded or unmerged. Returns the effect: ends
+-- (its successors continue), cascades (its successors are skipped), over (the run fails), lingers
+-- (the run fails after its open assignments) or compensates (its compensation starts).
 create or replace function devart_private.end_node(
     p_run devart.workflow_runs, p_template devart.task_templates, p_outcome text, p_reason text,
     p_spares_run boolean
@@ -57,8 +57,17 @@ begin
     set status = (v_end ->> 'status')::devart.task_status, reason = left(p_reason, 10000),
         cascades = (v_end -> 'cascades')::boolean
     where n.run_id = p_run.id and n.position = p_template.position;
+    -- maintain() checks for a lingering failure after each end that can make it due. This
+    -- transaction could miss a concurrent one.
+    if p_template.assign is not null then
+        insert into devart_private.due_runs (run_id) values (p_run.id);
+    end if;
     if v_end ->> 'effect' <> 'over' then
         return v_end ->> 'effect';
+    elsif p_run.reason is null and devart_private.has_open_assignments(p_run.id) then
+        perform devart_private.alert_campaign(p_run, v_end ->> 'failure');
+        insert into devart_private.due_runs (run_id) values (p_run.id);
+        return 'lingers';
     elsif p_spares_run then
         insert into devart_private.due_runs (run_id, failure)
         values (p_run.id, left(v_end ->> 'failure', 10000));
@@ -89,7 +98,7 @@ begin
     if v_made.outcome in ('waits', 'later') then
         return v_made.outcome;
     end if;
-    if v_made.outcome <> 'done' then
+    if v_made.outcome not in ('done', 'unmerged') then
         perform devart_private.note_in_run(
             p_run, p_template,
             case when v_made.outcome = 'unmet' and p_template.when_unmet <> 'fail' then 'SKIPPED'
@@ -333,6 +342,7 @@ begin
         update devart.run_nodes n set open_predecessors = 1
         where n.run_id = v_run.id and n.position = any (v_due);
         perform devart_private.advance_run(v_run, v_due, '{}', v_until);
+        perform devart_private.fail_ended_campaign(v_run);
         v_count := v_count + cardinality(v_due);
         -- Queue the run again for the nodes that were locked.
         insert into devart_private.due_runs (run_id)
@@ -446,14 +456,23 @@ begin
         end if;
         return;
     end if;
-    v_outcome := devart_private.judge_node_tasks(
-        v_node.items, v_template.min_success, v_node.failed_items, v_node.open_parts > 0);
+    if v_template.assign is null then
+        v_outcome := devart_private.judge_node_tasks(
+            v_node.items, v_template.min_success, v_node.failed_items, v_node.open_parts > 0);
+    elsif v_node.open_parts = 0 then
+        select * into v_outcome, p_error
+        from devart_private.outcome_of_assignments(v_node, v_template);
+    elsif not p_went_well then
+        perform devart_private.alert_campaign(
+            v_run, concat(t.payload ->> 'repository', ': ', p_error))
+        from devart.tasks t where t.id = p_task_id and t.status = 'FAILED';
+    end if;
     if v_outcome is null then
         if v_template.max_parallel is null then
             return;
         elsif p_waits_for_nothing or not devart_private.waits_for_turn(p_task_id, (
             select t.open_dependencies from devart.tasks t where t.id = p_task_id)) then
-            if not p_went_well then
+            if not p_went_well or v_template.assign is not null then
                 -- If the task is retried, it must wait for a new turn.
                 perform devart_private.give_turn_back(p_task_id);
             end if;

@@ -175,7 +175,7 @@ set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off se
 set max_parallel_workers_per_gather = 0 as $$
     with recursive work (id, is_below, runs_again) as (
         select t.id, false, t.status in ('FAILED', 'CANCELLED') from devart.tasks t
-        where t.workflow_run_id = p_run_id
+        where t.workflow_run_id = p_run_id and t.required_capabilities <> '{devart:assignment}'
         union
         select c.id, true, w.runs_again and c.status in ('FAILED', 'CANCELLED')
         from work w join devart.tasks c on c.parent_task_id = w.id
@@ -277,7 +277,8 @@ $$;
 
 -- Retries a failed or cancelled run. Successful tasks are kept and cost nothing more. The others
 -- run again with their retry counts reset, including the child tasks that agents created. As at the
--- start of a run, work that takes too long is left to maintain().
+-- start of a run, work that takes too long is left to maintain(). A campaign can also be retried
+-- while it is open (campaign_retries.sql).
 -- Errors: P0002, 55000 it is not failed or cancelled, or its results may have been deleted, 42501.
 create or replace function devart.retry_run(run_id uuid)
 returns devart.workflow_runs language plpgsql security definer
@@ -289,6 +290,14 @@ begin
     perform devart_private.require_run_manager(retry_run.run_id);
     perform devart_private.require_active_project(r.project_id)
     from devart.workflow_runs r where r.id = retry_run.run_id;
+    if exists (
+        select from devart.workflow_runs r
+        where r.id = retry_run.run_id and r.status in ('RUNNING', 'PAUSED')
+          and devart_private.is_campaign(r.workflow_id)
+    ) then
+        perform devart_private.retry_open_campaign(retry_run.run_id);
+        return (select r from devart.workflow_runs r where r.id = retry_run.run_id);
+    end if;
     -- Do this first. It cannot deadlock: maintain() may be cancelling the run's tasks, but waits
     -- for no locks.
     delete from devart_private.ended_work w
@@ -358,7 +367,7 @@ begin
       and (n.status <> 'IN_PROGRESS' or r.status not in ('RUNNING', 'PAUSED')
            -- The run has failed, and ends when its compensation finishes.
            or r.reason is not null and not k.compensates);
-    if found then
+    if found and not devart_private.release_from_run(p_task_id) then
         perform devart_private.refuse_argument(
             'task_id',
             format('Run %s has continued without this task. Retry the run instead.',

@@ -150,8 +150,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_slots int := devart_private.run_slot_count(p_tasks);
 begin
-    -- With max_parallel, slots would not help: each finishing task locks the node anyway.
-    if v_slots is null or p_template.max_parallel is not null then
+    -- With max_parallel, slots would not help: each finishing task locks the node anyway. Only
+    -- maintenance finishes assignments.
+    if v_slots is null or p_template.max_parallel is not null or p_template.assign is not null then
         return p_tasks;
     end if;
     insert into devart_private.run_slots (run_id, position, slot, open)
@@ -185,36 +186,23 @@ begin
 end
 $$;
 
--- Creates the tasks of a template that is ready, or requeues its existing ones in a retried run.
--- outcome is waits (there are tasks), done (the list was empty), later (some tasks are locked), or
--- unmet or failed with a reason.
-create or replace function devart_private.make_tasks(
-    p_run devart.workflow_runs, p_template devart.task_templates,
-    out outcome text, out reason text
+-- Renders and inserts a template's tasks, of which the first p_turns get a turn. outcome is null,
+-- or unmet or failed with a reason.
+create or replace function devart_private.insert_tasks(
+    p_run devart.workflow_runs, p_template devart.task_templates, p_turns int,
+    out outcome text, out reason text, out made uuid[]
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_node devart.run_nodes;
     v_from record;
-    v_made uuid[];
-    -- The number of a fan-out's tasks that get a turn immediately: none if they need approval.
-    v_turns int := case when p_template.max_parallel is null then null
-                        when p_template.needs_approval then 0
-                        else p_template.max_parallel end;
 begin
-    select n.* into v_node from devart.run_nodes n
-    where n.run_id = p_run.id and n.position = p_template.position and n.tasks_of = p_run.id;
-    if found then
-        outcome := devart_private.take_up_tasks(v_node, p_template);
-        return;
-    end if;
     select * into v_from from devart_private.context_of_template(p_run, p_template);
     with planned as materialized (
         select p.* from devart_private.plan_tasks(to_jsonb(p_template), v_from.context) p
-    ), made as (
+    ), inserted as (
         insert into devart.tasks as t (
             title, description, payload, item_index, status, open_dependencies, priority,
             service_id, required_capabilities, max_retries, estimated_cost_usd, needs_approval,
@@ -223,8 +211,8 @@ begin
         select
             p.title, p.description, p.payload, p.item_index,
             -- Blocked until an earlier task passes on its turn (release_next).
-            case when p.item_index >= v_turns then 'BLOCKED' end::devart.task_status,
-            coalesce((p.item_index >= v_turns)::int, 0),
+            case when p.item_index >= p_turns then 'BLOCKED' end::devart.task_status,
+            coalesce((p.item_index >= p_turns)::int, 0),
             coalesce(p_template.priority, p_run.priority), p_template.service_id,
             p_template.required_capabilities, p_template.max_retries,
             p_template.estimated_cost_usd, p_template.needs_approval, p_template.timeout_seconds,
@@ -238,9 +226,53 @@ begin
         from planned p where p.outcome = 'task' order by p.item_index
         returning t.id, t.item_index
     )
-    select p.outcome, p.reason, array(select m.id from made m order by m.id)
-    into outcome, reason, v_made
+    select p.outcome, p.reason, array(select m.id from inserted m order by m.id)
+    into outcome, reason, made
     from (values (1)) one left join planned p on p.outcome <> 'task';
+end
+$$;
+
+-- Creates the tasks of a template that is ready, or requeues its existing ones in a retried run.
+-- outcome is waits (there are tasks), done (the list was empty), later (some tasks are locked), or
+-- another outcome for end_node with a reason.
+create or replace function devart_private.make_tasks(
+    p_run devart.workflow_runs, p_template devart.task_templates,
+    out outcome text, out reason text
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_node devart.run_nodes;
+    v_needs_approval constant boolean :=
+        p_template.needs_approval or p_template.assign is not null and p_run.trust = 'external';
+    v_made uuid[];
+    -- The number of a fan-out's tasks that get a turn immediately: none if they need approval.
+    v_turns int := case when p_template.max_parallel is null then null
+                        when v_needs_approval then 0
+                        else p_template.max_parallel end;
+begin
+    select n.* into v_node from devart.run_nodes n
+    where n.run_id = p_run.id and n.position = p_template.position and n.tasks_of = p_run.id;
+    if found and p_template.assign is null then
+        outcome := devart_private.take_up_tasks(v_node, p_template);
+        return;
+    elsif found then
+        outcome := devart_private.take_up_assignments(v_node, p_template);
+        if outcome = 'ended' then
+            select * into outcome, reason
+            from devart_private.outcome_of_assignments(v_node, p_template);
+        end if;
+        return;
+    end if;
+    if p_template.assign is null then
+        select * into outcome, reason, v_made
+        from devart_private.insert_tasks(p_run, p_template, v_turns);
+    else
+        select * into outcome, reason, v_made
+        from devart_private.make_assignments(p_run, p_template, v_turns);
+    end if;
     if outcome is not null then
         return;
     end if;
@@ -248,12 +280,13 @@ begin
     update devart.run_nodes n
     set status = 'IN_PROGRESS', tasks_of = p_run.id, first_task_id = v_made[1],
         last_task_id = v_made[cardinality(v_made)],
-        items = case when p_template.for_each is not null then cardinality(v_made) end,
+        items = case when coalesce(p_template.for_each, p_template.assign ->> 'repositories')
+            is not null then cardinality(v_made) end,
         failed_items = 0, released_to = v_made[v_turns],
         open_parts = devart_private.open_parts(p_run.id, p_template, cardinality(v_made))
     where n.run_id = p_run.id and n.position = p_template.position;
     -- The run starts waiting for approval, which its check run must show.
-    if p_template.needs_approval then
+    if v_needs_approval then
         perform devart_private.look_at_check_of_run(p_run.id);
     end if;
 end

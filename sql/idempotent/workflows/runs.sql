@@ -36,7 +36,7 @@ $$;
 
 -- Creates a run on behalf of p_started_by. The same key from the same caller returns the existing
 -- run with is_new false, which must not be started again. p_as has further columns of the run
--- (forked_from, schedule_id, trust, repository, priority, customer).
+-- (forked_from, schedule_id, trust, repository, priority, customer, budget_usd).
 -- Errors: P0002 no such workflow, 55000 it is not active, 22023 variables.<path>, 23505 the key was
 -- used for another run.
 create or replace function devart_private.start_run(
@@ -80,7 +80,8 @@ begin
         end if;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
-            forked_from, schedule_id, trust, repository, priority, project_id, customer)
+            forked_from, schedule_id, trust, repository, priority, project_id, customer,
+            initial_budget_usd)
         values (
             p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
             now() + make_interval(secs => v_workflow.timeout_seconds),
@@ -89,7 +90,11 @@ begin
             (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id,
             coalesce(p_as ->> 'customer', (
                 select o.customer from devart.workflow_runs o
-                where o.id = (p_as ->> 'forked_from')::uuid)))
+                where o.id = (p_as ->> 'forked_from')::uuid)),
+            devart.round_up_usd(coalesce((p_as ->> 'budget_usd')::numeric, (
+                select o.initial_budget_usd from devart.workflow_runs o
+                where o.id = (p_as ->> 'forked_from')::uuid
+            ), (v_workflow.definition ->> 'budget_usd')::numeric)))
         on conflict (
             coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
             project_id
@@ -98,6 +103,11 @@ begin
         if found then
             perform devart_private.note_first_run(v_run);
             perform devart_private.begin_nodes(v_run);
+            if v_run.initial_budget_usd is not null then
+                insert into devart.budgets (
+                    project_id, scope, scope_id, budget_usd, alert_thresholds)
+                values (v_run.project_id, 'run', v_run.id, v_run.initial_budget_usd, '{}');
+            end if;
             run := v_run;
             is_new := true;
             return;
@@ -130,11 +140,13 @@ $$;
 
 -- Starts a run of a workflow and returns its id. Validates the variables, fills in their defaults
 -- and creates the first tasks. The same idempotency_key from the same caller returns the first run.
+-- budget_usd replaces the workflow's own.
 -- Errors: P0002, 55000 the workflow is not active, 22023 variables.<path>, 23505, 42501.
-drop function if exists devart.trigger_workflow(uuid, jsonb, text);
+drop function if exists devart.trigger_workflow(uuid, jsonb, text),
+    devart.trigger_workflow(uuid, jsonb, text, text);
 create or replace function devart.trigger_workflow(
     workflow_id uuid, variables jsonb default '{}', idempotency_key text default null,
-    customer text default null
+    customer text default null, budget_usd numeric default null
 )
 returns uuid language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -154,7 +166,10 @@ begin
     select * into v_started from devart_private.start_run(
         trigger_workflow.workflow_id, trigger_workflow.variables,
         trigger_workflow.idempotency_key, devart.my_id(),
-        jsonb_strip_nulls(jsonb_build_object('customer', trigger_workflow.customer)));
+        jsonb_strip_nulls(jsonb_build_object(
+            'customer', trigger_workflow.customer,
+            'budget_usd', case when trigger_workflow.budget_usd is not null then trim_scale(
+                devart_private.validated_amount('budget_usd', trigger_workflow.budget_usd)) end)));
     if v_started.is_new then
         perform devart_private.begin_run(v_started.run);
     end if;

@@ -5,7 +5,7 @@ create or replace trigger schedules_audit after insert or delete on devart.sched
     for each row execute function devart_private.audit();
 create or replace trigger schedules_update_audit
     after update of name, workflow, cron, time_zone, variables, overlap, catch_up_seconds,
-        jitter_seconds, pause_after_failures, is_active
+        jitter_seconds, pause_after_failures, is_active, budget_usd
     on devart.schedules
     for each row when (old.* is distinct from new.*)
     execute function devart_private.audit();
@@ -254,16 +254,20 @@ $$;
 
 -- Creates a schedule that starts a workflow.
 -- - cron: five fields, or a shortcut such as @daily.
--- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished.
+-- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished. The default is
+--   skip, or allow for a campaign, whose runs do not repeat open work.
 -- - catch_up_seconds: how late a missed start may still happen.
 -- - jitter_seconds: the maximum random delay.
 -- - pause_after_failures: the number of consecutive failed runs that pauses it, or 0 for never.
+-- - budget_usd: the budget of each run, instead of the workflow's own.
 --
 -- Errors: 22023 naming the argument, 23505 the name is taken, 42501.
+drop function if exists devart.create_schedule(text, text, text, text, jsonb, text, int, int, int);
 create or replace function devart.create_schedule(
     name text, workflow text, cron text, time_zone text default 'UTC',
-    variables jsonb default '{}', overlap text default 'skip', catch_up_seconds int default 3600,
-    jitter_seconds int default 0, pause_after_failures int default 5
+    variables jsonb default '{}', overlap text default null, catch_up_seconds int default 3600,
+    jitter_seconds int default 0, pause_after_failures int default 5,
+    budget_usd numeric default null
 )
 returns devart.schedules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -277,13 +281,18 @@ begin
     where a.value is null;
     insert into devart.schedules as s (
         name, workflow, cron, time_zone, variables, overlap, catch_up_seconds, jitter_seconds,
-        pause_after_failures, created_by)
+        pause_after_failures, created_by, budget_usd)
     values (
         create_schedule.name, create_schedule.workflow, create_schedule.cron,
         coalesce(create_schedule.time_zone, 'UTC'), coalesce(create_schedule.variables, '{}'),
-        coalesce(create_schedule.overlap, 'skip'), coalesce(create_schedule.catch_up_seconds, 3600),
+        coalesce(create_schedule.overlap, case when devart_private.is_campaign(
+                devart_private.newest_workflow(create_schedule.workflow, devart.current_project()))
+            then 'allow' else 'skip' end),
+        coalesce(create_schedule.catch_up_seconds, 3600),
         coalesce(create_schedule.jitter_seconds, 0),
-        coalesce(create_schedule.pause_after_failures, 5), devart.my_id())
+        coalesce(create_schedule.pause_after_failures, 5), devart.my_id(),
+        case when create_schedule.budget_usd is not null
+            then devart_private.validated_amount('budget_usd', create_schedule.budget_usd) end)
     returning s.* into v_schedule;
     return v_schedule;
 end
@@ -301,7 +310,9 @@ begin
     perform devart_private.require_supervisor('tasks');
     perform devart_private.check_changes(update_schedule.changes, array[
         'name', 'workflow', 'cron', 'time_zone', 'variables', 'overlap', 'catch_up_seconds',
-        'jitter_seconds', 'pause_after_failures', 'is_active']);
+        'jitter_seconds', 'pause_after_failures', 'is_active', 'budget_usd']);
+    perform devart_private.validated_amount('budget_usd', b::numeric)
+    from coalesce(update_schedule.changes ->> 'budget_usd') b where b is not null;
     select s.* into v_schedule from devart.schedules s
     where s.id = update_schedule.schedule_id and devart_private.in_project(s.project_id)
     for no key update;
@@ -316,7 +327,8 @@ begin
         time_zone = v_schedule.time_zone, variables = v_schedule.variables,
         overlap = v_schedule.overlap, catch_up_seconds = v_schedule.catch_up_seconds,
         jitter_seconds = v_schedule.jitter_seconds,
-        pause_after_failures = v_schedule.pause_after_failures, is_active = v_schedule.is_active
+        pause_after_failures = v_schedule.pause_after_failures, is_active = v_schedule.is_active,
+        budget_usd = v_schedule.budget_usd
     where s.id = v_schedule.id
     returning s.* into v_schedule;
     return v_schedule;
@@ -437,7 +449,8 @@ begin
     select * into v_started from devart_private.start_run(
         devart_private.newest_workflow(p_schedule.workflow, p_schedule.project_id),
         p_schedule.variables, null,
-        p_schedule.created_by, jsonb_build_object('schedule_id', p_schedule.id));
+        p_schedule.created_by, jsonb_strip_nulls(jsonb_build_object(
+            'schedule_id', p_schedule.id, 'budget_usd', p_schedule.budget_usd)));
     -- The author of the workflow version counts as a requester, like the schedule's creator.
     insert into devart_private.schedule_editors as e (schedule_id, editor, edited_at)
     select p_schedule.id, w.created_by, w.created_at from devart.workflows w

@@ -88,6 +88,10 @@ begin
         format('templates.%s.required_capabilities', t.key), 'must be 20 at most')
     from jsonb_to_recordset(p_templates) as t (key text, required_capabilities text[])
     where cardinality(t.required_capabilities) > 20;
+    perform devart_private.checked_environment(
+        nullif(e #> '{assign,environment}', 'null'),
+        format('templates.%s.assign.environment', e ->> 'key'))
+    from jsonb_array_elements(p_templates) e;
     -- Validate here, so that the error does not wait until a run reaches the template.
     perform devart_private.lane_of(
         devart_private.canonical_capabilities(c.required_capabilities),
@@ -102,14 +106,15 @@ begin
         required_capabilities, service_id, estimated_cost_usd, depends_on, condition, when_unmet,
         for_each, max_items, max_parallel, min_success, needs_approval, max_retries,
         timeout_seconds, when_exhausted, compensate_with, position, level, predecessors,
-        successors, reads, compensates, concurrency_key, concurrency_limit)
+        successors, reads, compensates, concurrency_key, concurrency_limit, assign)
     select
         p_workflow_id, t.key, t.title_template, t.description_template, t.payload_template,
         t.priority, t.required_capabilities, devart_private.service_of_template(e.template),
         ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition, t.when_unmet,
         t.for_each, t.max_items, t.max_parallel, t.min_success, t.needs_approval, t.max_retries,
         t.timeout_seconds, t.when_exhausted, t.compensate_with, t.position, t.level,
-        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key, t.concurrency_limit
+        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key,
+        t.concurrency_limit, t.assign
     from jsonb_array_elements(p_templates) as e (template)
     cross join lateral jsonb_to_record(e.template) as t (
         key text, title_template text, description_template text, payload_template jsonb,
@@ -118,13 +123,14 @@ begin
         max_parallel int, min_success int, needs_approval boolean, max_retries int,
         timeout_seconds int, when_exhausted text, compensate_with text, "position" int, level int,
         predecessors int, successors int[], reads int[], compensates boolean,
-        concurrency_key text, concurrency_limit int);
+        concurrency_key text, concurrency_limit int, assign jsonb);
 end
 $$;
 
 -- Creates a workflow, or a new version of one. definition has name, version (null for the next
--- one), description, variables_schema, timeout_seconds and templates (docs/guides/workflows.md). An
--- identical definition returns the existing version. A version that has not run yet is replaced.
+-- one), description, variables_schema, timeout_seconds, budget_usd and templates
+-- (docs/guides/workflows.md). An identical definition returns the existing version. A version that
+-- has not run yet is replaced.
 -- Errors: 22023 with a path such as templates.review.condition, 55000 this version has already run,
 -- 42501.
 create or replace function devart.create_workflow(definition jsonb)

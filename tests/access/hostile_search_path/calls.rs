@@ -556,6 +556,7 @@ pub const CALLS: &[(&str, &str)] = &[
         devart_private.github_missed('{\"a\": 1}'), devart_private.begin_redelivery('a'),
         devart_private.record_github_grants('{}'),
         devart_private.report_github_bridge('app', false, true, null),
+        devart_private.report_repositories('[{\"id\": 9, \"name\": \"a/z\"}]'),
         devart_private.github_deliveries_to_read('[{\"guid\": \"b\", \"event\": \"push\"}]'),
         devart_private.receive_polled_delivery('c', 'ping', '{}', null, false),
         devart_private.answer_for_asker('1', 'a', 'write')"),
@@ -590,6 +591,13 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_owner", "select devart_private.pulls_to_check(0, 1)"),
     ("devart_owner", "select devart_private.report_pull(i.id, 'merged', null, null) from devart_private.issues i"),
     ("authenticated", "select devart.cancel_task(i.assignment_id) from devart.list_issues('a/c', with_assignments => true) i"),
+    ("authenticated", "select devart.set_github_rule('a/z', 'work', null, '{assigned}', assignable => true)"),
+    ("authenticated", "select devart.match_repositories('{\"match\": [\"*\"]}'), devart.trigger_workflow(
+        (devart.create_workflow('{\"name\": \"c\", \"templates\": [{\"key\": \"k\",
+            \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\"}}]}')).id, budget_usd => 1)"),
+    ("authenticated", "select devart.campaign(r.id), devart.cancel_run(r.id) from devart.workflow_runs r
+        where r.initial_budget_usd = 1"),
+    ("authenticated", "select devart.delete_task(t.id) from devart.tasks t where t.title = 'a/z: p'"),
     ("devart_owner", "insert into devart_private.github_changed_runs (run_id) values (gen_random_uuid())"),
     ("authenticator", "select devart_private.is_ready()"),
     ("authenticator", "select devart_private.can_grow()"),

@@ -238,7 +238,10 @@ impl World {
         .await?;
         let assignment = sqlx::query_scalar::<_, Uuid>(crate::support::github::ASSIGNMENT);
         let assignment = assignment.fetch_one(&db.owner).await?;
+        let campaign = sqlx::query_scalar::<_, Uuid>(crate::support::github::CAMPAIGN);
+        let campaign = campaign.fetch_one(&db.owner).await?;
         let replacements = vec![
+            ("{campaign}", campaign.to_string()),
             ("{assignment}", assignment.to_string()),
             ("{task}", task.to_string()),
             ("{own}", own.to_string()),
@@ -610,6 +613,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "register_topic",
         "report_github_bridge",
         "report_pull",
+        "report_repositories",
         "return_outbox",
         "set_turn_commit",
         "start_issue_turn",

@@ -116,6 +116,11 @@ pub const MAY: &[(&str, &str)] = &[
         "--++----++-",
     ),
     ("select devart.assignment('{assignment}')", "-+++----++-"),
+    ("select devart.campaign('{campaign}')", "-+++----++-"),
+    (
+        r#"select devart.match_repositories('{"match": ["*"]}')"#,
+        "--++----++-",
+    ),
     ("select devart.task_issue('{own}')", "-+++----++-"),
     ("select devart.edit_proposal('{own}', '')", "--++-------"),
     ("select devart.proposal('{own}')", "-+++----++-"),

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::world::{EMAIL, NEXT_PASSWORD, World};
 use crate::support::api::WEBHOOK_SECRET;
-use crate::support::github::{ASSIGNMENT, ISSUE_TURNS, PAYLOAD, deliver, sign};
+use crate::support::github::{ASSIGNMENT, CAMPAIGN, ISSUE_TURNS, PAYLOAD, deliver, sign};
 use crate::support::http::Http;
 use crate::support::secrets::Answers;
 
@@ -22,6 +22,8 @@ async fn paths(world: &World) -> Result<Vec<String>> {
     let proposal: String = proposal.fetch_one(&world.db.owner).await?;
     let assignment = sqlx::query_scalar::<_, uuid::Uuid>(ASSIGNMENT);
     let assignment = assignment.fetch_one(&world.db.owner).await?;
+    let campaign = sqlx::query_scalar::<_, uuid::Uuid>(CAMPAIGN);
+    let campaign = campaign.fetch_one(&world.db.owner).await?;
     let mut paths = Vec::new();
     for (path, methods) in document["paths"].as_object().context("paths")? {
         if methods["get"].is_null() {
@@ -39,6 +41,7 @@ async fn paths(world: &World) -> Result<Vec<String>> {
                 "assignments/problems",
                 "assignments/problems?repository=a/b",
             )
+            .replace("{id}/campaign", &format!("{campaign}/campaign"))
             .replace("{version}", "1.0.0")
             .replace("{short_id}", &agent[agent.len() - 8..]);
         let Some((list, rest)) = path.split_once("/{") else {

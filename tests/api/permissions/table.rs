@@ -184,6 +184,18 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     ),
     ("GET", "/api/assignments/{assignment}", "", "-+++----++-"),
     (
+        "GET",
+        "/api/workflow-runs/{campaign}/campaign",
+        "",
+        "-+++----++-",
+    ),
+    (
+        "POST",
+        "/api/repositories/match",
+        r#"{"match": ["a/{campaign}"]}"#,
+        "--++----++-",
+    ),
+    (
         "POST",
         "/api/assignments/{assignment}/messages",
         r#"{"message": "m"}"#,

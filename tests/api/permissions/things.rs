@@ -56,6 +56,10 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
             assign.fetch_one(&db.owner).await?.to_string(),
         ));
     }
+    if names(&["{campaign}"]) {
+        let start = sqlx::query_scalar::<_, Uuid>(crate::support::github::CAMPAIGN);
+        things.push(("{campaign}", start.fetch_one(&db.owner).await?.to_string()));
+    }
     if names(&["{erasure}"]) {
         let erase = sqlx::query_scalar("select devart.erase('nobody')::text");
         things.push(("{erasure}", erase.fetch_one(&db.owner).await?));

@@ -52,6 +52,8 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("assign.repository", "<assignment.repository>"),
     ("assign.environment", "null"),
     ("assign.files", "null"),
+    ("campaign.run_id", "<campaign.id>"),
+    ("match_repositories.repositories", r#"'{"match": ["*"]}'"#),
     ("assign.depends_on", "null"),
     ("assignment_problems.repository", "<assignment.repository>"),
     ("assignment.id", "<assignment.id>"),

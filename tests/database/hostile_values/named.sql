@@ -127,10 +127,11 @@ with named (kind, thing) as (
     from devart.events e
     union all
     select 'workflow', jsonb_build_object('id', w.id, 'workflow', w.name) from devart.workflows w
+    where not devart_private.is_campaign(w.id)
     union all
     select case when r.finished_at is null then 'run' else 'ended run' end,
         jsonb_build_object('id', r.id, 'from_key', 'a')
-    from devart.workflow_runs r
+    from devart.workflow_runs r where not devart_private.is_campaign(r.workflow_id)
     union all
     select 'schedule', jsonb_build_object('id', s.id) from devart.schedules s
     union all
@@ -145,7 +146,9 @@ with named (kind, thing) as (
     select 'github rule', jsonb_build_object('id', r.id) from devart.github_rules r
     where not r.assignable
     union all
-    select 'assignment', jsonb_build_object('id', t.id, 'repository', t.payload -> 'repository')
+    select case when t.workflow_run_id is null then 'assignment' else 'campaign' end,
+        jsonb_build_object(
+            'id', coalesce(t.workflow_run_id, t.id), 'repository', t.payload -> 'repository')
     from devart_private.assignments a join devart.tasks t on t.id = a.task_id
     union all
     select 'guest', jsonb_build_object('id', i.id, 'email', i.email)

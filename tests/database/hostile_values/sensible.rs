@@ -73,6 +73,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/tasks/", "/resume", "task"),
     ("/api/tasks/{id}/", "", "leased task"),
     ("/api/tasks", "", "task"),
+    ("/api/workflow-runs", "/campaign", "campaign"),
     ("/api/workflow-runs", "/retry", "ended run"),
     ("/api/workflow-runs", "", "run"),
     ("/api/workflows", "", "workflow"),
@@ -139,6 +140,8 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
             }])
         }
         "parent" if path.ends_with("/proposal") => json!("parent"),
+        "match" => json!(["*"]),
+        "except" => json!([]),
         "tree" => json!("a".repeat(40)),
         "environment" => json!("setup: make"),
         "files" if path.ends_with("/proposal") => json!([{"path": "a"}]),

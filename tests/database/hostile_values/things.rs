@@ -29,6 +29,9 @@ impl Things {
         sqlx::query(crate::support::github::ASSIGNMENT)
             .execute(&db.owner)
             .await?;
+        sqlx::query(crate::support::github::CAMPAIGN)
+            .execute(&db.owner)
+            .await?;
         let named: Vec<(String, Value)> = sqlx::query_as(include_str!("named.sql"))
             .fetch_all(&db.owner)
             .await?;

@@ -14,14 +14,14 @@ use crate::support::{Caller, run_sql};
 const ENVIRONMENT: &str = r#"environment => '{"verify": [{"name": "t", "command": "true"}]}'"#;
 
 impl Issues {
-    async fn assignable(options: &str) -> Result<Self> {
+    pub(super) async fn assignable(options: &str) -> Result<Self> {
         let it = Self::create().await?;
         it.run(&format!("{RULE}, assignable => true{options})"))
             .await?;
         Ok(it)
     }
 
-    async fn call_as(&self, caller: Caller, call: &str) -> sqlx::Result<Value> {
+    pub(super) async fn call_as(&self, caller: Caller, call: &str) -> sqlx::Result<Value> {
         let sql = sqlx::AssertSqlSafe(format!("select to_jsonb({call})"));
         let mut session = self.world.db.session_as(caller).await?;
         sqlx::query_scalar(sql).fetch_one(&mut session).await
@@ -128,7 +128,7 @@ impl Issues {
 }
 
 #[track_caller]
-fn assert_refused<T: std::fmt::Debug, E: ToString>(outcome: Result<T, E>, words: &str) {
+pub(super) fn assert_refused<T: std::fmt::Debug, E: ToString>(outcome: Result<T, E>, words: &str) {
     let error = outcome.map_err(|it| it.to_string()).expect_err(words);
     assert!(error.contains(words), "{error}");
 }

@@ -1,6 +1,7 @@
 //! The database's rules for issues and proposals. The tests take the place of the bridge.
 
 mod assignments;
+mod campaigns;
 mod comments;
 mod lists;
 mod privacy;

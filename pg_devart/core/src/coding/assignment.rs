@@ -11,6 +11,32 @@ pub struct Facts {
     pub has_open_turn: bool,
     /// The turn that finished last.
     pub last_turn: Option<Turn>,
+    pub goal: Option<Goal>,
+    /// Why another assignment with its key keeps it from starting.
+    pub taken_key: Option<TakenKey>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Goal {
+    Required,
+    DryRun,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum TakenKey {
+    /// It is unfinished, or its pull request is open.
+    Open,
+    Declined,
+}
+
+/// The goal's status before any change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OnBase {
+    Met,
+    Failed,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -48,6 +74,7 @@ pub struct Turn {
     pub is_pushed: bool,
     /// Whether it only replied, and left a change that no pull request has.
     pub leaves_change: bool,
+    pub goal_on_base: Option<OnBase>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -81,17 +108,34 @@ pub enum Step {
     End(Outcome),
     /// It fails with the error of its last turn.
     Fail,
+    /// It fails, because the agent has finished without a change and the goal is not met.
+    MissGoal,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
     Merged,
+    NotNeeded,
+    Needed,
     Replied,
     Declined,
+    AlreadyOpen,
 }
 
 pub fn decide(facts: &Facts) -> Step {
+    match (next_step(facts), facts.taken_key) {
+        (Step::StartTurn | Step::StartConversation | Step::RetryTurn, Some(key)) => {
+            Step::End(match key {
+                TakenKey::Open => Outcome::AlreadyOpen,
+                TakenKey::Declined => Outcome::Declined,
+            })
+        }
+        (step, _) => step,
+    }
+}
+
+fn next_step(facts: &Facts) -> Step {
     let is_open = matches!(
         facts.pull_request,
         Some(PullRequest::Open | PullRequest::Missing)
@@ -116,16 +160,24 @@ pub fn decide(facts: &Facts) -> Step {
         (Stage::Started, Some(PullRequest::Open)) => {
             facts.last_turn.map_or(Step::Wait, with_pull_request)
         }
-        (Stage::Started, None) => facts.last_turn.map_or(Step::Fail, before_pull_request),
+        (Stage::Started, None) => {
+            let step = |turn| before_pull_request(turn, facts.goal);
+            facts.last_turn.map_or(Step::Fail, step)
+        }
     }
 }
 
 const UNPUBLISHED: &str = "The agent only replied, and its earlier change is still unpublished.";
 
-fn before_pull_request(turn: Turn) -> Step {
+fn before_pull_request(turn: Turn, goal: Option<Goal>) -> Step {
     match turn.end {
         TurnEnd::Done if turn.leaves_change => Step::NeedsAttention(UNPUBLISHED),
-        TurnEnd::Done => Step::End(Outcome::Replied),
+        TurnEnd::Done => match (goal, turn.goal_on_base) {
+            (None, _) => Step::End(Outcome::Replied),
+            (Some(_), Some(OnBase::Met)) => Step::End(Outcome::NotNeeded),
+            (Some(Goal::DryRun), Some(OnBase::Failed)) => Step::End(Outcome::Needed),
+            (Some(_), _) => Step::MissGoal,
+        },
         TurnEnd::Rejected => Step::End(Outcome::Declined),
         TurnEnd::Failed | TurnEnd::Cancelled => Step::Fail,
     }
@@ -158,6 +210,7 @@ mod tests {
         is_for_checks: false,
         is_pushed: false,
         leaves_change: false,
+        goal_on_base: None,
     };
     const FAILED: Turn = ended(TurnEnd::Failed);
     const REJECTED: Turn = ended(TurnEnd::Rejected);
@@ -186,6 +239,8 @@ mod tests {
             pull_request: pull,
             has_open_turn: is_open,
             last_turn: turn,
+            goal: None,
+            taken_key: None,
         };
         match decide(&facts) {
             NeedsAttention(_) => ATTENTION,
@@ -272,6 +327,58 @@ mod tests {
                     }
                 }
             }
+        }
+    }
+
+    #[test]
+    fn only_a_goal_that_passed_on_the_base_is_not_needed() {
+        let (met, failed) = (Some(OnBase::Met), Some(OnBase::Failed));
+        for (goal, turn, goal_on_base, expected) in [
+            (Goal::Required, DONE, met, End(Outcome::NotNeeded)),
+            (Goal::DryRun, DONE, met, End(Outcome::NotNeeded)),
+            (Goal::DryRun, DONE, failed, End(Outcome::Needed)),
+            (Goal::Required, DONE, failed, MissGoal),
+            (Goal::Required, DONE, None, MissGoal),
+            (Goal::DryRun, DONE, None, MissGoal),
+            (Goal::Required, FAILED, met, Fail),
+            (Goal::Required, REJECTED, failed, End(Declined)),
+        ] {
+            let facts = Facts {
+                stage: Started,
+                pull_request: None,
+                has_open_turn: false,
+                last_turn: Some(Turn {
+                    goal_on_base,
+                    ..turn
+                }),
+                goal: Some(goal),
+                taken_key: None,
+            };
+            assert_eq!(decide(&facts), expected, "{facts:?}");
+        }
+    }
+
+    #[test]
+    fn a_taken_key_stops_every_start_and_nothing_else() {
+        let skipped = End(Outcome::AlreadyOpen);
+        for (stage, pull_request, last_turn, key, expected) in [
+            (New, None, None, TakenKey::Open, skipped),
+            (New, None, None, TakenKey::Declined, End(Declined)),
+            (Retried, None, Some(PUSHED), TakenKey::Open, skipped),
+            (Retried, Some(Closed), Some(DONE), TakenKey::Open, skipped),
+            (Retried, Some(Open), Some(DONE), TakenKey::Open, Follow),
+            (Started, Some(Open), Some(DONE), TakenKey::Declined, Wait),
+            (Held, None, None, TakenKey::Open, Wait),
+        ] {
+            let facts = Facts {
+                stage,
+                pull_request,
+                has_open_turn: false,
+                last_turn,
+                goal: None,
+                taken_key: Some(key),
+            };
+            assert_eq!(decide(&facts), expected, "{facts:?}");
         }
     }
 

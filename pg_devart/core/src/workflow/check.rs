@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::{Number, Value, json};
 
+use super::assign;
 use super::definition::{Definition, Template};
 use super::expression::{self, ExpressionError};
 use super::graph::{self, Place};
@@ -69,7 +70,7 @@ pub fn check(definition: Definition) -> Result<Checked, ArgumentError> {
     Ok(assemble(definition, &before, &places, &reads, &numbers))
 }
 
-fn mistake(key: &str, part: &str, problem: impl Into<String>) -> ArgumentError {
+pub(super) fn mistake(key: &str, part: &str, problem: impl Into<String>) -> ArgumentError {
     ArgumentError::new(format!("templates.{key}.{part}"), problem.into())
 }
 
@@ -94,6 +95,12 @@ fn check_head(definition: &Definition) -> Result<(), ArgumentError> {
     {
         return head("timeout_seconds", "must be 1 to 31536000");
     }
+    let assigns = definition.templates.iter().any(|it| it.assign.is_some());
+    if assigns && definition.timeout_seconds.is_some() {
+        let problem = "cannot be combined with assign, because a pull request waits for users";
+        return head("timeout_seconds", problem);
+    }
+    check_usd(definition.budget_usd.as_ref()).or_else(|it| head("budget_usd", it))?;
     if !(1..=MOST_TEMPLATES).contains(&definition.templates.len()) {
         return head("templates", "must contain 1 to 2000 task templates");
     }
@@ -105,6 +112,9 @@ fn numbers(templates: &[Template]) -> Result<BTreeMap<String, usize>, ArgumentEr
     let mut numbers = BTreeMap::new();
     for (number, template) in templates.iter().enumerate() {
         check_key(number, &template.key)?;
+        if let Some(assign) = &template.assign {
+            assign::check(template, assign)?;
+        }
         check_values(template)?;
         check_concurrency(template)?;
         if numbers.insert(template.key.clone(), number).is_some() {
@@ -131,8 +141,12 @@ fn check_key(number: usize, key: &str) -> Result<(), ArgumentError> {
 fn check_values(template: &Template) -> Result<(), ArgumentError> {
     let refuse = |part: &str, problem: &str| Err(mistake(&template.key, part, problem));
     let outside = |value: Option<i64>, from, to| value.is_some_and(|it| !(from..=to).contains(&it));
-    if template.title_template.trim().is_empty() {
-        return refuse("title_template", "must not be empty");
+    match &template.title_template {
+        None if template.assign.is_none() => return refuse("title_template", "must be given"),
+        Some(title) if title.trim().is_empty() => {
+            return refuse("title_template", "must not be empty");
+        }
+        _ => (),
     }
     if let Some(priority) = &template.priority
         && priority.parse::<TaskPriority>().is_err()
@@ -161,20 +175,17 @@ fn check_values(template: &Template) -> Result<(), ArgumentError> {
     if template.service.is_some() && template.service_id.is_some() {
         return refuse("service", "must be omitted when service_id is given");
     }
-    let cost = template.estimated_cost_usd.as_ref();
-    if cost.is_some_and(|cost| {
-        !cost
-            .as_f64()
-            .is_some_and(|usd| (0.0..=MOST_USD).contains(&usd))
-    }) {
-        return refuse("estimated_cost_usd", "must be 0 to 1000000000");
-    }
+    check_usd(template.estimated_cost_usd.as_ref())
+        .or_else(|it| refuse("estimated_cost_usd", it))?;
+    let assign = template.assign.as_ref();
+    let fans_out =
+        template.for_each.is_some() || assign.is_some_and(|it| it.repositories.is_some());
     for (part, value) in [
         ("max_items", template.max_items),
         ("max_parallel", template.max_parallel),
         ("min_success", template.min_success),
     ] {
-        if value.is_some() && template.for_each.is_none() {
+        if value.is_some() && !fans_out {
             return refuse(part, "applies only with for_each");
         }
         if outside(value, 1, MOST_ITEMS) {
@@ -182,6 +193,17 @@ fn check_values(template: &Template) -> Result<(), ArgumentError> {
         }
     }
     Ok(())
+}
+
+pub(super) fn check_usd(amount: Option<&Number>) -> Result<(), &'static str> {
+    let is_valid = |it: &Number| {
+        it.as_f64()
+            .is_some_and(|usd| (0.0..=MOST_USD).contains(&usd))
+    };
+    match amount.is_none_or(is_valid) {
+        true => Ok(()),
+        false => Err("must be 0 to 1000000000"),
+    }
 }
 
 fn check_concurrency(template: &Template) -> Result<(), ArgumentError> {
@@ -236,6 +258,9 @@ fn before(
                     "refers to {key}, which must have no dependencies and compensate for only one \
                      template"
                 ));
+            }
+            if templates[other].assign.is_some() {
+                return refuse(format!("refers to {key}, which cannot have assign"));
             }
             if templates[other].compensate_with.is_some() {
                 return refuse(format!(
@@ -317,7 +342,9 @@ fn check_texts(
         }
     }
     let is_each = template.for_each.is_some();
-    let mut texts = vec![("title_template", template.title_template.as_str())];
+    let title = template.title_template.as_deref();
+    let mut texts = Vec::from_iter(title.map(|text| ("title_template", text)));
+    texts.extend(template.assign.iter().flat_map(|it| it.texts()));
     texts.extend(
         template
             .description_template
@@ -427,7 +454,7 @@ fn assemble(
             }
             successors.sort_unstable();
             CheckedTemplate {
-                template: template.clone(),
+                template: assign::lower(template.clone()),
                 position: position(number),
                 level: places[number].level,
                 predecessors: before[number].len().max(1),

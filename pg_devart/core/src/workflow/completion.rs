@@ -13,12 +13,20 @@ pub enum Outcome {
     Failed,
     /// A predecessor was skipped together with its successors.
     Cascaded,
+    /// Its assignments have ended, but too few were merged or not needed.
+    Unmerged,
 }
 
 impl Outcome {
     /// Parses the name that SQL uses.
     pub fn named(name: &str) -> Option<Self> {
-        let all = [Self::Done, Self::Unmet, Self::Failed, Self::Cascaded];
+        let all = [
+            Self::Done,
+            Self::Unmet,
+            Self::Failed,
+            Self::Cascaded,
+            Self::Unmerged,
+        ];
         all.into_iter().find(|it| it.as_str() == name)
     }
 
@@ -29,6 +37,7 @@ impl Outcome {
             Self::Unmet => "unmet",
             Self::Failed => "failed",
             Self::Cascaded => "cascaded",
+            Self::Unmerged => "unmerged",
         }
     }
 }
@@ -98,7 +107,7 @@ pub enum Effect {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct End {
     pub status: TaskStatus,
-    /// Whether the node is skipped together with its successors.
+    /// Whether its successors are skipped.
     pub cascades: bool,
     pub effect: Effect,
 }
@@ -118,12 +127,13 @@ impl Node<'_> {
     pub fn end(self, outcome: Outcome, reason: Option<&str>) -> End {
         let rule = match outcome {
             Outcome::Done => None,
-            Outcome::Cascaded => Some(Rule::SkipCascade),
+            Outcome::Cascaded | Outcome::Unmerged => Some(Rule::SkipCascade),
             Outcome::Unmet if self.when_unmet != Rule::Fail => Some(self.when_unmet),
             Outcome::Unmet | Outcome::Failed => Some(self.when_exhausted),
         };
         let status = match rule {
             None => TaskStatus::Done,
+            Some(_) if outcome == Outcome::Unmerged => TaskStatus::Done,
             Some(Rule::Skip | Rule::SkipCascade) => TaskStatus::Skipped,
             Some(Rule::Fail | Rule::FailRun | Rule::Compensate) => TaskStatus::Failed,
         };

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value};
 
+use super::assign::Assign;
 use crate::argument_error::ArgumentError;
 
 /// A workflow. The defaults of omitted fields are listed in docs/guides/workflows.md.
@@ -15,6 +16,8 @@ pub struct Definition {
     /// JSON Schema of the variables.
     pub variables_schema: Option<Value>,
     pub timeout_seconds: Option<i64>,
+    /// The budget of each run.
+    pub budget_usd: Option<Number>,
     pub templates: Vec<Template>,
 }
 
@@ -23,7 +26,8 @@ pub struct Definition {
 #[serde(deny_unknown_fields)]
 pub struct Template {
     pub key: String,
-    pub title_template: String,
+    /// Optional only with `assign`.
+    pub title_template: Option<String>,
     pub description_template: Option<String>,
     #[serde(default = "no_payload")]
     pub payload_template: Value,
@@ -55,6 +59,7 @@ pub struct Template {
     pub when_exhausted: String,
     /// With `when_exhausted: compensate`: the key of the template that runs then.
     pub compensate_with: Option<String>,
+    pub assign: Option<Assign>,
 }
 
 fn no_payload() -> Value {

@@ -7,7 +7,7 @@
 //!
 //! 1. `definition.rs` parses a definition. `schema.json` describes the same format for editors.
 //! 2. `check.rs` validates it, using `graph.rs` for the order and `names.rs` for the paths that a
-//!    template may read.
+//!    template may read. `assign.rs` has the rules for templates that create assignments.
 //! 3. `variables.rs` applies the schema's defaults when a run starts, using `schema_parts.rs`.
 //! 4. `plan.rs` renders a template's tasks once its dependencies have finished. It calls
 //!    `placeholder.rs` and `expression.rs` (whose parts are in `expression/`).
@@ -21,6 +21,7 @@
 //! - Definitions and results are untrusted input. Evaluation and rendering are charged to a `Work`
 //!   budget (`work.rs`), which bounds time and memory and checks for cancellation.
 
+mod assign;
 mod check;
 pub mod completion;
 mod definition;

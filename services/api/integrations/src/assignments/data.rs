@@ -15,7 +15,8 @@ pub async fn create(
 ) -> sqlx::Result<Assignment> {
     let Json(created) = sqlx::query_scalar(
         "select devart.assign(
-             $1, $2, $3, $4, $5, $6, $7::text::devart.task_priority, $8, $9, $10, $11, $12)",
+             $1, $2, $3, $4, $5, $6, $7::text::devart.task_priority, $8, $9, $10, $11, $12, $13,
+             $14)",
     )
     .bind(&new.prompt)
     .bind(&new.repository)
@@ -29,6 +30,8 @@ pub async fn create(
     .bind(new.needs_approval)
     .bind(new.untrusted)
     .bind(idempotency_key)
+    .bind(&new.goal)
+    .bind(new.dry_run)
     .fetch_one(db)
     .await?;
     Ok(created)

@@ -31,12 +31,17 @@ pub struct NewAssignment {
     pub priority: Option<TaskPriority>,
     /// Input files for each turn: ids from `POST /api/files`.
     pub files: Option<Vec<Uuid>>,
-    /// Tasks that must be DONE or SKIPPED first. An assignment among them must be merged.
+    /// Tasks that must be DONE or SKIPPED first. An assignment among them must be merged or not
+    /// needed.
     pub depends_on: Option<Vec<Uuid>>,
     /// A user must approve it before its first turn.
     pub needs_approval: Option<bool>,
     /// The prompt has untrusted input, so each proposal needs approval whatever the rule says.
     pub untrusted: Option<bool>,
+    /// A command that passes when the work is done. If it passes at the start, no model is called.
+    pub goal: Option<String>,
+    /// Only checks the goal.
+    pub dry_run: Option<bool>,
 }
 
 /// A message to the agent.
@@ -61,14 +66,18 @@ pub struct Assignment {
     pub status: TaskStatus,
     /// As in the list of issues.
     pub state: String,
-    /// `merged`, `replied` or `declined`. Null while it is open, and if it failed or a user
-    /// cancelled it.
+    /// `merged`, `not_needed`, `needed`, `replied`, `declined` or `already_open`. Null while it is
+    /// open, and if it failed or a user cancelled it.
     pub outcome: Option<String>,
-    /// Why it failed or was cancelled.
+    /// Why it failed, or was cancelled or skipped.
     pub error: Option<String>,
     /// Why only a user can move it on, although it is open.
     pub needs_attention: Option<String>,
     pub has_environment: bool,
+    pub goal: Option<String>,
+    pub dry_run: bool,
+    /// Its campaign.
+    pub run_id: Option<Uuid>,
     pub budget_usd: Option<Usd>,
     /// The cost of all `turns`.
     pub cost_usd: Usd,

@@ -1,11 +1,10 @@
 //! Runs of workflows.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
-use devart_api_base::model::json::TaskJson;
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::model::{Fork, Run, RunDetail, RunFilter, RunStatus, RunTemplate};
+use super::model::{Fork, NewRun, Run, RunDetail, RunFilter, RunStatus, RunTemplate};
 
 macro_rules! run_columns {
     () => {
@@ -88,15 +87,15 @@ pub async fn detail(db: &mut PgConnection, id: Uuid) -> sqlx::Result<RunDetail> 
 pub async fn trigger(
     db: &mut PgConnection,
     workflow_id: Uuid,
-    variables: &TaskJson,
-    customer: Option<&str>,
+    run: &NewRun,
     key: Option<&str>,
 ) -> sqlx::Result<Run> {
-    let id = sqlx::query_scalar("select devart.trigger_workflow($1, $2, $3, $4)")
+    let id = sqlx::query_scalar("select devart.trigger_workflow($1, $2, $3, $4, $5)")
         .bind(workflow_id)
-        .bind(variables.argument())
+        .bind(run.variables.argument())
         .bind(key)
-        .bind(customer)
+        .bind(&run.customer)
+        .bind(run.budget_usd)
         .fetch_one(&mut *db)
         .await?;
     get(db, id).await

@@ -99,6 +99,8 @@ pub struct NewRun {
     /// The customer of the run's tasks.
     #[schema(min_length = 1, max_length = 200)]
     pub customer: Option<String>,
+    /// The most that the run may spend. Defaults to the workflow's `budget_usd`.
+    pub budget_usd: Option<Usd>,
 }
 
 /// A request to start a new run that reuses the results of an earlier run.

@@ -67,7 +67,8 @@ async fn cancel(Id(id): Id, change: Change<Cancellation>) -> ApiResult<Response>
 
 /// Retry a run from where it failed
 ///
-/// Tasks that succeeded are kept and not charged again.
+/// Tasks that succeeded are kept and not charged again. A campaign can also be retried while it is
+/// open, which takes only its failed assignments.
 #[utoipa::path(
     post, path = "/api/workflow-runs/{id}/retry", tag = "workflows",
     params(("id" = Uuid, Path)), responses((status = 200, body = Run), Problems),

@@ -12,7 +12,7 @@ macro_rules! schedule_columns {
     () => {
         "id, name, workflow, cron, time_zone, devart.readable_json(variables) as variables,
          overlap, catch_up_seconds, jitter_seconds, pause_after_failures, is_active, reason,
-         case when is_active then next_at end as next_at, created_by, created_at"
+         case when is_active then next_at end as next_at, created_by, created_at, budget_usd"
     };
 }
 
@@ -24,7 +24,7 @@ const ALL: &str = concat!(
 const CREATE: &str = concat!(
     "select ",
     schedule_columns!(),
-    " from devart.create_schedule($1, $2, $3, $4, $5, $6, $7, $8, $9)"
+    " from devart.create_schedule($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)"
 );
 const UPDATE: &str = concat!(
     "select ",
@@ -86,6 +86,7 @@ pub async fn create(db: &mut PgConnection, schedule: &NewSchedule) -> sqlx::Resu
         .bind(schedule.catch_up_seconds)
         .bind(schedule.jitter_seconds)
         .bind(schedule.pause_after_failures)
+        .bind(schedule.budget_usd)
         .fetch_one(db)
         .await
 }

@@ -2,7 +2,7 @@
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::json::TaskJson;
-use devart_api_base::model::scalar::Timestamp;
+use devart_api_base::model::scalar::{Timestamp, Usd, present};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sqlx::FromRow;
@@ -36,6 +36,8 @@ pub struct Schedule {
     pub catch_up_seconds: i32,
     pub jitter_seconds: i32,
     pub pause_after_failures: i32,
+    /// The budget of each run. Null for that of the workflow.
+    pub budget_usd: Option<Usd>,
     pub is_active: bool,
     /// Why it has paused itself.
     pub reason: Option<String>,
@@ -64,7 +66,7 @@ pub struct NewSchedule {
     #[serde(default = "TaskJson::empty_object")]
     #[schema(value_type = Value, default = json!({}))]
     pub variables: TaskJson,
-    /// `skip` when left out.
+    /// Defaults to `skip`, or to `allow` if the workflow has `assign`.
     pub overlap: Option<Overlap>,
     /// How late a missed start may still run; default 3600.
     #[schema(minimum = 0, maximum = 2592000)]
@@ -76,6 +78,8 @@ pub struct NewSchedule {
     /// means never.
     #[schema(minimum = 0, maximum = 1000)]
     pub pause_after_failures: Option<i32>,
+    /// The budget of each run, instead of the workflow's own.
+    pub budget_usd: Option<Usd>,
 }
 
 /// Changes to a schedule. Omitted fields are unchanged.
@@ -104,6 +108,14 @@ pub struct ScheduleChanges {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 0, maximum = 1000)]
     pub pause_after_failures: Option<i32>,
+    /// Null for the workflow's own budget.
+    #[serde(
+        default,
+        deserialize_with = "present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = Option<Usd>, minimum = 0)]
+    pub budget_usd: Option<Option<Usd>>,
     /// False pauses it; true resumes it from the next start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_active: Option<bool>,

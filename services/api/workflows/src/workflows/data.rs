@@ -40,7 +40,7 @@ const TEMPLATES: &str = "
            priority::text as priority, required_capabilities, service_id, estimated_cost_usd,
            depends_on, condition, when_unmet, for_each, max_items, max_parallel, min_success,
            needs_approval, max_retries, timeout_seconds, when_exhausted, compensate_with, position,
-           level, concurrency_key, concurrency_limit
+           level, concurrency_key, concurrency_limit, assign - 'has_variable_prompt' as assign
     from devart.task_templates
     where workflow_id = ";
 

@@ -77,6 +77,8 @@ pub struct Template {
     /// compensate.
     pub when_exhausted: String,
     pub compensate_with: Option<String>,
+    /// What its assignments ask for, as in the definition. Null for ordinary tasks.
+    pub assign: Option<Value>,
     /// Position in dependency order, from 0.
     pub position: i32,
     /// Depth in the dependency graph.

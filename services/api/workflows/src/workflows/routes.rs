@@ -123,14 +123,7 @@ async fn trigger(Id(id): Id, change: Change<NewRun>) -> ApiResult<Response> {
     let key = change.idempotency_key().map(str::to_owned);
     change
         .run(async |db, run| {
-            let run = runs::data::trigger(
-                db,
-                id,
-                &run.variables,
-                run.customer.as_deref(),
-                key.as_deref(),
-            )
-            .await?;
+            let run = runs::data::trigger(db, id, &run, key.as_deref()).await?;
             Reply::created(&run)
         })
         .await

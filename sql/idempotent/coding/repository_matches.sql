@@ -1,0 +1,105 @@
+-- The repositories that the patterns of a campaign select, among those that the bridge lists.
+
+-- The listed repositories that these names or patterns match.
+create or replace function devart_private.repositories_like(p_patterns jsonb)
+returns table (id bigint) language sql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select g.id from jsonb_array_elements_text(p_patterns) p
+    join devart_private.github_repositories g on lower(g.name) = lower(p)
+    union
+    select g.id from devart_private.github_repositories g
+    where lower(g.name) like any (array(
+        select replace(replace(lower(p), '_', '\_'), '*', '%')
+        from jsonb_array_elements_text(p_patterns) p where strpos(p, '*') > 0))
+$$;
+
+-- p_selection has match, except and topic. left_out is archived, not_assignable or null. A name
+-- without * is never left out, so that its assignment can fail with the cause.
+-- Errors: 55000 there is no list yet.
+create or replace function devart_private.selected_repositories(
+    p_project_id uuid, p_selection jsonb
+)
+returns table (name text, left_out text) language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = on set enable_hashjoin = on as $$
+begin
+    if not exists (
+        select from devart_private.github_bridge b where b.repositories_listed_at is not null
+    ) then
+        perform devart_private.refuse_argument('repositories', 'The GitHub bridge has not listed '
+            'the repositories yet. To see whether it runs: devart status', '55000');
+    end if;
+    return query
+    with named as materialized (
+        select lower(p) as name, min(p) as written
+        from jsonb_array_elements_text(p_selection -> 'match') p
+        where strpos(p, '*') = 0 group by 1
+    ), chosen as (
+        select l.id from devart_private.repositories_like(p_selection -> 'match') l
+        except
+        select l.id from devart_private.repositories_like(p_selection -> 'except') l
+    )
+    select g.name, case when lower(g.name) in (select n.name from named n) then null
+        when (r.project_id = p_project_id and r.assignable) is not true then 'not_assignable'
+        when g.is_archived then 'archived' end
+    from chosen c join devart_private.github_repositories g on g.id = c.id,
+        devart_private.rule_of_repository(g.name, 'work') r
+    where p_selection ->> 'topic' is null or lower(p_selection ->> 'topic') = any (g.topics)
+    union all
+    select n.written, null from named n
+    where not exists (
+            select from devart_private.github_repositories g where lower(g.name) = n.name)
+      and n.name not in (select lower(e) from jsonb_array_elements_text(p_selection -> 'except') e);
+end
+$$;
+
+-- Returns the selection with its defaults, by the rules of a workflow file. Errors: 22023.
+create or replace function devart_private.checked_selection(p_selection jsonb)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_selection, 'repositories', 1 << 18);
+    return devart_private.check_workflow(jsonb_build_object(
+        'name', 'n', 'templates', jsonb_build_array(jsonb_build_object(
+            'key', 'k', 'assign', jsonb_build_object(
+                'prompt', 'p', 'repositories', coalesce(nullif(p_selection, 'null'), '{}'))))))
+        #> '{0,assign,repositories}';
+exception when invalid_parameter_value then
+    raise exception '%', replace(sqlerrm, 'templates.k.assign.', '')
+        using errcode = '22023', detail = '{"field": "repositories"}';
+end
+$$;
+
+-- What a campaign over these repositories would find. It only counts those that are left out,
+-- which may belong to other projects. Errors: 22023, 55000 there is no list yet, 42501.
+create or replace function devart.match_repositories(repositories jsonb)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_selection jsonb;
+begin
+    perform devart_private.require_supervisor('tasks');
+    v_selection := devart_private.checked_selection(match_repositories.repositories);
+    return (
+        with open_work as (
+            select lower(coalesce(g.name, i.name)) as name, jsonb_agg(jsonb_build_object(
+                'id', t.id, 'title', t.title, 'run_id', t.workflow_run_id,
+                'pull_request', devart_private.pull_request_json(i)) order by t.id) as list
+            from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+            join devart_private.issues i on i.id = a.issue_id
+            left join devart_private.github_repositories g on g.id::text = i.repository
+            where i.project_id = v_project_id and not t.payload ? 'dry_run'
+              and (t.status <> all (devart_private.finished_statuses()) or i.pull_state = 'open')
+            group by 1
+        )
+        select jsonb_build_object(
+            'repositories', coalesce(jsonb_agg(jsonb_build_object(
+                'name', s.name, 'open_assignments', coalesce(o.list, '[]')
+            ) order by lower(s.name) collate "C") filter (where s.left_out is null), '[]'),
+            'archived', count(*) filter (where s.left_out = 'archived'),
+            'not_assignable', count(*) filter (where s.left_out = 'not_assignable'),
+            'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
+        from devart_private.selected_repositories(v_project_id, v_selection) s
+        left join open_work o on o.name = lower(s.name));
+end
+$$;

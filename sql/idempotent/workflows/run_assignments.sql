@@ -1,0 +1,226 @@
+-- Campaigns: the nodes of a run whose tasks are assignments (coding/assignments.sql). Such a node
+-- ends only after all of its assignments, and a run does not fail while one is open.
+
+create or replace function devart_private.is_campaign(p_workflow_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.task_templates k
+        where k.workflow_id = p_workflow_id and k.assign is not null);
+end
+$$;
+
+-- The rows of plan_tasks, with one for each repository that the template selects.
+-- Errors: 22023, 55000, 54000.
+create or replace function devart_private.plan_assignments(
+    p_run devart.workflow_runs, p_template devart.task_templates, p_context jsonb
+)
+returns table (
+    outcome text, reason text, item_index int, title text, description text, payload jsonb
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_selection constant jsonb := nullif(p_template.assign -> 'repositories', 'null');
+    v_plan record;
+    v_names text[];
+begin
+    for v_plan in select * from devart_private.plan_tasks(to_jsonb(p_template), p_context) loop
+        select v_plan.outcome, regexp_replace(regexp_replace(v_plan.reason,
+                '^description_template ', 'assign.prompt '), '^payload_template ', 'assign '),
+            v_plan.item_index, v_plan.title, v_plan.description, v_plan.payload
+        into outcome, reason, item_index, title, description, payload;
+        if v_selection is null or outcome <> 'task' then
+            return next;
+            continue;
+        end if;
+        v_names := array(
+            select s.name from devart_private.selected_repositories(p_run.project_id, v_selection) s
+            where s.left_out is null order by lower(s.name) collate "C");
+        if v_names = '{}' then
+            raise exception 'no repository matches that the GitHub bridge lists, that is not '
+                'archived, and that a work rule of this project allows assignments in'
+                using errcode = '22023';
+        elsif cardinality(v_names) > coalesce(p_template.max_items, 10000) then
+            raise exception '% repositories match, but max_items is %',
+                cardinality(v_names), coalesce(p_template.max_items, 10000) using errcode = '54000';
+        end if;
+        return query
+        select 'task', null, n.place::int - 1, v_plan.title, v_plan.description,
+            v_plan.payload || jsonb_build_object('repository', n.name)
+        from unnest(v_names) with ordinality n (name, place);
+    end loop;
+end
+$$;
+
+-- The part of the payload that all assignments of a template share.
+create or replace function devart_private.shared_payload(
+    p_run devart.workflow_runs, p_assign jsonb
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_strip_nulls(jsonb_build_object(
+            'environment', p_assign -> 'environment', 'goal', p_assign -> 'goal',
+            'dry_run', nullif(p_assign -> 'dry_run', 'false')))
+        || case when p_assign ->> 'goal' is null or p_run.variables = '{}' then '{}'
+            else jsonb_build_object('variables', p_run.variables) end
+$$;
+
+-- The part of make_tasks for a template with assign. The first p_turns assignments get a place.
+-- A name or a base that cannot work fails only its own assignment, when that starts.
+create or replace function devart_private.make_assignments(
+    p_run devart.workflow_runs, p_template devart.task_templates, p_turns int,
+    out outcome text, out reason text, out made uuid[]
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_shared constant jsonb := devart_private.shared_payload(p_run, p_template.assign);
+    v_work constant jsonb := (
+        select jsonb_build_array(w.project_id, w.name, p_template.key)
+        from devart.workflows w where w.id = p_run.workflow_id);
+    v_from record;
+    v_plan record;
+    v_rule devart.github_rules;
+    v_name text;
+    v_base text;
+    v_id uuid;
+    v_bytes bigint := 0;
+begin
+    made := '{}';
+    select * into v_from from devart_private.context_of_template(p_run, p_template);
+    -- An agent wrote the result of any other template.
+    if exists (
+        select from devart.task_templates k
+        where k.workflow_id = p_run.workflow_id and k.position = any (p_template.reads)
+          and k.assign is null
+    ) then
+        v_from.trust := 'external';
+    end if;
+    for v_plan in
+        select * from devart_private.plan_assignments(p_run, p_template, v_from.context)
+    loop
+        if v_plan.outcome <> 'task' then
+            select v_plan.outcome, v_plan.reason into outcome, reason;
+            return;
+        end if;
+        v_bytes := v_bytes + octet_length(v_plan.description) + pg_column_size(v_shared);
+        if v_bytes > 64 << 20 then
+            raise exception 'its assignments take more than 64 MiB' using errcode = '54000';
+        end if;
+        v_id := devart.uuid_v7();
+        v_name := left(coalesce(v_plan.payload ->> 'repository', 'null'), 201);
+        v_rule := (
+            select r from devart_private.rule_of_repository(v_name, 'work') r
+            where r.project_id = p_run.project_id);
+        v_base := coalesce(left(v_plan.payload ->> 'base', 201), v_rule.base);
+        v_plan.title := devart_private.title_of_prompt(v_plan.title);
+        insert into devart_private.assignments (task_id, issue_id, work)
+        values (
+            v_id, devart_private.begin_conversation(p_run.project_id, v_name, v_plan.title, v_base),
+            case when not v_shared ? 'dry_run' then sha256(convert_to((v_work || jsonb_build_array(
+                case when p_template.assign -> 'has_variable_prompt' = 'true'
+                    then v_plan.description end))::text, 'UTF8')) end);
+        insert into devart.tasks (
+            id, title, description, payload, item_index, status, open_dependencies, priority,
+            required_capabilities, max_retries, needs_approval, workflow_run_id, template_id,
+            created_by, trust, repository, project_id)
+        values (
+            v_id, v_name || ': ' || v_plan.title, v_plan.description,
+            jsonb_strip_nulls(jsonb_build_object('repository', v_name, 'base', v_base)) || v_shared,
+            v_plan.item_index, 'BLOCKED', coalesce((v_plan.item_index >= p_turns)::int, 0),
+            coalesce(p_template.priority, p_run.priority, v_rule.priority), '{devart:assignment}',
+            0, p_template.needs_approval or p_run.trust = 'external', p_run.id, p_template.id,
+            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository,
+            p_run.project_id);
+        made := made || v_id;
+    end loop;
+    perform devart_private.identify_assignments(made);
+    insert into devart.budgets (
+        project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)
+    select p_run.project_id, 'task', m, devart.round_up_usd(b::numeric), true, '{}'
+    from unnest(made) m, coalesce(p_template.assign ->> 'budget_usd') b where b is not null;
+    update devart.tasks t set status = 'TODO'
+    where t.id = any (made) and t.status = 'BLOCKED' and t.open_dependencies = 0;
+end
+$$;
+
+-- The outcome for end_node, after the last assignment has ended. A cancelled or declined one is no
+-- failure, but is not merged either.
+create or replace function devart_private.outcome_of_assignments(
+    p_node devart.run_nodes, p_template devart.task_templates, out outcome text, out reason text
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case 'failed'
+            when devart_private.judge_node_tasks(
+                p_node.items, p_template.min_success, c.failed, false) then 'failed'
+            when devart_private.judge_node_tasks(
+                p_node.items, p_template.min_success, coalesce(p_node.items, 1) - c.merged, false)
+                then 'unmerged'
+            else 'done' end,
+        case when c.failed = 0 then null when p_node.items is null then c.error
+            else format('%s of %s assignments failed', c.failed, p_node.items) end
+    from (
+        select count(*) filter (where t.status = 'FAILED')::int as failed,
+            count(*) filter (where t.result ->> 'outcome' in ('merged', 'not_needed'))::int
+                as merged,
+            min(t.last_error) as error
+        from devart_private.tasks_of_node(p_node) t) c
+$$;
+
+create or replace function devart_private.has_open_assignments(p_run_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.run_nodes n join devart.task_templates k on k.id = n.template_id
+        where n.run_id = p_run_id and n.status = 'IN_PROGRESS' and k.assign is not null);
+end
+$$;
+
+create or replace function devart_private.has_campaign_alert(p_run devart.workflow_runs)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.alerts a
+        where a.id >= devart_private.first_id_at(p_run.began_at) and a.key = 'run ' || p_run.id
+          and a.kind = 'campaign_failing');
+end
+$$;
+
+-- Sends the one alert about a campaign's failures. Its end may be days away.
+create or replace function devart_private.alert_campaign(p_run devart.workflow_runs, p_reason text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.alert('campaign_failing', 'run ' || p_run.id, jsonb_build_object(
+        'run_id', p_run.id, 'workflow', w.name, 'reason', r, 'message', format(
+            'A part of the campaign %s has failed: %s The rest continues, without further '
+            'alerts. To see all failures: devart workflow status %s',
+            w.name, rtrim(r, '.') || '.', p_run.id)), p_run.project_id)
+    from devart.workflows w, left(split_part(p_reason, e'\n', 1), 500) r
+    where w.id = p_run.workflow_id and not devart_private.has_campaign_alert(p_run)
+$$;
+
+-- Fails a run whose failure has waited for its assignments (end_node).
+create or replace function devart_private.fail_ended_campaign(p_run devart.workflow_runs)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_run.reason is not null or not devart_private.is_campaign(p_run.workflow_id)
+       or devart_private.has_open_assignments(p_run.id)
+       or devart_private.has_due_failure(p_run.id) then
+        return;
+    end if;
+    -- It waits for a retry, which locks all nodes, and then sees that retry's changes.
+    perform from devart.run_nodes n where n.run_id = p_run.id and n.status = 'FAILED'
+    order by n.position for no key update;
+    perform devart_private.fail_run(p_run.id,
+        string_agg(format('%s failed: %s', k.key, n.reason), '; ' order by n.position))
+    from devart.run_nodes n join devart.task_templates k on k.id = n.template_id
+    where n.run_id = p_run.id and n.status = 'FAILED'
+    having count(*) > 0 and not devart_private.has_open_assignments(p_run.id);
+end
+$$;
