@@ -61,6 +61,7 @@ nav:
   - Connect other systems:
       - guides/github.md
       - guides/assignments.md
+      - guides/campaigns.md
       - guides/issues.md
       - guides/pull-requests.md
       - guides/repositories.md
