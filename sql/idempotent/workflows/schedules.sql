@@ -254,8 +254,8 @@ $$;
 
 -- Creates a schedule that starts a workflow.
 -- - cron: five fields, or a shortcut such as @daily.
--- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished. The default is
---   skip, or allow for a campaign, whose runs do not repeat open work.
+-- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished. The default
+--   is skip, or allow for a campaign, whose runs do not repeat open work.
 -- - catch_up_seconds: how late a missed start may still happen.
 -- - jitter_seconds: the maximum random delay.
 -- - pause_after_failures: the number of consecutive failed runs that pauses it, or 0 for never.
