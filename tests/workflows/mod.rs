@@ -1,6 +1,7 @@
 //! Workflows: what is refused before it runs, what runs when, and what people do with runs.
 
 pub(crate) mod below;
+mod campaign_commands;
 mod commands;
 mod costs;
 mod failure;

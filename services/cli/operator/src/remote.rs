@@ -63,6 +63,11 @@ impl Refusal {
         }
     }
 
+    /// The status of an error that is a response of the API.
+    pub fn status_of(error: &Error) -> Option<u16> {
+        error.downcast_ref::<Self>().map(|it| it.status)
+    }
+
     /// Whether the API refused a request that it would also refuse later.
     pub fn is_final(error: &Error) -> bool {
         let refusal = error.downcast_ref::<Self>();
@@ -86,6 +91,12 @@ impl Remote {
     pub fn announce(&self) {
         let project = crate::project::suffix();
         warn!("API: {} ({}){project}", self.api.url, self.origin);
+    }
+
+    /// The address of a page of the console, in the selected project.
+    pub fn page(&self, path: &str) -> String {
+        let project = crate::project::selected().map(|it| format!("/p/{it}"));
+        format!("{}{}/{path}", self.api.url, project.unwrap_or_default())
     }
 
     /// The source of the credential.

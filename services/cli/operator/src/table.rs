@@ -71,6 +71,11 @@ pub fn plain(value: &Value) -> String {
     }
 }
 
+/// A number with the singular or the plural.
+pub fn counted(count: usize, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
+
 /// An amount of money in a response.
 pub fn decimal(value: &Value) -> Option<Decimal> {
     value.as_number()?.to_string().parse().ok()

@@ -1,20 +1,22 @@
-//! `devart assign`: asks a coding agent for a pull request.
+//! `devart assign`: asks a coding agent for a pull request, in one repository or in many.
 
+mod campaign;
 mod clone;
+mod definition;
 mod follow;
+mod problems;
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use clap::Args;
-use devart_common::output::one_line;
 use devart_common::text_file;
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
 
 use super::task::files;
 use crate::ids::GivenId;
-use crate::remote::{Refusal, Remote, without_nulls};
+use crate::remote::{Remote, without_nulls};
 use crate::table::{self, Format, plain};
 use crate::{api, names};
 
@@ -48,16 +50,22 @@ pub struct Assign {
 /// The options of a new assignment.
 #[derive(Debug, Args)]
 struct New {
-    /// The repository [default: the origin of the current clone]
+    /// The repository; repeat it or use * for a campaign [default: the current clone's origin]
     #[arg(long = "repo", value_name = "OWNER/NAME", value_parser = names::name)]
-    repository: Option<String>,
+    repositories: Vec<String>,
+    /// A command that passes when the work is done; if it passes already, no model is called
+    #[arg(long, value_name = "COMMAND")]
+    goal: Option<String>,
+    /// Only run the goal, to see where the change is needed
+    #[arg(long, requires = "goal")]
+    dry_run: bool,
     /// The branch to change [default: the rule's base, or else the default branch]
     #[arg(long, value_name = "BRANCH")]
     base: Option<String>,
     /// A devart.yml to use if the repository has none on GitHub
     #[arg(long, value_name = "FILE")]
     environment: Option<PathBuf>,
-    /// The most that all of its turns may spend
+    /// The most that the assignment or the whole campaign may spend
     #[arg(long, value_name = "USD", allow_negative_numbers = true)]
     budget: Option<Decimal>,
     /// Its title in devart [default: the prompt's first line]
@@ -72,6 +80,32 @@ struct New {
     /// Mark the prompt as untrusted input, so that every diff needs approval
     #[arg(long)]
     untrusted: bool,
+    /// Campaign: leave out a repository or a pattern; may be repeated
+    #[arg(long, value_name = "OWNER/NAME", value_parser = names::name, requires = "repositories")]
+    except: Vec<String>,
+    /// Campaign: take only the repositories with this GitHub topic
+    #[arg(long, requires = "repositories")]
+    topic: Option<String>,
+    /// Campaign: the most assignments that work or have a diff or pull request open [default: 10]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    max_open: Option<u32>,
+    /// Campaign: its workflow's name [default: from a digest of the goal, or else of the prompt]
+    #[arg(long, value_parser = names::name)]
+    name: Option<String>,
+    /// Campaign: print its workflow as YAML, and start nothing
+    #[arg(long, conflicts_with_all = ["follow", "json", "idempotency_key"])]
+    print: bool,
+}
+
+impl New {
+    fn is_campaign(&self) -> bool {
+        let has_pattern = self.repositories.iter().any(|it| it.contains('*'));
+        has_pattern
+            || self.repositories.len() > 1
+            || self.topic.is_some()
+            || self.name.is_some()
+            || self.print
+    }
 }
 
 /// Runs the command through the API.
@@ -91,6 +125,14 @@ pub async fn run(it: &Assign) -> Result<()> {
         Some(file) => text_file::read(file)?,
         None => it.prompt.clone().unwrap_or_default(),
     };
+    if it.new.is_campaign() {
+        return campaign::run(it, &prompt).await;
+    }
+    ensure!(
+        it.new.except.is_empty() && it.new.max_open.is_none(),
+        "--except and --max-open are for a campaign. Repeat --repo, or give it a pattern such as \
+         'acme/*'"
+    );
     let remote = Remote::to_change().await?;
     let (path, body) = match &it.continued {
         Some(id) => continuation(&remote, id, &prompt).await?,
@@ -103,7 +145,7 @@ pub async fn run(it: &Assign) -> Result<()> {
         true => table::print_json(&assignment),
         false => say!("{id}"),
     }
-    warn!("Its page is {}", follow::page(&remote, &id).await?);
+    warn!("Its page is {}", remote.page(&format!("assignments/{id}")));
     match it.follow {
         true => follow::follow(&remote, &assignment).await,
         false => Ok(()),
@@ -112,13 +154,13 @@ pub async fn run(it: &Assign) -> Result<()> {
 
 /// The path and the body of the request for a new assignment.
 async fn creation(remote: &Remote, it: &New, prompt: &str) -> Result<(String, Value)> {
-    let repository = match &it.repository {
+    let repository = match it.repositories.first() {
         Some(name) => name.clone(),
         None => clone::origin()?,
     };
     let environment = it.environment.as_deref().map(text_file::read).transpose()?;
-    report_problems(remote, &repository).await?;
-    if it.repository.is_none() {
+    problems::report(remote, &repository, it.dry_run).await?;
+    if it.repositories.is_empty() {
         clone::warn_about_local_work(it.base.as_deref(), environment.is_some());
     }
     let (mut depends_on, mut uploads) = (Vec::new(), Vec::new());
@@ -132,46 +174,14 @@ async fn creation(remote: &Remote, it: &New, prompt: &str) -> Result<(String, Va
         "prompt": prompt, "repository": repository, "title": it.title, "base": it.base,
         "environment": environment, "budget_usd": it.budget.map(table::number),
         "files": uploads, "depends_on": depends_on, "untrusted": it.untrusted,
+        "goal": it.goal, "dry_run": it.dry_run.then_some(true),
     }));
     Ok(("/api/assignments".to_owned(), body))
 }
 
 async fn continuation(remote: &Remote, id: &GivenId, message: &str) -> Result<(String, Value)> {
     let path = format!("/api/assignments/{}", remote.resolve(id, &["task"]).await?);
-    report_problems(remote, &plain(&remote.get(&path).await?["repository"])).await?;
+    let repository = plain(&remote.get(&path).await?["repository"]);
+    problems::report(remote, &repository, false).await?;
     Ok((format!("{path}/messages"), json!({"message": message})))
-}
-
-/// Prints everything that is missing, and fails if any of it prevents an assignment.
-async fn report_problems(remote: &Remote, repository: &str) -> Result<()> {
-    let filter = json!({"repository": repository});
-    let problems = match remote
-        .get_filtered("/api/assignments/problems", &filter)
-        .await
-    {
-        Err(error)
-            if error
-                .downcast_ref()
-                .is_some_and(|it: &Refusal| it.status == 404) =>
-        {
-            return Err(error.context("assignments need a server of 0.11.0 or later"));
-        }
-        problems => problems?,
-    };
-    let problems = problems.as_array().context("the problems are no list")?;
-    // A runner that is registered through the database belongs to no user.
-    let owns_no_runner = problems.iter().any(|it| it["code"] == "runner")
-        && Remote::instead_of_database(true)?.is_none();
-    for it in problems {
-        if it["code"] == "self_approval" && owns_no_runner {
-            continue;
-        }
-        let [problem, fix] = ["problem", "fix"].map(|name| one_line(&plain(&it[name])));
-        warn!("{problem}\n    {fix}");
-    }
-    ensure!(
-        problems.iter().all(|it| it["is_blocking"] != true),
-        "nothing was assigned. Run the commands above, and then this one again"
-    );
-    Ok(())
 }

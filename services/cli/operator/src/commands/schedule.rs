@@ -5,10 +5,11 @@ mod through_api;
 use anyhow::{Context, Error, Result, anyhow};
 use clap::{Args, Subcommand, ValueEnum};
 use devart_common::{database, output};
+use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sqlx::types::Json;
-use sqlx::{Connection, PgConnection};
+use sqlx::{Connection, PgConnection, QueryBuilder};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
@@ -69,9 +70,12 @@ pub struct Add {
     /// Time zone of the cron expression
     #[arg(long, default_value = "UTC")]
     time_zone: String,
-    /// What to do if the previous run has not finished
-    #[arg(long, default_value = "skip")]
-    overlap: Overlap,
+    /// What to do if the previous run has not finished [default: skip; allow for a campaign]
+    #[arg(long)]
+    overlap: Option<Overlap>,
+    /// The most that each run may spend [default: the workflow's budget_usd]
+    #[arg(long, value_name = "USD", allow_negative_numbers = true)]
+    budget: Option<Decimal>,
     /// A variable as NAME=VALUE; may be given several times
     #[arg(long = "var", value_name = "NAME=VALUE")]
     variables: Vec<String>,
@@ -154,17 +158,19 @@ async fn add(db: &mut PgConnection, it: &Add) -> Result<()> {
     .fetch_optional(&mut *db)
     .await?;
     let schema = &definition.unwrap_or_default()["variables_schema"];
-    let next_at: Option<OffsetDateTime> =
-        sqlx::query_scalar("select next_at from devart.create_schedule($1, $2, $3, $4, $5, $6)")
-            .bind(&it.name)
-            .bind(&it.workflow)
-            .bind(&it.cron)
-            .bind(&it.time_zone)
-            .bind(Json(variables::parse(&it.variables, schema)?))
-            .bind(it.overlap.as_str())
-            .fetch_one(db)
-            .await
-            .map_err(refusal)?;
+    let mut call = QueryBuilder::new("select next_at from devart.create_schedule(");
+    for text in [&it.name, &it.workflow, &it.cron, &it.time_zone] {
+        call.push_bind(text).push(", ");
+    }
+    call.push_bind(Json(variables::parse(&it.variables, schema)?));
+    if let Some(overlap) = it.overlap {
+        call.push(", overlap => ").push_bind(overlap.as_str());
+    }
+    if let Some(budget) = it.budget {
+        call.push(", budget_usd => ").push_bind(budget);
+    }
+    let created = call.push(")").build_query_scalar().fetch_one(db);
+    let next_at: Option<OffsetDateTime> = created.await.map_err(refusal)?;
     say!(
         "{} starts {} next at {}",
         it.name,

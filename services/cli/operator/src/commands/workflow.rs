@@ -1,5 +1,6 @@
 //! `devart workflow`: workflows as files, and their runs.
 
+mod campaign;
 pub mod follow;
 pub(super) mod through_api;
 
@@ -12,9 +13,10 @@ use devart_common::{database, output, text_file};
 use devart_core::marketplace::AGENT_SCHEMA;
 use devart_core::template;
 use devart_core::workflow::JSON_SCHEMA;
+use rust_decimal::Decimal;
 use serde_json::{Map, Value};
 use sqlx::types::Json;
-use sqlx::{Connection, PgConnection};
+use sqlx::{Connection, PgConnection, QueryBuilder};
 use uuid::Uuid;
 
 use crate::ids::GivenId;
@@ -37,11 +39,11 @@ pub enum Workflow {
     Show(Shown),
     /// Start a run
     Run(Run),
-    /// Show a run's progress and cost
+    /// Show a run's progress and cost, and a campaign's repositories
     Status(OfRun),
     /// Cancel a run and its unfinished tasks
     Cancel(OfRun),
-    /// Retry a failed run, keeping the tasks that succeeded
+    /// Retry a failed run or an open campaign's failures, keeping the tasks that succeeded
     Retry(OfRun),
     /// Start a new run from a task template, reusing earlier results
     Fork(Fork),
@@ -83,7 +85,10 @@ pub struct Run {
     /// A variable as NAME=VALUE; JSON, unless variables_schema wants a string. May be repeated
     #[arg(long = "var", value_name = "NAME=VALUE")]
     variables: Vec<String>,
-    /// Show progress until the run ends
+    /// The most that the run may spend [default: the workflow's budget_usd]
+    #[arg(long, value_name = "USD", allow_negative_numbers = true)]
+    budget: Option<Decimal>,
+    /// Show progress until the run ends, or a campaign waits only for users
     #[arg(long)]
     follow: bool,
 }
@@ -92,7 +97,7 @@ pub struct Run {
 #[derive(Debug, Args)]
 pub struct OfRun {
     id: GivenId,
-    /// Show progress until the run ends
+    /// Show progress until the run ends, or a campaign waits only for users
     #[arg(long)]
     follow: bool,
 }
@@ -110,7 +115,7 @@ pub struct Fork {
     /// Remove a variable from the new run
     #[arg(long, value_name = "NAME")]
     without: Vec<String>,
-    /// Show progress until the run ends
+    /// Show progress until the run ends, or a campaign waits only for users
     #[arg(long)]
     follow: bool,
 }
@@ -176,8 +181,14 @@ pub(super) fn open(file: &Path) -> Result<Document> {
 fn warn_of_statements(file: &Path, document: &Document) {
     let templates = document.value["templates"].as_array().into_iter().flatten();
     for (number, task_template) in templates.enumerate() {
-        for field in ["title_template", "description_template", "payload_template"] {
-            let Some(statement) = first_statement(&task_template[field]) else {
+        for field in [
+            "title_template",
+            "description_template",
+            "payload_template",
+            "assign.prompt",
+        ] {
+            let value = field.split('.').fold(task_template, |it, name| &it[name]);
+            let Some(statement) = first_statement(value) else {
                 continue;
             };
             let line = document.line_of(&format!("templates.{number}.{field}"));
@@ -404,15 +415,16 @@ async fn show(db: &mut PgConnection, it: &Shown) -> Result<()> {
 
 async fn start(db: &mut PgConnection, it: &Run) -> Result<()> {
     let (workflow_id, definition) = find(db, &it.workflow).await?;
-    let run_id: Uuid = sqlx::query_scalar("select devart.trigger_workflow($1, $2)")
-        .bind(workflow_id)
-        .bind(Json(variables::parse(
-            &it.variables,
-            &definition["variables_schema"],
-        )?))
-        .fetch_one(&mut *db)
-        .await
-        .map_err(refusal)?;
+    let variables = variables::parse(&it.variables, &definition["variables_schema"])?;
+    let mut call = QueryBuilder::new("select devart.trigger_workflow(");
+    call.push_bind(workflow_id)
+        .push(", ")
+        .push_bind(Json(variables));
+    if let Some(budget) = it.budget {
+        call.push(", budget_usd => ").push_bind(budget);
+    }
+    let started = call.push(")").build_query_scalar().fetch_one(&mut *db);
+    let run_id: Uuid = started.await.map_err(refusal)?;
     told(db, run_id, it.follow).await
 }
 

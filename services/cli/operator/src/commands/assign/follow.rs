@@ -17,18 +17,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How many polls a task may spend in one waiting status before the reason is printed.
 const POLLS_BEFORE_REASON: u32 = 3;
 
-pub async fn page(remote: &Remote, id: &str) -> Result<String> {
-    let api = remote.api().await?;
-    let project = crate::project::selected().map(|it| format!("/p/{it}"));
-    Ok(format!(
-        "{}{}/assignments/{id}",
-        api.url,
-        project.unwrap_or_default()
-    ))
-}
-
 /// Prints the unfinished turns until only a user can move the assignment on. Fails unless that is
-/// because of a reply, a pull request or a diff that has not failed its verification.
+/// because of an outcome, a pull request or a diff that has not failed its verification.
 pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
     let id = api::text(first, "id")?;
     let mut readers: BTreeMap<String, Option<Reader>> = turns(first)
@@ -78,7 +68,11 @@ pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
         "the assignment needs attention"
     );
     let change = waiting_change(remote, &assignment).await?;
-    let has_failed = change.is_some_and(|it| it["verification"]["status"] == "failed");
+    let verification = &change.unwrap_or_default()["verification"];
+    let goal = &verification["goal"];
+    let misses_goal = goal["is_required"] == true && goal["status"] != "met";
+    ensure!(!misses_goal, "the diff does not meet its goal");
+    let has_failed = verification["status"] == "failed";
     ensure!(!has_failed, "the diff failed its verification");
     Ok(())
 }
@@ -90,7 +84,7 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
         proposal::print(&change);
         say!(
             "\nThe diff waits for approval. Decide at {}, or:",
-            page(remote, &id).await?
+            remote.page(&format!("assignments/{id}"))
         );
         say!("    devart approve {approval}");
         say!("    devart revise {approval} WHAT");
@@ -100,11 +94,23 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
     }
     let [repository, title, state] =
         ["repository", "title", "state"].map(|name| one_line(&plain(&it[name])));
-    let state = it["outcome"]
-        .as_str()
-        .map_or(state.replace('_', " "), str::to_owned);
+    let state = it["outcome"].as_str().unwrap_or(&state).replace('_', " ");
     let cost = decimal(&it["cost_usd"]).unwrap_or_default().normalize();
     say!("{repository}: {title}\n{state}, ${cost} so far");
+    if let Some(goal) = it["goal"].as_str() {
+        say!("goal: {}", one_line(goal));
+    }
+    if let Some(run) = it["run_id"].as_str() {
+        say!("campaign: devart workflow status {run}");
+    }
+    if let Some(meaning) = it["outcome"].as_str().and_then(meaning) {
+        say!("\n{meaning}");
+        if let Some(turn) = turns(it).last() {
+            say!("Its output: devart task logs {}", plain(&turn["task_id"]));
+        }
+        proposal::print_text("reason", &it["error"]);
+        return Ok(());
+    }
     let (pull, last) = (
         &it["pull_request"],
         turns(it).last().unwrap_or(&Value::Null),
@@ -140,6 +146,16 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Explains an outcome that an assignment reaches without calling a model.
+fn meaning(outcome: &str) -> Option<&'static str> {
+    Some(match outcome {
+        "not_needed" => "The goal passes already, so no model was called.",
+        "needed" => "The goal fails. To make the change, assign it again without --dry-run.",
+        "already_open" => "An earlier run has the same work open here, so nothing was started.",
+        _ => return None,
+    })
 }
 
 async fn print_reason(remote: &Remote, task_id: &str) -> Result<()> {
@@ -219,11 +235,7 @@ impl Reader {
             match activity.print_next(remote).await {
                 Ok(true) => {}
                 Ok(false) => break,
-                Err(error)
-                    if error
-                        .downcast_ref()
-                        .is_some_and(|it: &Refusal| it.status == 403) =>
-                {
+                Err(error) if Refusal::status_of(&error) == Some(403) => {
                     warn!("note: your role may not read the agent's activity");
                     self.activity = None;
                 }

@@ -4,10 +4,10 @@ use anyhow::{Context, Result};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Add, Schedule, print_next, print_starts};
+use super::{Add, Overlap, Schedule, print_next, print_starts};
 use crate::commands::workflow;
-use crate::remote::Remote;
-use crate::variables;
+use crate::remote::{Remote, without_nulls};
+use crate::{table, variables};
 
 const SCHEDULES: &str = "/api/schedules";
 
@@ -49,10 +49,11 @@ async fn add(remote: &Remote, it: &Add) -> Result<()> {
         "workflow": it.workflow,
         "cron": it.cron,
         "time_zone": it.time_zone,
-        "overlap": it.overlap.as_str(),
+        "overlap": it.overlap.map(Overlap::as_str),
+        "budget_usd": it.budget.map(table::number),
         "variables": variables::parse(&it.variables, schema)?,
     });
-    let schedule = remote.post(SCHEDULES, &body).await?;
+    let schedule = remote.post(SCHEDULES, &without_nulls(body)).await?;
     say!(
         "{} starts {} next at {}",
         it.name,

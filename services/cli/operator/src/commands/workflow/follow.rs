@@ -1,24 +1,30 @@
 //! Prints a run as a tree, with the status, duration and cost of each task template.
 
 use std::io::IsTerminal;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, bail};
 use devart_common::output;
 use devart_core::status::RunStatus;
 use rust_decimal::Decimal;
 use rustix::termios::tcgetwinsize;
 use serde_json::Value;
+use sqlx::types::Json;
 use sqlx::{FromRow, PgConnection};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
-use crate::remote::Remote;
+use super::campaign::Campaign;
+use crate::remote::{Refusal, Remote};
 use crate::table::{decimal, plain};
 
 const BETWEEN_LOOKS: Duration = Duration::from_millis(500);
+/// Maintenance starts a campaign's next assignment up to a second after another one has ended.
+const REST: Duration = Duration::from_secs(3);
+/// How long a campaign may stand still before the user is told.
+const SILENCE: Duration = Duration::from_secs(15);
 /// With names of this width, everything except the reason fits into 80 columns.
 const NAME_COLUMNS: usize = 35;
 
@@ -51,39 +57,85 @@ struct Line {
     state: String,
 }
 
-/// Prints a run. With `follow`, waits until it ends, redrawing in place on a terminal.
+/// A run at one moment.
+struct View {
+    run: Run,
+    templates: Vec<Template>,
+    campaign: Option<Campaign>,
+}
+
+/// Prints a run. With `follow`, waits until it ends or a campaign waits only for users, redrawing
+/// in place on a terminal.
 ///
 /// # Errors
 /// When the run does not exist or, with `follow`, does not succeed.
 pub async fn show(db: &mut PgConnection, run_id: Uuid, follow: bool) -> Result<()> {
-    draw(async || look(db, run_id).await, follow).await
+    let look = async |with_campaign| look(db, run_id, with_campaign).await;
+    draw(look, follow, None).await
 }
 
 /// As [`show`], through the API.
-pub(super) async fn show_through_api(remote: &Remote, run_id: Uuid, follow: bool) -> Result<()> {
-    let path = format!("/api/workflow-runs/{run_id}");
-    let look = async || match follow {
-        true => from_response(&remote.poll(&path).await?),
-        false => from_response(&remote.get(&path).await?),
+pub async fn show_through_api(remote: &Remote, run_id: Uuid, follow: bool) -> Result<()> {
+    let get = async |path: String| match follow {
+        true => remote.poll(&path).await,
+        false => remote.get(&path).await,
     };
-    draw(look, follow).await
+    let look = async |with_campaign| {
+        let mut view = from_response(&get(format!("/api/workflow-runs/{run_id}")).await?)?;
+        if with_campaign {
+            view.campaign = match get(format!("/api/workflow-runs/{run_id}/campaign")).await {
+                Err(error) if matches!(Refusal::status_of(&error), Some(403 | 404)) => None,
+                response => Some(serde_json::from_value(response?)?),
+            };
+        }
+        Ok(view)
+    };
+    draw(look, follow, Some(&remote.page(&format!("runs/{run_id}")))).await
 }
 
-async fn draw(mut look: impl AsyncFnMut() -> Result<(Run, Vec<Line>)>, follow: bool) -> Result<()> {
+/// `look` is told whether the run can be a campaign. `page` is its address in the console.
+async fn draw(
+    mut look: impl AsyncFnMut(bool) -> Result<View>,
+    follow: bool,
+    page: Option<&str>,
+) -> Result<()> {
     let is_terminal = std::io::stdout().is_terminal();
-    let mut before = String::new();
+    let (mut before, mut with_campaign) = (String::new(), true);
+    let (mut last, mut changed_at, mut is_told) = (None, Instant::now(), false);
     loop {
-        let (run, lines) = look().await?;
+        let view = look(with_campaign).await?;
+        let mut lines = tree(&view.run, &view.templates);
         let (columns, rows) = size();
-        let status: RunStatus = run.status.parse()?;
-        if !follow || !matches!(status, RunStatus::Running | RunStatus::Paused) {
+        let status: RunStatus = view.run.status.parse()?;
+        let is_open = matches!(status, RunStatus::Running | RunStatus::Paused);
+        let waits = view.waits_for_users(status);
+        let now = Some((waits, view.campaign.clone()));
+        if now != last {
+            (last, changed_at, is_told) = (now, Instant::now(), false);
+        }
+        if !follow || !is_open || waits && changed_at.elapsed() >= REST {
             let whole: String = lines.iter().map(|line| line.whole() + "\n").collect();
             output::print(&(back_over(&before, columns) + &whole));
-            ensure!(
-                !follow || status == RunStatus::Completed,
-                "the run is {status}"
-            );
-            return Ok(());
+            if let Some(campaign) = &view.campaign {
+                campaign.print(page, is_open && waits);
+            }
+            return match (&view.campaign, status) {
+                _ if !follow => Ok(()),
+                (Some(campaign), RunStatus::Running) => campaign.require_no_failure(),
+                (_, RunStatus::Completed) => Ok(()),
+                _ => bail!("the run is {status}"),
+            };
+        }
+        with_campaign = view.campaign.is_some();
+        if let Some(campaign) = &view.campaign {
+            let progress = campaign.progress().into_iter();
+            lines.extend(progress.map(|(name, state)| Line { name, state }));
+            let stalled = campaign.stalled();
+            if let Some(id) = stalled.filter(|_| !is_told && changed_at.elapsed() >= SILENCE) {
+                output::print(&back_over(&std::mem::take(&mut before), columns));
+                warn!("No agent is working on this campaign. To see why: devart why {id}");
+                is_told = true;
+            }
         }
         // Without a terminal, only the final state is printed.
         if is_terminal {
@@ -91,7 +143,19 @@ async fn draw(mut look: impl AsyncFnMut() -> Result<(Run, Vec<Line>)>, follow: b
             output::print(&(back_over(&before, columns) + &now));
             before = now;
         }
-        tokio::time::sleep(BETWEEN_LOOKS).await;
+        tokio::time::sleep(BETWEEN_LOOKS * if with_campaign { 2 } else { 1 }).await;
+    }
+}
+
+impl View {
+    /// Whether this is a campaign that only users can move on.
+    fn waits_for_users(&self, status: RunStatus) -> bool {
+        let Some(campaign) = &self.campaign else {
+            return false;
+        };
+        let others = self.templates.iter().filter(|it| !campaign.has(&it.key));
+        let others = Vec::from_iter(others.map(|it| it.status.as_str()));
+        status == RunStatus::Paused || campaign.waits_for_users(&others)
     }
 }
 
@@ -163,7 +227,7 @@ impl Line {
     }
 }
 
-async fn look(db: &mut PgConnection, run_id: Uuid) -> Result<(Run, Vec<Line>)> {
+async fn look(db: &mut PgConnection, run_id: Uuid, with_campaign: bool) -> Result<View> {
     let run: Option<Run> = sqlx::query_as(
         "select w.name as workflow, w.version, r.status::text as status, r.reason,
             extract(epoch from coalesce(r.finished_at, now()) - r.started_at)::float8 as seconds,
@@ -184,13 +248,29 @@ async fn look(db: &mut PgConnection, run_id: Uuid) -> Result<(Run, Vec<Line>)> {
          from devart.run_templates($1)",
     )
     .bind(run_id)
-    .fetch_all(db)
+    .fetch_all(&mut *db)
     .await?;
-    let lines = tree(&run, &templates);
-    Ok((run, lines))
+    let campaign = match with_campaign {
+        true => campaign(db, run_id).await?,
+        false => None,
+    };
+    Ok(View {
+        run,
+        templates,
+        campaign,
+    })
 }
 
-fn from_response(response: &Value) -> Result<(Run, Vec<Line>)> {
+async fn campaign(db: &mut PgConnection, run_id: Uuid) -> Result<Option<Campaign>> {
+    let query = sqlx::query_scalar::<_, Option<Json<Campaign>>>("select devart.campaign($1)");
+    match query.bind(run_id).fetch_one(db).await {
+        // A database before 0.11.0 lacks the function.
+        Err(sqlx::Error::Database(error)) if error.code().as_deref() == Some("42883") => Ok(None),
+        found => Ok(found?.map(|it| it.0)),
+    }
+}
+
+fn from_response(response: &Value) -> Result<View> {
     let time = |at: &Value| OffsetDateTime::parse(at.as_str()?, &Rfc3339).ok();
     let seconds = |it: &Value| {
         let end = time(&it["finished_at"]).unwrap_or_else(OffsetDateTime::now_utc);
@@ -217,8 +297,11 @@ fn from_response(response: &Value) -> Result<(Run, Vec<Line>)> {
         cost_usd: decimal(&it["cost_usd"]).unwrap_or_default(),
     };
     let templates = response["templates"].as_array().into_iter().flatten();
-    let lines = tree(&run, &templates.map(template).collect::<Vec<_>>());
-    Ok((run, lines))
+    Ok(View {
+        run,
+        templates: templates.map(template).collect(),
+        campaign: None,
+    })
 }
 
 fn tree(run: &Run, templates: &[Template]) -> Vec<Line> {

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::{
     Fork, OfRun, Workflow, follow, open, print_changes, warn_of_schedules, warn_of_statements,
 };
-use crate::remote::{Refusal, Remote};
+use crate::remote::{Refusal, Remote, without_nulls};
 use crate::table::{self, Column, Format, plain};
 use crate::{api, variables};
 
@@ -36,7 +36,10 @@ pub(super) async fn run(remote: &Remote, command: Workflow) -> Result<()> {
         Workflow::Run(it) => {
             let workflow = find(remote, &it.workflow.name, it.workflow.version).await?;
             let schema = &workflow["definition"]["variables_schema"];
-            let body = json!({"variables": variables::parse(&it.variables, schema)?});
+            let body = without_nulls(json!({
+                "variables": variables::parse(&it.variables, schema)?,
+                "budget_usd": it.budget.map(table::number),
+            }));
             let path = format!("/api/workflows/{}/trigger", api::text(&workflow, "id")?);
             started(remote, &remote.post(&path, &body).await?, it.follow).await?;
         }
@@ -89,7 +92,7 @@ async fn list(remote: &Remote, format: Format) -> Result<()> {
 }
 
 /// The newest version of the workflow that a definition names, and its definition.
-async fn newest(remote: &Remote, definition: &Value) -> Result<Option<(i32, Value)>> {
+pub async fn newest(remote: &Remote, definition: &Value) -> Result<Option<(i32, Value)>> {
     let Some(name) = definition["name"].as_str() else {
         return Ok(None);
     };

@@ -1,0 +1,143 @@
+//! Starts a campaign: a run of a workflow with one assignment for each repository.
+
+use anyhow::{Result, ensure};
+use devart_common::output::{self, one_line};
+use serde_json::{Value, json};
+
+use super::{Assign, definition, problems};
+use crate::api;
+use crate::commands::workflow::{follow, through_api};
+use crate::remote::Remote;
+use crate::table::{self, counted, plain};
+
+pub async fn run(it: &Assign, prompt: &str) -> Result<()> {
+    let definition = definition::build(&it.new, prompt)?;
+    if it.new.print {
+        output::print(&definition::yaml(&definition));
+        return Ok(());
+    }
+    let remote = Remote::to_change().await?;
+    let selection = &definition["templates"][0]["assign"]["repositories"];
+    preview(&remote, selection, it.new.dry_run).await?;
+    if it.new.goal.is_none() {
+        warn!("note: without --goal, a model is called in each of them");
+    }
+    let workflow_id = apply(&remote, &definition).await?;
+    let remote = remote.with_idempotency_key(it.idempotency_key.clone());
+    let path = format!("/api/workflows/{workflow_id}/trigger");
+    let run = remote.post(&path, &json!({})).await?;
+    let id = api::text(&run, "id")?;
+    match it.format.json {
+        true => table::print_json(&run),
+        false => say!("{id}"),
+    }
+    warn!("Its page is {}", remote.page(&format!("runs/{id}")));
+    if !it.follow {
+        warn!("To see its progress: devart workflow status {id} --follow");
+        return Ok(());
+    }
+    follow::show_through_api(&remote, id.parse()?, true).await
+}
+
+/// Says what matches, what is open there already and what is missing. Fails if nothing can start.
+async fn preview(remote: &Remote, selection: &Value, is_dry_run: bool) -> Result<()> {
+    let matched = remote.post("/api/repositories/match", selection).await;
+    let first = matched
+        .as_ref()
+        .ok()
+        .map(|it| &it["repositories"][0]["name"]);
+    let first = first.filter(|it| it.is_string());
+    let example = plain(first.unwrap_or(&selection["match"][0]));
+    if let Ok(matched) = &matched {
+        describe(matched).iter().for_each(|it| warn!("{it}"));
+    }
+    let has_match = first.is_some();
+    // A missing credential or rule explains why nothing is listed or matches.
+    problems::report(remote, &example, is_dry_run).await?;
+    let listed_at = plain(&matched?["listed_at"]);
+    ensure!(
+        has_match,
+        "nothing was assigned. Check --repo, --except and --topic, and the repositories that the \
+         App or token may access. devart last listed them at {listed_at}"
+    );
+    Ok(())
+}
+
+fn describe(matched: &Value) -> Vec<String> {
+    let repositories = Vec::from_iter(items(&matched["repositories"]));
+    let mut lines = vec![match repositories.len() {
+        1 => "1 repository matches.".to_owned(),
+        count => format!("{count} repositories match."),
+    }];
+    for (member, reason) in [
+        ("archived", "archived or disabled"),
+        ("not_assignable", "without an assignable work rule"),
+    ] {
+        if let Some(count) = matched[member].as_u64().filter(|it| *it > 0) {
+            lines.push(format!("Left out: {count} {reason}."));
+        }
+    }
+    let open = repositories.iter().flat_map(|repository| {
+        items(&repository["open_assignments"]).map(|it| {
+            let [name, id, title] = [&repository["name"], &it["id"], &it["title"]].map(plain);
+            let url = plain(&it["pull_request"]["url"]);
+            one_line(format!("    {name}  {id}  {title}  {url}").trim_end())
+        })
+    });
+    let open = Vec::from_iter(open);
+    if !open.is_empty() {
+        let count = counted(open.len(), "assignment is", "assignments are");
+        lines.push(format!(
+            "{count} open in them already. Only those of the same workflow prevent another:"
+        ));
+        lines.extend(open);
+    }
+    lines
+}
+
+/// Stores the workflow, unless that would replace one that this command cannot have made.
+async fn apply(remote: &Remote, definition: &Value) -> Result<String> {
+    let name = plain(&definition["name"]);
+    let before = through_api::newest(remote, definition).await?;
+    if let Some((_, before)) = &before {
+        let is_own = |it: &Value| it["key"] == definition::KEY && it["assign"].is_object();
+        ensure!(
+            items(&before["templates"]).all(is_own),
+            "the workflow {name} has other templates, which this command would remove. Choose \
+             another --name, or start it with: devart workflow run {name}"
+        );
+    }
+    let workflow = remote.post("/api/workflows", definition).await?;
+    let version = &workflow["version"];
+    warn!("Its workflow is {name}, version {version}.");
+    if before.is_some_and(|(before, _)| *version != before) {
+        let schedules = remote.all("/api/schedules").await?;
+        for schedule in schedules.iter().filter(|it| it["workflow"] == name) {
+            let schedule = one_line(&plain(&schedule["name"]));
+            warn!("warning: the schedule {schedule} starts this version from now on");
+        }
+    }
+    api::text(&workflow, "id")
+}
+
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_preview_counts_what_is_left_out_and_lists_open_work() {
+        let open = json!({"id": "1", "title": "Fix\nit", "pull_request": {"url": "https://g/1"}});
+        let matched = json!({"archived": 2, "not_assignable": 0, "repositories": [
+            {"name": "a/b", "open_assignments": [open]}, {"name": "a/c", "open_assignments": []},
+        ]});
+        let lines = describe(&matched);
+        assert_eq!(lines[0], "2 repositories match.");
+        assert_eq!(lines[1], "Left out: 2 archived or disabled.");
+        assert!(lines[2].starts_with("1 assignment is open"));
+        assert_eq!(lines[3..], ["    a/b  1  Fix it  https://g/1"]);
+    }
+}

@@ -1,0 +1,208 @@
+//! The workflow that `devart assign` makes for a campaign.
+
+use anyhow::{Result, anyhow, bail};
+use devart_common::hash::text_sha256;
+use devart_common::text_file;
+use devart_core::argument_error::ArgumentError;
+use devart_core::workflow;
+use devart_repository_file::{PATH, RepositoryFile};
+use serde_json::{Value, json};
+
+use super::{New, clone};
+use crate::remote::without_nulls;
+use crate::table;
+use crate::yaml::write::block;
+
+/// With the workflow's name, it identifies the work in a repository, so it must never change.
+pub const KEY: &str = "change";
+const DEFAULT_MAX_OPEN: u32 = 10;
+const DRY_RUN: &str = "-dry-run";
+
+/// The end of a field's path, and the argument that gave its value.
+const ARGUMENTS: [(&str, &str); 10] = [
+    ("name", "--name"),
+    ("budget_usd", "--budget"),
+    ("max_parallel", "--max-open"),
+    ("title_template", "--title"),
+    ("prompt", "the prompt"),
+    ("goal", "--goal"),
+    ("base", "--base"),
+    ("match", "--repo"),
+    ("except", "--except"),
+    ("topic", "--topic"),
+];
+
+/// Builds and validates the definition.
+pub fn build(it: &New, prompt: &str) -> Result<Value> {
+    refuse_unsupported(it)?;
+    let patterns = match it.repositories.is_empty() {
+        true => vec![clone::origin()?],
+        false => it.repositories.clone(),
+    };
+    let except = Some(&it.except).filter(|it| !it.is_empty());
+    let repositories = json!({"match": patterns, "except": except, "topic": it.topic});
+    let assign = json!({
+        "repositories": without_nulls(repositories), "prompt": literal(prompt), "goal": it.goal,
+        "base": it.base.as_deref().map(literal), "dry_run": it.dry_run.then_some(true),
+        "environment": environment(it)?,
+    });
+    let template = json!({
+        "key": KEY, "title_template": it.title.as_deref().map(literal),
+        "max_parallel": (!it.dry_run).then(|| it.max_open.unwrap_or(DEFAULT_MAX_OPEN)),
+        "assign": without_nulls(assign),
+    });
+    let definition = without_nulls(json!({
+        "name": name(it, prompt), "budget_usd": it.budget.map(table::number),
+        "templates": [without_nulls(template)],
+    }));
+    let checked = workflow::read(&definition).and_then(workflow::check);
+    checked.map_err(explain)?;
+    Ok(definition)
+}
+
+/// The definition as a file for `devart workflow apply`.
+pub fn yaml(definition: &Value) -> String {
+    let (mut head, mut template) = (definition.clone(), definition["templates"][0].clone());
+    head["templates"].take();
+    template["key"].take();
+    format!(
+        "{}templates:\n  - key: {KEY}\n{}",
+        block(&without_nulls(head), 0),
+        block(&without_nulls(template), 4)
+    )
+}
+
+fn refuse_unsupported(it: &New) -> Result<()> {
+    if !it.files.is_empty() {
+        bail!("a campaign takes no --file. Put the text into the prompt");
+    }
+    if !it.depends_on.is_empty() {
+        bail!(
+            "a campaign takes no --depends-on. Write its workflow with --print, and add the task \
+             as a template that it depends on"
+        );
+    }
+    if it.untrusted {
+        bail!("a campaign takes no --untrusted. Assign an untrusted prompt to each repository");
+    }
+    Ok(())
+}
+
+/// A reworded prompt with the same goal gets the same name, and so no second pull requests. A dry
+/// run has a name of its own, so that it never replaces the version that a schedule starts.
+fn name(it: &New, prompt: &str) -> String {
+    let digest = text_sha256(it.goal.as_deref().unwrap_or(prompt).trim());
+    let name = it.name.clone();
+    let name = name.unwrap_or_else(|| format!("campaign-{}", &digest[..12]));
+    match it.dry_run && !name.ends_with(DRY_RUN) {
+        true => name + DRY_RUN,
+        false => name,
+    }
+}
+
+/// A template that renders as exactly this text.
+fn literal(text: &str) -> String {
+    text.replace("{{", "{{ '{{' }}")
+}
+
+fn environment(it: &New) -> Result<Option<Value>> {
+    let Some(path) = &it.environment else {
+        return Ok(None);
+    };
+    let file = RepositoryFile::parse(text_file::read(path)?.as_bytes()).map_err(|error| {
+        let name = path.display().to_string();
+        anyhow!(error.to_string().replacen(PATH, &name, 1))
+    })?;
+    Ok(Some(without_nulls(serde_json::to_value(file)?)))
+}
+
+fn explain(mut error: ArgumentError) -> anyhow::Error {
+    let field = error.field.rsplit('.').next();
+    if let Some((_, argument)) = ARGUMENTS.iter().find(|it| Some(it.0) == field) {
+        error.field = (*argument).into();
+    }
+    error.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+    use devart_core::workflow::{Plan, Planning, Work};
+
+    use super::super::Assign;
+    use super::*;
+
+    #[derive(Parser)]
+    struct Program {
+        #[command(flatten)]
+        assign: Assign,
+    }
+
+    fn built(prompt: &str, arguments: &[&str]) -> Result<Value> {
+        let line = ["assign", prompt, "--repo", "a/*"];
+        let it = Program::try_parse_from(line.iter().chain(arguments))?.assign;
+        build(&it.new, prompt)
+    }
+
+    #[test]
+    fn the_prompt_title_and_base_stay_text() -> Result<()> {
+        for text in [
+            "{{ x }} $(id) @acme/all",
+            "{{",
+            "{{{ run.id }}}",
+            "{{{{ a }} }} {",
+            "}} {{ '{{' }} {% if x %} \\",
+        ] {
+            let definition = built(text, &["--title", text, "--base", text, "--goal", text])?;
+            assert_eq!(crate::yaml::read(&yaml(&definition))?.value, definition);
+            let template = &definition["templates"][0];
+            assert_eq!(template["assign"]["goal"], text);
+            let planning: Planning = serde_json::from_value(json!({
+                "title_template": template["title_template"],
+                "description_template": template["assign"]["prompt"],
+                "payload_template": template["assign"]["base"],
+            }))?;
+            let Plan::Tasks(tasks) =
+                workflow::plan(&planning, &json!({}), &Work::of_a_call(&|| ()))
+            else {
+                panic!("{text} was not rendered");
+            };
+            assert_eq!(tasks[0].title, text);
+            assert_eq!(tasks[0].description.as_deref(), Some(text));
+            assert_eq!(tasks[0].payload, json!(text).to_string());
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn the_name_follows_the_goal_and_a_dry_run_has_its_own() -> Result<()> {
+        let name =
+            |prompt, more: &[&str]| Ok::<_, anyhow::Error>(built(prompt, more)?["name"].take());
+        assert_ne!(name("One", &[])?, name("Other", &[])?);
+        let goal = ["--goal", "true"];
+        assert_eq!(name("One", &goal)?, "campaign-b5bea41b6c62");
+        assert_eq!(name("Other", &goal)?, "campaign-b5bea41b6c62");
+        let dry = built("One", &["--goal=true", "--name=weekly", "--dry-run"])?;
+        assert_eq!(dry["name"], "weekly-dry-run");
+        assert_eq!(dry["templates"][0]["max_parallel"], Value::Null);
+        assert_eq!(built("One", &[])?["templates"][0]["max_parallel"], 10);
+        Ok(())
+    }
+
+    #[test]
+    fn an_error_names_its_argument() {
+        for (argument, start) in [
+            ("--repo=acme", "--repo has \"acme\""),
+            ("--except=a/b/c", "--except has"),
+            ("--topic=a,b", "--topic must"),
+            ("--goal= ", "--goal must"),
+            ("--budget=-1", "--budget must"),
+            ("--file=a", "a campaign takes no --file"),
+            ("--depends-on=0123abcd", "a campaign takes no --depends-on"),
+            ("--untrusted", "a campaign takes no --untrusted"),
+        ] {
+            let error = built("Fix", &[argument]).expect_err(argument).to_string();
+            assert!(error.starts_with(start), "{error}");
+        }
+    }
+}
