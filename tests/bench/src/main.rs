@@ -66,6 +66,7 @@ enum Scenario {
     Applications,
     Webhooks,
     Issues,
+    Campaigns,
     Memory,
     Workflow,
     Knowledge,
@@ -183,6 +184,9 @@ async fn run(
         Scenario::Applications => scenarios::applications::run(cluster, seconds, report).await,
         Scenario::Webhooks => scenarios::webhooks::run(cluster, report).await,
         Scenario::Issues => scenarios::issues::run(cluster, 50 * seconds.min(10), report).await,
+        Scenario::Campaigns => {
+            scenarios::campaigns::run(cluster, 20 * seconds.min(10), report).await
+        }
         Scenario::Memory => scenarios::memory::run(cluster, report).await,
         Scenario::Workflow => scenarios::workflow::run(cluster, seconds, report),
         Scenario::Knowledge => scenarios::knowledge::run(cluster, seconds, report),

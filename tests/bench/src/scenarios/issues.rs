@@ -5,10 +5,10 @@ use std::process::Stdio;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
-use devart_mocks::github::private_key;
+use devart_mocks::github::{StandIn, private_key};
 use devart_stack::ports;
 use devart_tests::support::proposals::{APP, Hosted};
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 
 use super::memory::{BenchApi, until_ready};
 use crate::cluster::BenchCluster;
@@ -24,22 +24,7 @@ pub async fn run(cluster: &BenchCluster, megabytes: u32, report: &mut Report) ->
         "update devart.agents set capabilities = '{{coding}}' where id = '{agent}'"
     ))?;
     let hosted = Hosted::create(&cluster.url(), agent.parse()?).await?;
-    let bind = format!("127.0.0.1:{}", ports::any_free()?);
-    let bridge = Command::new(std::env::current_exe()?.with_file_name("devart-github"))
-        .env_clear()
-        .env("BRIDGE_BIND", &bind)
-        .env("BRIDGE_DATABASE_URL", cluster.bridge_url("github"))
-        .env("GITHUB_API_URL", hosted.github.url())
-        .env("GITHUB_APP_ID", "1")
-        .env("GITHUB_APP_PRIVATE_KEY", private_key())
-        .env("RUST_LOG", "warn")
-        .stdout(Stdio::null())
-        .kill_on_drop(true)
-        .spawn()
-        .context("starting devart-github; was it built?")?;
-    let url = format!("http://{bind}");
-    until_ready(&url).await?;
-    let api = BenchApi::start_with(cluster, &[("API_GITHUB_BRIDGE_URL", &url)]).await?;
+    let (bridge, api) = start_services(cluster, &hosted.github).await?;
     count_writes(&hosted, report).await?;
 
     grow(&hosted, megabytes)?;
@@ -84,6 +69,27 @@ pub async fn run(cluster: &BenchCluster, megabytes: u32, report: &mut Report) ->
         added < 20.0,
     );
     Ok(())
+}
+
+/// The GitHub bridge with an App at this mock, and an API that uses its git proxy.
+pub async fn start_services(cluster: &BenchCluster, github: &StandIn) -> Result<(Child, BenchApi)> {
+    let bind = format!("127.0.0.1:{}", ports::any_free()?);
+    let bridge = Command::new(std::env::current_exe()?.with_file_name("devart-github"))
+        .env_clear()
+        .env("BRIDGE_BIND", &bind)
+        .env("BRIDGE_DATABASE_URL", cluster.bridge_url("github"))
+        .env("GITHUB_API_URL", github.url())
+        .env("GITHUB_APP_ID", "1")
+        .env("GITHUB_APP_PRIVATE_KEY", private_key())
+        .env("RUST_LOG", "warn")
+        .stdout(Stdio::null())
+        .kill_on_drop(true)
+        .spawn()
+        .context("starting devart-github; was it built?")?;
+    let url = format!("http://{bind}");
+    until_ready(&url).await?;
+    let api = BenchApi::start_with(cluster, &[("API_GITHUB_BRIDGE_URL", &url)]).await?;
+    Ok((bridge, api))
 }
 
 async fn count_writes(hosted: &Hosted, report: &mut Report) -> Result<()> {

@@ -4,6 +4,7 @@ pub mod applications;
 pub mod backlog;
 pub mod bridge;
 pub mod budget;
+pub mod campaigns;
 pub mod concurrency;
 pub mod console;
 pub mod costly;

@@ -1,0 +1,246 @@
+//! A dry run against a shell loop, and how a campaign grows with its repositories.
+
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, bail, ensure};
+use devart_kit::http_client;
+use devart_mocks::github::StandIn;
+use devart_tests::support::wait::eventually;
+use reqwest::{Client, Method};
+use serde_json::{Value, json};
+use sqlx::PgPool;
+use tokio::io::AsyncWriteExt;
+use tokio::process::Command;
+
+use super::create_by_api::{supervisor, token_of};
+use super::issues::start_services;
+use crate::cluster::BenchCluster;
+use crate::compare::{Compared, turns};
+use crate::report::Report;
+
+const CONCURRENCY: &str = "4";
+const SETUP: &str = "python3 -m venv --without-pip .venv";
+const GOAL: &str = "! git grep -n utcnow";
+/// The goal fails in one of this many repositories.
+const RARITY: u32 = 5;
+const TIMEOUT: Duration = Duration::from_mins(20);
+
+struct Bench<'a> {
+    cluster: &'a BenchCluster,
+    pool: PgPool,
+    client: Client,
+    api: &'a str,
+    token: String,
+    runner_key: String,
+}
+
+pub async fn run(cluster: &BenchCluster, count: u32, report: &mut Report) -> Result<()> {
+    let github = StandIn::start().await?;
+    let names = Vec::from_iter((0..count).map(|it| format!("acme/service-{it}")));
+    for (number, name) in (0..).zip(&names) {
+        let call = if number % RARITY == 0 {
+            "utcnow"
+        } else {
+            "now"
+        };
+        let files = json!({
+            "README.md": name, "app/clock.py": format!("started = datetime.{call}()\n"),
+            ".gitignore": ".venv\n", ".github/devart.yml": format!("setup: {SETUP}\n"),
+        });
+        github.act(json!({"action": "push", "repository": name, "files": files}))?;
+    }
+    let (_bridge, api) = start_services(cluster, &github).await?;
+    let (agent, runner_key) = cluster.register_agent("coder")?;
+    cluster.sql(&format!(
+        "update devart.agents set capabilities = '{{coding}}' where id = '{agent}';
+         select devart.set_github_rule('*', 'work', null, '{{coding}}', assignable => true)"
+    ))?;
+    let bench = Bench {
+        cluster,
+        pool: PgPool::connect(&cluster.url()).await?,
+        client: http_client::local().build()?,
+        api: &api.url,
+        token: token_of(&supervisor(cluster)?)?,
+        runner_key,
+    };
+    let is_listed = "select count(*) > 0 from devart_private.github_repositories";
+    eventually(is_listed, async || {
+        (cluster.sql(is_listed).ok()? == "t").then_some(())
+    })
+    .await;
+
+    let mut seconds = [Vec::new(), Vec::new()];
+    for turn in turns(3) {
+        let (elapsed, needed) = match turn {
+            0 => shell_loop(&github, &names).await?,
+            _ => bench.dry_run().await?,
+        };
+        let expected = count.div_ceil(RARITY) as usize;
+        ensure!(
+            needed == expected,
+            "the goal failed in {needed}, and not in {expected}"
+        );
+        seconds[turn].push(elapsed);
+    }
+    let compared = Compared::of(&seconds[0], &seconds[1]);
+    report.judge(
+        &format!("a dry run over {count} repositories, {CONCURRENCY} at a time"),
+        format!(
+            "{:.1} s, {} a shell loop's {:.1} s",
+            compared.devart,
+            compared.text_as_factor(),
+            compared.bare
+        ),
+        "at most 2 times",
+        compared.ratio() <= 2.0,
+    );
+    bench.growth([count, 10 * count], report).await
+}
+
+/// Returns its seconds, and the number of repositories in which the goal failed.
+async fn shell_loop(github: &StandIn, names: &[String]) -> Result<(f64, usize)> {
+    let url = github.url().replace("://", "://x-access-token:bench@");
+    let started = Instant::now();
+    let mut child = Command::new("sh")
+        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/campaign_loop.sh"))
+        .envs([("GITHUB", &url[..]), ("CONCURRENCY", CONCURRENCY)])
+        .envs([("SETUP", SETUP), ("GOAL", GOAL)])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .kill_on_drop(true)
+        .spawn()?;
+    let mut input = child.stdin.take().context("no input")?;
+    input.write_all(names.join("\n").as_bytes()).await?;
+    drop(input);
+    let output = child.wait_with_output().await?;
+    ensure!(output.status.success(), "the shell loop failed");
+    let needed = String::from_utf8_lossy(&output.stdout).lines().count();
+    Ok((started.elapsed().as_secs_f64(), needed))
+}
+
+impl Bench<'_> {
+    /// As [`shell_loop`]. The time includes the start of a runner, whose cache is empty.
+    async fn dry_run(&self) -> Result<(f64, usize)> {
+        let workflow = self.apply("acme", true).await?;
+        let (home, started) = (tempfile::tempdir()?, Instant::now());
+        let _runner = Command::new(std::env::current_exe()?.with_file_name("devart"))
+            .args(["agent", "run", "--capability=coding", "--sandbox"])
+            .args(["--concurrency", CONCURRENCY, "--", "false"])
+            .env("DEVART_API_URL", self.api)
+            .env("DEVART_API_KEY", &self.runner_key)
+            .env("XDG_CACHE_HOME", home.path())
+            .stdout(Stdio::null())
+            .kill_on_drop(true)
+            .spawn()?;
+        let run = self.trigger(&workflow).await?;
+        let has_ended = "select status <> 'RUNNING' from devart.workflow_runs where id = $1::uuid";
+        self.until(has_ended, &run).await?;
+        let seconds = started.elapsed().as_secs_f64();
+        let rows = self.rows(&run).await?;
+        if let Some(row) = rows.iter().find(|it| it["status"] != "DONE") {
+            bail!("an assignment has not succeeded: {row}");
+        }
+        let needed = rows.iter().filter(|it| it["outcome"] == "needed");
+        Ok((seconds, needed.count()))
+    }
+
+    /// No runner is online, so these repositories need to exist only in the database's list.
+    async fn growth(&self, sizes: [u32; 2], report: &mut Report) -> Result<()> {
+        let [few, many] = sizes;
+        let (mut starts, mut reads) = ([Vec::new(), Vec::new()], [Vec::new(), Vec::new()]);
+        for (round, turn) in turns(3).enumerate() {
+            let (owner, size) = (format!("owner-{round}"), sizes[turn]);
+            self.cluster.sql(&format!(
+                "select devart_private.report_repositories(jsonb_agg(jsonb_build_object(
+                    'id', {round}e6::bigint + n, 'name', '{owner}/service-' || n)))
+                 from generate_series(1, {size}) n"
+            ))?;
+            let workflow = self.apply(&owner, false).await?;
+            let started = Instant::now();
+            let run = self.trigger(&workflow).await?;
+            let has_all = format!(
+                "select count(*) = {size} from devart.tasks
+                 where workflow_run_id = $1::uuid and parent_task_id is null"
+            );
+            self.until(&has_all, &run).await?;
+            starts[turn].push(started.elapsed().as_secs_f64());
+            self.rows(&run).await?;
+            let started = Instant::now();
+            let rows = self.rows(&run).await?.len();
+            reads[turn].push(started.elapsed().as_secs_f64());
+            ensure!(rows == size as usize, "{rows} rows for {size} repositories");
+            let cancel = format!("workflow-runs/{run}/cancel");
+            self.send(Method::POST, &cancel, Some(json!({}))).await?;
+        }
+        for (what, seconds) in [("starting", starts), ("loading the table of", reads)] {
+            let compared = Compared::of(&seconds[0], &seconds[1]);
+            report.judge(
+                &format!("{what} a campaign over {many} repositories"),
+                format!(
+                    "{:.0} ms, {} that for {few}",
+                    compared.devart * 1000.0,
+                    compared.text_as_factor()
+                ),
+                "at most 10 times",
+                compared.ratio() <= 10.0,
+            );
+        }
+        Ok(())
+    }
+
+    /// Stores a campaign over an owner's repositories, as `devart assign` does.
+    async fn apply(&self, owner: &str, is_dry_run: bool) -> Result<String> {
+        let assign = json!({
+            "repositories": {"match": [format!("{owner}/*")]}, "prompt": "Replace utcnow()",
+            "goal": GOAL, "dry_run": is_dry_run,
+        });
+        let most = (!is_dry_run).then_some(10);
+        let template = json!({"key": "change", "max_parallel": most, "assign": assign});
+        let definition = json!({"name": owner, "templates": [template]});
+        self.create("workflows", definition).await
+    }
+
+    async fn trigger(&self, workflow: &str) -> Result<String> {
+        let path = format!("workflows/{workflow}/trigger");
+        self.create(&path, json!({})).await
+    }
+
+    async fn create(&self, path: &str, body: Value) -> Result<String> {
+        let mut created = self.send(Method::POST, path, Some(body)).await?;
+        Ok(serde_json::from_value(created["id"].take())?)
+    }
+
+    async fn rows(&self, run: &str) -> Result<Vec<Value>> {
+        let path = format!("workflow-runs/{run}/campaign");
+        match self.send(Method::GET, &path, None).await?["assignments"].take() {
+            Value::Array(rows) => Ok(rows),
+            other => bail!("the assignments are {other}"),
+        }
+    }
+
+    async fn send(&self, method: Method, path: &str, body: Option<Value>) -> Result<Value> {
+        let url = format!("{}/api/{path}", self.api);
+        let mut request = self.client.request(method, url).bearer_auth(&self.token);
+        if let Some(body) = body {
+            request = request.json(&body);
+        }
+        let response = request.send().await?;
+        let (status, text) = (response.status(), response.text().await?);
+        ensure!(status.is_success(), "{path} returned {status}: {text}");
+        Ok(serde_json::from_str(&text)?)
+    }
+
+    /// Waits for a condition on a run. It looks less often as time passes, and so takes little CPU.
+    async fn until(&self, condition: &str, run: &str) -> Result<()> {
+        let started = Instant::now();
+        loop {
+            let query = sqlx::query_scalar(sqlx::AssertSqlSafe(condition)).bind(run);
+            if query.fetch_one(&self.pool).await? {
+                return Ok(());
+            }
+            ensure!(started.elapsed() < TIMEOUT, "timed out: {condition}");
+            tokio::time::sleep((started.elapsed() / 100).max(Duration::from_millis(5))).await;
+        }
+    }
+}
