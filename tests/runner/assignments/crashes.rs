@@ -13,7 +13,7 @@ use crate::support::cli::Folder;
 use crate::support::wait::eventually;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-enum Victim {
+pub(super) enum Victim {
     Runner,
     Bridge,
     Postgres,
@@ -44,7 +44,7 @@ const STAGES: &[Stage] = &[
     PullRequest,
     Merge,
 ];
-const ALL: &[Victim] = &[Runner, Bridge, Postgres];
+pub(super) const ALL: &[Victim] = &[Runner, Bridge, Postgres];
 const ISOLATION: &str = match cfg!(no_namespaces) {
     true => "--allow-untrusted",
     false => "--sandbox --mount ~/gates",
@@ -66,37 +66,43 @@ fn start_runner(site: &Site) -> Result<Child> {
     ))
 }
 
+/// Kills these processes at once, and starts them again.
+pub(super) async fn kill(
+    site: &mut Site,
+    runner: &mut Child,
+    victims: &[Victim],
+    start_runner: fn(&Site) -> Result<Child>,
+) -> Result<()> {
+    let kills = |victim| victims.contains(&victim);
+    if kills(Runner) {
+        runner.kill().await?;
+    }
+    if kills(Bridge) {
+        site.bridge = None;
+    }
+    if kills(Postgres) {
+        tokio::task::block_in_place(|| site.postgres.restart(StopMode::Immediate))?;
+    }
+    // The leases of the killed processes would otherwise have to run out.
+    if kills(Bridge) {
+        let expire = "update devart_private.outbox set lease_expires_at = now()
+            where lease_token is not null";
+        site.sql(expire)?;
+        site.start_bridge()?;
+    }
+    if kills(Runner) {
+        site.expire_leases().await;
+        *runner = start_runner(site)?;
+    }
+    Ok(())
+}
+
 impl Trial<'_> {
     async fn crash(&mut self, stage: Stage) -> Result<()> {
         if !self.stages.contains(&stage) {
             return Ok(());
         }
-        let kills = |victim| self.victims.contains(&victim);
-        if kills(Runner) {
-            self.runner.kill().await?;
-        }
-        if kills(Bridge) {
-            self.site.bridge = None;
-        }
-        if kills(Postgres) {
-            tokio::task::block_in_place(|| self.site.postgres.restart(StopMode::Immediate))?;
-        }
-        // The leases of the killed processes would otherwise have to run out.
-        if kills(Bridge) {
-            let expire = "update devart_private.outbox set lease_expires_at = now()
-                where lease_token is not null";
-            self.site.sql(expire)?;
-            self.site.start_bridge()?;
-        }
-        if kills(Runner) {
-            let expire = "update devart.tasks set lease_expires_at = now() - interval '1 hour'
-                where status = 'IN_PROGRESS' returning false";
-            self.site
-                .until(&format!("with e as ({expire}) select count(*) = 0 from e"))
-                .await;
-            self.runner = start_runner(self.site)?;
-        }
-        Ok(())
+        kill(self.site, &mut self.runner, self.victims, start_runner).await
     }
 
     fn requests(&self, request: &str) -> usize {
@@ -157,10 +163,7 @@ impl Trial<'_> {
         self.crash(Approval).await?;
         let (refs, pulls) = (path("POST", "git/refs"), path("POST", "pulls"));
         let before = [self.delay(Branch, &refs), self.delay(PullRequest, &pulls)];
-        self.site.sql(
-            "select devart.decide_approval(id, 'approve') from devart.approvals
-             where status = 'PENDING'",
-        )?;
+        self.site.approve_all()?;
         self.crash_at_request(Branch, &refs, before[0]).await?;
         self.crash_at_request(PullRequest, &pulls, before[1])
             .await?;

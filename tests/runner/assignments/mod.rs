@@ -1,6 +1,8 @@
 //! From a prompt to a merge, with the real programs, the GitHub mock and only a token.
 
+mod campaign;
 mod crashes;
+mod goals;
 pub mod readme;
 
 use std::path::Path;
@@ -21,6 +23,17 @@ use crate::support::program;
 use crate::support::wait::eventually;
 
 const REPOSITORY: &str = "acme/shop";
+/// The start of an agent's script.
+const CALL_MODEL: &str = r#"curl -fsS "$OPENAI_BASE_URL/responses" \
+    -H "Authorization: Bearer $OPENAI_API_KEY" \
+    --json '{"model": "gpt-6.1-terra", "input": "Hi", "max_output_tokens": 50}' >/dev/null"#;
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "no {part:?} in {text}");
+    }
+}
 
 /// An installation that has the keys and nothing else, on a Postgres that a test may kill.
 struct Site {
@@ -83,6 +96,7 @@ impl Site {
         let own = [
             ("BRIDGE_BIND", self.bridge_bind.as_str()),
             ("GITHUB_PULLS_INTERVAL_MS", "200"),
+            ("GITHUB_REPOSITORIES_INTERVAL_MS", "1000"),
             ("RUST_LOG", "warn"),
         ];
         let database = self.postgres.bridge_url("github", DATABASE);
@@ -132,6 +146,43 @@ impl Site {
     fn start_runner(&self, command: &str) -> Result<tokio::process::Child> {
         let mut runner = tokio::process::Command::from(self.shell(&format!("exec {command}")));
         Ok(runner.kill_on_drop(true).spawn()?)
+    }
+
+    /// Adds the model, and a rule with these further options.
+    fn allow_assignments(&self, options: &str) -> Result<()> {
+        self.sh(&format!(
+            "devart model add gpt-6.1-terra --provider openai --budget 20/day
+             devart github rules set 'acme/*' --event work --capability coding --assignable {options}"
+        ))?
+        .ok();
+        Ok(())
+    }
+
+    /// A runner of the script `agent/run` in `home`.
+    fn start_agent(&self, options: &str) -> Result<tokio::process::Child> {
+        let mount = if options.contains("--sandbox") {
+            "--mount ~/agent"
+        } else {
+            ""
+        };
+        self.start_runner(&format!(
+            "devart agent run --capability coding {options} {mount} -- sh -e ~/agent/run \
+             >>~/runner.log 2>&1"
+        ))
+    }
+
+    /// The leases of a killed runner would otherwise have to run out.
+    async fn expire_leases(&self) {
+        let expire = "update devart.tasks set lease_expires_at = now() - interval '1 hour'
+            where status = 'IN_PROGRESS' returning false";
+        self.until(&format!("with e as ({expire}) select count(*) = 0 from e"))
+            .await;
+    }
+
+    fn approve_all(&self) -> Result<()> {
+        let approve = "select devart.decide_approval(id, 'approve') from devart.approvals
+            where status = 'PENDING'";
+        self.sql(approve).map(drop)
     }
 
     fn sql(&self, sql: &str) -> Result<String> {

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::Site;
+use super::{Site, assert_has};
 use crate::support::cli::Folder;
 use crate::support::guides::blocks;
 
@@ -27,13 +27,6 @@ const CODEX: &str = r#"#!/bin/sh
         *Why?*) echo 'Because of the tax.' ;;
         *) FIX; echo 'Totals are rounded.' ;;
     esac"#;
-
-#[track_caller]
-fn assert_has(text: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(text.contains(part), "no {part:?} in {text}");
-    }
-}
 
 /// The line of the output that begins with this command.
 fn advice<'a>(output: &'a str, command: &str) -> Result<&'a str> {
