@@ -88,6 +88,7 @@ macro_rules! long_files {
 
 long_files! {
     a_prompt_is_assigned_approved_and_continued: "assignments.test.mjs"
+    a_campaigns_diffs_are_reviewed_by_keyboard: "campaigns.test.mjs"
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
     an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"

@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { makeAssignment } from "./assigned.mjs";
+import { makeCampaign } from "./campaign.mjs";
 import { faults, SCREENSHOTS } from "./inspection.mjs";
 import {
   account,
@@ -44,6 +45,7 @@ const WHOLE = ["/", "/inbox", "/issues", "/tools", "/models", "/keys", "/budgets
 makeHistory();
 makeThings();
 const assignment = makeAssignment();
+const campaign = await makeCampaign();
 await startRealtime();
 await startGrafana();
 
@@ -149,6 +151,7 @@ test("axe finds nothing serious on any page, in either theme", async (t) => {
   }
   if (isLast) await visit(t, "/tasks?view=table", "tasks-table");
   if (isLast) await visit(t, assignment, "assignment");
+  if (isLast) await visit(t, campaign, "campaign");
 });
 
 test("Grafana's panels are shown in the console's theme", onlyOnce, async () => {

@@ -6,4 +6,4 @@ export { ApiError, explain } from "./problem";
 export { apiQuery, refetch } from "./queries";
 export { isAtLeast, type Need, type Role, useCan, useIsBudgetHidden, useMe, useProjects } from "./roles";
 export type { Answer, Schemas } from "./types";
-export { useQuery } from "@tanstack/react-query";
+export { useQueries, useQuery } from "@tanstack/react-query";

@@ -5146,6 +5146,45 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/repositories/match": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Match repositories */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["RepositorySelection"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["RepositoryMatches"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/retention": {
         parameters: {
             query?: never;
@@ -7692,6 +7731,47 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["GatewayAccess"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/goal": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Report a goal's run on the base */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["GoalReport"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["GoalOnBase"];
                     };
                 };
             };
@@ -10832,6 +10912,43 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/workflow-runs/{id}/campaign": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a campaign */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Campaign"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/workflow-runs/{id}/cancel": {
         parameters: {
             query?: never;
@@ -12772,11 +12889,13 @@ export interface components {
             /** @description The cost of all `turns`. */
             cost_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
-            /** @description Why it failed or was cancelled. */
+            dry_run: boolean;
+            /** @description Why it failed, or was cancelled or skipped. */
             error: string | null;
             finished_at: components["schemas"]["Timestamp"] | null;
             /** @description Whether reviews and failed checks reach devart, and so start turns. */
             gets_webhooks: boolean;
+            goal: string | null;
             has_environment: boolean;
             /**
              * Format: uuid
@@ -12791,13 +12910,18 @@ export interface components {
              */
             next_id: string | null;
             /**
-             * @description `merged`, `replied` or `declined`. Null while it is open, and if it failed or a user
-             *     cancelled it.
+             * @description `merged`, `not_needed`, `needed`, `replied`, `declined` or `already_open`. Null while it is
+             *     open, and if it failed or a user cancelled it.
              */
             outcome: string | null;
             prompt: string;
             pull_request: components["schemas"]["AssignmentPullRequest"] | null;
             repository: string;
+            /**
+             * Format: uuid
+             * @description Its campaign.
+             */
+            run_id: string | null;
             /** @description As in the list of issues. */
             state: string;
             status: components["schemas"]["TaskStatus"];
@@ -13059,6 +13183,63 @@ export interface components {
             /** @description Paths that earlier calls changed in a sandbox that is not a workspace. */
             unrecorded?: string[] | null;
         };
+        /** @description A run with assignments. */
+        Campaign: {
+            /** @description A warning if the first run with this goal needed no change anywhere. */
+            advice: string | null;
+            /** @description In the order of the task templates, and then of the repositories. */
+            assignments: components["schemas"]["CampaignAssignment"][];
+            budget_usd: components["schemas"]["Usd"] | null;
+            /** @description Whether a retry of the run would do anything. */
+            can_retry: boolean;
+            cost_usd: components["schemas"]["Usd"];
+            /** Format: uuid */
+            run_id: string;
+            /** @description The run's status. */
+            status: string;
+            workflow: string;
+        };
+        /** @description A row of a campaign's table. */
+        CampaignAssignment: {
+            /** Format: int64 */
+            additions: number | null;
+            /**
+             * Format: uuid
+             * @description Its pending approval: for its proposal, for more budget, for a tool call or to start.
+             */
+            approval_id: string | null;
+            cost_usd: components["schemas"]["Usd"];
+            /** Format: int64 */
+            deletions: number | null;
+            /** @description Why it failed, or was cancelled or skipped. */
+            error: string | null;
+            /** Format: int64 */
+            files: number | null;
+            /** @description `met`, `failed` or `not_run`, for its last proposal or else on the base. Null without a goal. */
+            goal: string | null;
+            /** @description Whether `approval_id` is that of its proposal. */
+            has_waiting_diff: boolean;
+            /** Format: uuid */
+            id: string;
+            /** @description The key of its task template. */
+            key: string;
+            /** @description Why only a user can move it on, although it is open. */
+            needs_attention: string | null;
+            outcome: string | null;
+            /** Format: uuid */
+            proposal_id: string | null;
+            pull_request: components["schemas"]["AssignmentPullRequest"] | null;
+            repository: string;
+            /** @description Equal for waiting proposals that passed and have the same paths and changed lines. */
+            same_change: string | null;
+            /** @description As in the list of issues. */
+            state: string;
+            status: components["schemas"]["TaskStatus"];
+            /** Format: uuid */
+            turn_id: string | null;
+            /** @description `passed`, `failed` or `not_verified`, for its last proposal. */
+            verification: string | null;
+        };
         /** @description Why a task is cancelled. */
         Cancellation: {
             reason?: string | null;
@@ -13162,6 +13343,7 @@ export interface components {
             /** @description Null until the bridge has fetched it. It is the same in every attempt. */
             commit: string | null;
             environment: components["schemas"]["RepositoryEnvironment"] | null;
+            goal: components["schemas"]["Goal"] | null;
             /** @description Whether `environment` comes from the assignment, because the repository has no file. */
             has_given_environment: boolean;
             /** @description False for a review. */
@@ -13203,6 +13385,8 @@ export interface components {
         CheckoutRequest: {
             /** Format: uuid */
             lease_token: string;
+            /** @description Whether the agent runs goals. If not, devart declines a turn that has one. */
+            runs_goals?: boolean | null;
         };
         /**
          * @description The status of a check.
@@ -14038,6 +14222,35 @@ export interface components {
             /** @description Keys to rotate. */
             keys: components["schemas"]["GivenKey"][];
         };
+        /** @description A command that passes when the work is done. */
+        Goal: {
+            /** @description Whether to run it on `commit` first, and report that to `/api/tasks/{id}/goal`. */
+            checks_base: boolean;
+            command: string;
+            /** @description False once a pull request exists. Its status is then only reported. */
+            is_required: boolean;
+            /** @description The run's variables, for the command's environment. */
+            variables: Record<string, never>;
+        };
+        /** @description What devart derives from that run. */
+        GoalOnBase: {
+            /** @description False only if the agent is to start. */
+            ends_turn: boolean;
+            message: string;
+            /** @description `met`, `failed` or `broken`. */
+            status: string;
+        };
+        /** @description The goal's run before any change. It needs the agent's key. */
+        GoalReport: {
+            /** Format: uuid */
+            lease_token: string;
+            run: components["schemas"]["VerificationRun"];
+        };
+        /**
+         * @description A goal that is broken on a proposed tree has failed.
+         * @enum {string}
+         */
+        GoalStatus: "met" | "failed" | "not_run";
         /** @description The role of a group's users in a project. */
         GroupRole: {
             /**
@@ -14860,12 +15073,19 @@ export interface components {
             /** @description The branch to change. Defaults to the rule's base, or else to the default branch. */
             base?: string | null;
             budget_usd?: components["schemas"]["Usd"] | null;
-            /** @description Tasks that must be DONE or SKIPPED first. An assignment among them must be merged. */
+            /**
+             * @description Tasks that must be DONE or SKIPPED first. An assignment among them must be merged or not
+             *     needed.
+             */
             depends_on?: string[] | null;
+            /** @description Only checks the goal. */
+            dry_run?: boolean | null;
             /** @description The text of a `devart.yml`, which counts only if the repository has none. */
             environment?: string | null;
             /** @description Input files for each turn: ids from `POST /api/files`. */
             files?: string[] | null;
+            /** @description A command that passes when the work is done. If it passes at the start, no model is called. */
+            goal?: string | null;
             /** @description A user must approve it before its first turn. */
             needs_approval?: boolean | null;
             priority?: components["schemas"]["TaskPriority"] | null;
@@ -15212,6 +15432,7 @@ export interface components {
         };
         /** @description The input of a new run. */
         NewRun: {
+            budget_usd?: components["schemas"]["Usd"] | null;
             /** @description The customer of the run's tasks. */
             customer?: string | null;
             /** @description As the workflow's `variables_schema` declares them; at most 256 KiB. */
@@ -15245,6 +15466,7 @@ export interface components {
         };
         /** @description A schedule to create. */
         NewSchedule: {
+            budget_usd?: components["schemas"]["Usd"] | null;
             /**
              * Format: int32
              * @description How late a missed start may still run; default 3600.
@@ -15483,7 +15705,7 @@ export interface components {
          *     agent's key, and may have 1 MiB.
          */
         NewVerification: {
-            /** @description The checkout's scripts in order. The list may end after a failure. */
+            /** @description The checkout's scripts in order, and then its goal. The list may end after a failure. */
             commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description The same scripts without the change. */
             parent_commands?: components["schemas"]["VerificationRun"][] | null;
@@ -15622,6 +15844,15 @@ export interface components {
          * @enum {string}
          */
         OnExpiry: "reject" | "cancel";
+        /** @description An assignment that is unfinished, or whose pull request is open. */
+        OpenAssignment: {
+            /** Format: uuid */
+            id: string;
+            pull_request: components["schemas"]["AssignmentPullRequest"] | null;
+            /** Format: uuid */
+            run_id: string | null;
+            title: string;
+        };
         /** @description What an attempt needs to restore a workspace. */
         OpenWorkspace: {
             /** @description The archives of the saved state, in order. */
@@ -16742,6 +16973,7 @@ export interface components {
         Page_Schedule: {
             /** @description At most `limit` items; fewer if they are large. */
             items: {
+                budget_usd: components["schemas"]["Usd"] | null;
                 /** Format: int32 */
                 catch_up_seconds: number;
                 created_at: components["schemas"]["Timestamp"];
@@ -17055,6 +17287,8 @@ export interface components {
         Page_Template: {
             /** @description At most `limit` items; fewer if they are large. */
             items: {
+                /** @description What its assignments ask for, as in the definition. Null for ordinary tasks. */
+                assign: unknown;
                 compensate_with: string | null;
                 /** @description The concurrency key of its tasks, which may contain placeholders. */
                 concurrency_key: string | null;
@@ -18092,6 +18326,34 @@ export interface components {
             /** @description In the order of the file. */
             verify: components["schemas"]["VerifyCommand"][];
         };
+        /** @description A repository that would get an assignment. */
+        RepositoryMatch: {
+            name: string;
+            open_assignments: components["schemas"]["OpenAssignment"][];
+        };
+        /** @description What a campaign would find. */
+        RepositoryMatches: {
+            /**
+             * Format: int64
+             * @description How many matches are left out because they are archived.
+             */
+            archived: number;
+            /** @description When the GitHub bridge last listed the repositories. */
+            listed_at: components["schemas"]["Timestamp"];
+            /**
+             * Format: int64
+             * @description How many are left out because no rule of this project allows assignments there.
+             */
+            not_assignable: number;
+            repositories: components["schemas"]["RepositoryMatch"][];
+        };
+        /** @description Repositories, as in `assign.repositories` of a workflow. */
+        RepositorySelection: {
+            except?: string[];
+            /** @description Names as `owner/name`, in which `*` matches any characters. */
+            match: string[];
+            topic?: string | null;
+        };
         /** @description The outcome and cost of a repository's issues. */
         RepositoryTotals: {
             cost_per_merge_usd: components["schemas"]["Usd"] | null;
@@ -18399,6 +18661,7 @@ export interface components {
         };
         /** @description A schedule. */
         Schedule: {
+            budget_usd: components["schemas"]["Usd"] | null;
             /** Format: int32 */
             catch_up_seconds: number;
             created_at: components["schemas"]["Timestamp"];
@@ -18431,6 +18694,7 @@ export interface components {
         };
         /** @description Changes to a schedule. Omitted fields are unchanged. */
         ScheduleChanges: {
+            budget_usd?: components["schemas"]["Usd"] | null;
             /** Format: int32 */
             catch_up_seconds?: number | null;
             cron?: string | null;
@@ -19347,6 +19611,8 @@ export interface components {
         };
         /** @description A task template. */
         Template: {
+            /** @description What its assignments ask for, as in the definition. Null for ordinary tasks. */
+            assign?: unknown;
             compensate_with?: string | null;
             /** @description The concurrency key of its tasks, which may contain placeholders. */
             concurrency_key?: string | null;
@@ -19927,9 +20193,10 @@ export interface components {
              *     `assignment` chose. Null without any.
              */
             commands_from: string | null;
+            goal: components["schemas"]["VerifiedGoal"] | null;
             /** @description The same scripts without the change. They run only after a failure. */
             parent_commands: components["schemas"]["VerificationRun"][] | null;
-            /** @description Why it is not verified. The fields below are then empty. */
+            /** @description Why it is not verified. The fields below are then empty, unless a goal was to run. */
             reason: string | null;
             /** @description The paths that those repairs changed. */
             repaired_paths: string[];
@@ -19947,7 +20214,7 @@ export interface components {
             command: string;
             /** Format: int32 */
             exit_code?: number | null;
-            /** @description The key under `verify`, or `setup`, `services` or `--setup`. */
+            /** @description The key under `verify`, or `setup`, `services`, `--setup` or `goal`. */
             name: string;
             /** @description Null for a caller who may not read prompts. */
             output?: string | null;
@@ -19955,14 +20222,30 @@ export interface components {
             problem?: string | null;
             /** Format: double */
             seconds: number;
-            /** @description `setup`, `services` or `verify`. */
+            /** @description `setup`, `services`, `verify` or `goal`. */
             stage: string;
         };
         /**
-         * @description `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree.
+         * @description `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree, and
+         *     so did a required goal.
          * @enum {string}
          */
         VerificationStatus: "passed" | "failed" | "not_verified";
+        /** @description The goal's result on a proposed tree. */
+        VerifiedGoal: {
+            command: string;
+            /** Format: int32 */
+            exit_code: number | null;
+            /** @description False if the pull request already existed. */
+            is_required: boolean;
+            /** @description Null for a caller who may not read prompts. */
+            output: string | null;
+            /** @description Why it is broken, such as a timeout. */
+            problem: string | null;
+            /** Format: double */
+            seconds: number | null;
+            status: components["schemas"]["GoalStatus"];
+        };
         /** @description A named command that checks a change. */
         VerifyCommand: {
             command: string;

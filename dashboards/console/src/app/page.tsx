@@ -51,22 +51,25 @@ interface DetailsProps<T> {
   /** Below it. */
   subtitle?: (data: T) => ReactNode;
   actions?: (data: T) => ReactNode;
+  /** On its page it takes all the room, for a `DataTable`. */
+  fills?: boolean;
   children: (data: T) => ReactNode;
 }
 
 /** One thing, in the drawer and on its own page. */
-export function Details<T>({ query, ...parts }: DetailsProps<T>) {
+export function Details<T>({ query, fills = false, ...parts }: DetailsProps<T>) {
   const place = usePlace();
   const { data } = query;
   useTitle(place === "page" && data !== undefined ? parts.title(data) : undefined);
   const isGone = query.error instanceof ApiError && query.error.status === 404;
   return (
-    <div className={cx("flex flex-col", place === "page" && "mx-auto w-full max-w-5xl pt-2 [--ground:var(--canvas)]")}>
+    <div className={cx("flex flex-col", place === "page" && "pt-2 [--ground:var(--canvas)]", place === "page" && (fills ? "min-h-full" : "mx-auto w-full max-w-5xl"))}>
       <header
         ref={shareHeight}
         className={cx(
           "sticky top-0 z-10 flex flex-col gap-2 border-b px-5 py-3",
           place === "drawer" ? "bg-surface" : "bg-canvas",
+          fills && "max-md:static",
         )}
       >
         <div className="flex items-start gap-2">
@@ -96,7 +99,7 @@ export function Details<T>({ query, ...parts }: DetailsProps<T>) {
           <div className="flex flex-wrap items-center gap-2 empty:hidden">{parts.actions(data)}</div>
         )}
       </header>
-      <div className="flex flex-col gap-5 px-5 py-4">
+      <div className={cx("flex flex-col px-5 pt-4", fills ? "grow gap-3" : "gap-5 pb-4")}>
         {data !== undefined ? (
           parts.children(data)
         ) : isGone ? (

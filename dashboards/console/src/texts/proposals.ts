@@ -67,6 +67,9 @@ export const texts = {
 
   verdicts: { passed: "Verification passed", failed: "Verification failed" } as Record<string, string>,
   notVerified: "Not verified",
+  goals: { met: "Goal met", failed: "Goal failed" } as Record<string, string>,
+  goalNotRun: "Goal not run",
+  goalReported: "The pull request exists, so the goal is only reported.",
   alsoFails: "Also fails without this change",
   requestersCommands: "Requester's commands",
   requestersCommandsHint: "The repository has no .github/devart.yml, so the user who assigned this chose the commands. Check that they test the change.",

@@ -36,6 +36,7 @@ export const texts = {
     allow: "Start the new run anyway",
     cancel_previous: "Cancel the previous run",
   },
+  budget: "Budget for each run",
   variables: "Variables",
   noVariables: "This workflow has no variables.",
   chooseFirst: "Choose a workflow to see its variables.",

@@ -45,7 +45,7 @@ export const texts = {
   newLimit: "New limit",
   nowLimit: (limit: string) => `Current limit: ${limit}`,
   notLower: (limit: string) =>
-    `Enter more than ${limit}. To lower the limit, an admin can edit the service.`,
+    `Enter more than ${limit}. To lower the limit, an admin can edit it.`,
   raised: "Budget raised",
   noLimit: "This service has no limit",
   preview: "With the new limit",

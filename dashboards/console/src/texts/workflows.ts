@@ -31,6 +31,8 @@ export const texts = {
   start: "Start run",
   startTitle: (name: string) => `Run “${name}”`,
   started: "Run started",
+  budget: "Budget",
+  runBudget: "Budget for each run",
   variables: "Variables",
   noVariables: "This workflow has no variables.",
 
@@ -59,6 +61,11 @@ export const texts = {
   fromTerminal: "From the CLI",
 
   stepTitle: "Title",
+  assigns: (repositories: string) => `Assigns in ${repositories}`,
+  repositories: "Repositories",
+  except: "Except",
+  topic: "With the topic",
+  assignmentBudget: "Budget for each assignment",
   after: "Depends on",
   condition: "Condition",
   whenUnmet: "If the condition is false",
@@ -72,6 +79,7 @@ export const texts = {
   estimate: "Estimated cost",
   retries: "Retries",
   whenExhausted: "On permanent failure",
+  failsLast: "Fail the run once no assignment is open",
   unmet: {
     skip: "Skip this template and continue",
     skip_cascade: "Skip this template and its dependents",

@@ -42,6 +42,9 @@ export default function AssignForm({ repository, onClose }: { repository: string
       <Field form={form} name="repository" label={words.repository}>
         {(bind) => <Input {...bind} placeholder={words.repositoryExample} className="font-mono" />}
       </Field>
+      <Field form={form} name="goal" label={words.goal} hint={words.goalHint} optional>
+        {(bind) => <Input {...bind} spellCheck={false} placeholder={words.goalExample} className="font-mono" />}
+      </Field>
       {hasOptions || hasOptionError ? (
         <>
           <div className="grid gap-4 sm:grid-cols-2">

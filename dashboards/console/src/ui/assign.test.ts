@@ -14,8 +14,8 @@ test("only the prompt and the repository are required", () => {
 });
 
 test("empty fields are left out, and a devart.yml keeps its indentation", () => {
-  const values = { ...noValues, prompt: "Fix it\n", repository: "acme/app", base: " ", environment: "\n" };
+  const values = { ...noValues, prompt: "Fix it\n", repository: "acme/app", goal: " ", base: " ", environment: "\n" };
   expect(bodyOf(values)).toEqual({ prompt: "Fix it", repository: "acme/app" });
-  const options = { base: "develop", budget_usd: 0, environment: "  setup: make\n  verify: make test\n" };
+  const options = { goal: "! git grep -n X", base: "develop", budget_usd: 0, environment: "  setup: make\n  verify: make test\n" };
   expect(bodyOf({ ...values, ...options })).toMatchObject(options);
 });

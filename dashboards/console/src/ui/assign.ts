@@ -6,12 +6,13 @@ import { texts } from "@/texts/assignments";
 export interface AssignValues {
   prompt: string;
   repository: string;
+  goal: string;
   base: string;
   budget_usd: number | null;
   environment: string;
 }
 
-export const noValues: AssignValues = { prompt: "", repository: "", base: "", budget_usd: null, environment: "" };
+export const noValues: AssignValues = { prompt: "", repository: "", goal: "", base: "", budget_usd: null, environment: "" };
 
 /** The owner/name in a name or in a pasted address, or null. */
 export function repositoryIn(text: string): string | null {
@@ -27,10 +28,11 @@ export function gapsOf({ prompt, repository }: AssignValues) {
 }
 
 /** Empty fields are left out, so that the work rule's defaults apply. */
-export function bodyOf({ prompt, repository, base, budget_usd, environment }: AssignValues): Schemas["NewAssignment"] {
+export function bodyOf({ prompt, repository, goal, base, budget_usd, environment }: AssignValues): Schemas["NewAssignment"] {
   return {
     prompt: prompt.trim(),
     repository: repositoryName(repository),
+    ...(goal.trim() && { goal: goal.trim() }),
     ...(base.trim() && { base: base.trim() }),
     ...(budget_usd !== null && { budget_usd }),
     ...(environment.trim() && { environment }),

@@ -1,3 +1,4 @@
+import type { Schemas } from "@/api/types";
 import { texts } from "@/texts/issues";
 import type { State } from "./mark";
 
@@ -8,9 +9,26 @@ const MARKS: Record<string, State> = {
   in_review: "waiting",
   merged: "done",
   failed: "failed",
+  not_needed: "done",
+  needed: "queued",
+  replied: "done",
+  needs_attention: "person",
+  waiting: "waiting",
 };
 
 /** The mark and the word for the state of an issue or an assignment. */
 export function issueMark(state: string): { state: State; label: string } {
   return { state: MARKS[state] ?? "off", label: texts.states[state] ?? state };
+}
+
+type Assignment = Pick<Schemas["Assignment"], "status" | "state" | "outcome" | "needs_attention">;
+
+/** An assignment's own state. `state` is its conversation's, which can go on after it has ended. */
+export function assignmentState({ status, state, outcome, needs_attention }: Assignment): string {
+  if (outcome) return outcome;
+  if (status === "FAILED") return "failed";
+  if (["DONE", "SKIPPED", "CANCELLED"].includes(status)) return "cancelled";
+  if (needs_attention) return "needs_attention";
+  if (status === "BLOCKED") return "waiting";
+  return status === "AWAITING_APPROVAL" ? "needs_approval" : state;
 }

@@ -5,15 +5,26 @@ import { Badge } from "./badge";
 
 const looks = { passed: ["green", Check], failed: ["red", X], other: ["amber", Minus] } as const;
 
+interface VerdictProps {
+  status: string;
+  /** Shorter words, below a column's heading. */
+  label?: string | undefined;
+}
+
 /** The status of a proposal's verification. */
-export function Verdict({ status }: { status: string }) {
+export function Verdict({ status, label }: VerdictProps) {
   const [tone, Icon] = looks[status === "passed" || status === "failed" ? status : "other"];
   return (
     <Badge tone={tone}>
       <Icon aria-hidden className="size-3" strokeWidth={3} />
-      {texts.verdicts[status] ?? texts.notVerified}
+      {label ?? texts.verdicts[status] ?? texts.notVerified}
     </Badge>
   );
+}
+
+/** The status of a proposal's goal. */
+export function GoalVerdict({ status, label }: VerdictProps) {
+  return <Verdict status={status === "met" ? "passed" : status} label={label ?? texts.goals[status] ?? texts.goalNotRun} />;
 }
 
 interface Lines {

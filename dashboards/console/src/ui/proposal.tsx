@@ -1,4 +1,4 @@
-import { useQuery } from "@tanstack/react-query";
+import { queryOptions, useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { api } from "@/api/client";
 import { apiQuery } from "@/api/queries";
@@ -15,13 +15,13 @@ import { Money } from "./money";
  * A proposal and the code that shows it, which arrive together. It can have megabytes, so only another
  * `version`, such as its state or its approval, reloads it.
  */
-export function useProposal(id: string | null, version?: string) {
+export function proposalQuery(id: string | null, version?: string) {
   const path = { id: id ?? "" };
-  return useQuery({
+  return queryOptions({
     queryKey: [...apiQuery("/api/proposals/{id}", { path }).queryKey, version],
     queryFn: async ({ signal }) => {
-      const [proposal, { Review, noteOf }] = await Promise.all([api.get("/api/proposals/{id}", { path, signal }), import("./review")]);
-      return { proposal, Review, noteOf };
+      const [proposal, { Review, SameChange, noteOf }] = await Promise.all([api.get("/api/proposals/{id}", { path, signal }), import("./review")]);
+      return { proposal, Review, SameChange, noteOf };
     },
     enabled: id !== null,
     staleTime: Infinity,
@@ -30,8 +30,14 @@ export function useProposal(id: string | null, version?: string) {
   });
 }
 
+export function useProposal(id: string | null, version?: string) {
+  return useQuery(proposalQuery(id, version));
+}
+
+export type LoadedProposal = NonNullable<ReturnType<typeof useProposal>["data"]>;
+
 /** A proposal outside the inbox, where it is only read. */
-export function ProposedChange({ proposal, Review }: NonNullable<ReturnType<typeof useProposal>["data"]>) {
+export function ProposedChange({ proposal, Review }: LoadedProposal) {
   return <Review proposal={proposal} />;
 }
 

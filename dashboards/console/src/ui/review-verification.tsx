@@ -5,7 +5,7 @@ import { texts } from "@/texts/proposals";
 import { Badge } from "./badge";
 import { ExactText } from "./exact-text";
 import { Mark } from "./mark";
-import { Verdict } from "./proposal-marks";
+import { GoalVerdict, Verdict } from "./proposal-marks";
 import { Fold, Paths } from "./review-parts";
 
 type Result = Schemas["Proposal"]["verification"];
@@ -44,30 +44,52 @@ function Runs({ runs, opensFailed }: { runs: Run[]; opensFailed: boolean }) {
   return (
     <div className="divide-y rounded border empty:hidden">
       {runs.map((run, at) => {
-        const { name, command, exit_code, problem, seconds, output } = run;
         const mark = hasFailed(run) ? <Mark state="failed" title={texts.failed} /> : <Mark state="done" title={texts.passed} />;
-        const facts = [exit_code && texts.exitCode(exit_code), formatDuration(seconds * 1000)].filter(Boolean);
         return (
           <Fold
             key={at}
-            title={<>{mark} {spelledOut(name)}</>}
-            preview={command}
-            aside={<span className="tabular text-xs text-muted">{facts.join(" · ")}</span>}
+            title={<>{mark} {spelledOut(run.name)}</>}
+            preview={run.command}
+            aside={<Facts {...run} />}
             startsOpen={opensFailed && hasFailed(run)}
           >
-            {problem && <p className="wrap-anywhere text-failed first-letter:uppercase">{spelledOut(problem)}</p>}
-            {command && <ExactText action={command.trimEnd()} />}
-            {output ? (
-              // The reversed column starts at the end, where test runners report.
-              <div className="scroll-slim flex max-h-80 flex-col-reverse overflow-y-auto">
-                <ExactText action={output.replace(TERMINAL_COLOR, "").replace(/\r\n?/g, "\n")} />
-              </div>
-            ) : (
-              <p className="text-muted">{output === "" ? texts.noOutput : texts.outputRestricted}</p>
-            )}
+            <Output {...run} />
           </Fold>
         );
       })}
     </div>
+  );
+}
+
+/** The assignment's goal, which has a status of its own. */
+export function Goal({ goal }: { goal: NonNullable<Result["goal"]> }) {
+  const { status, command, is_required } = goal;
+  return (
+    <Fold title={<GoalVerdict status={status} />} preview={command} aside={<Facts {...goal} />} startsOpen={status === "failed"}>
+      {!is_required && <p className="text-muted">{texts.goalReported}</p>}
+      <Output {...goal} hasRun={status !== "not_run"} />
+    </Fold>
+  );
+}
+
+function Facts({ exit_code, seconds }: { exit_code?: number | null; seconds: number | null }) {
+  const facts = [exit_code && texts.exitCode(exit_code), seconds !== null && formatDuration(seconds * 1000)];
+  return <span className="tabular text-xs text-muted">{facts.filter(Boolean).join(" · ")}</span>;
+}
+
+function Output({ command, problem, output, hasRun = true }: Pick<Run, "command" | "problem" | "output"> & { hasRun?: boolean }) {
+  return (
+    <>
+      {problem && <p className="wrap-anywhere text-failed first-letter:uppercase">{spelledOut(problem)}</p>}
+      {command && <ExactText action={command.trimEnd()} />}
+      {output ? (
+        // The reversed column starts at the end, where test runners report.
+        <div className="scroll-slim flex max-h-80 flex-col-reverse overflow-y-auto">
+          <ExactText action={output.replace(TERMINAL_COLOR, "").replace(/\r\n?/g, "\n")} />
+        </div>
+      ) : (
+        hasRun && <p className="text-muted">{output === "" ? texts.noOutput : texts.outputRestricted}</p>
+      )}
+    </>
   );
 }

@@ -7,18 +7,20 @@ import { cx } from "@/lib/cx";
 import { spelledOut } from "@/lib/hidden";
 import { Account } from "@/routing/actor";
 import { EntityLink, PageLink } from "@/routing/links";
+import { texts as campaigns } from "@/texts/campaigns";
 import { texts } from "@/texts/proposals";
 import { useAction } from "./actions";
 import { Badge } from "./badge";
 import { IconButton } from "./button";
 import { Callout } from "./callout";
 import { FilesDiff } from "./diff";
+import { entriesOf } from "./diff-model";
 import { ExactText } from "./exact-text";
 import { Money } from "./money";
 import { IssueFacts, IssueLink } from "./proposal";
 import { Size } from "./proposal-marks";
 import { Fold, Paths, Prose } from "./review-parts";
-import { Verification } from "./review-verification";
+import { Goal, Verification } from "./review-verification";
 import { useWidth } from "./use-width";
 
 export { noteOf } from "./review-note";
@@ -50,7 +52,7 @@ export function Review({ proposal, request }: ReviewProps) {
       <div className={cx("rounded border bg-surface", hasColumns && "grid grid-cols-2 divide-x")}>
         {hasColumns && summary}
         <div className="divide-y">
-          <Verification verification={proposal.verification} />
+          <Checks {...proposal} />
           {!hasColumns && summary}
           <Texts {...proposal} />
           <BeyondDiff {...proposal} />
@@ -60,6 +62,47 @@ export function Review({ proposal, request }: ReviewProps) {
       {files?.length === 0 && <Callout tone="info" title={merge_commit ? texts.onlyMerge : texts.onlyTitle} />}
       {!!files?.length && <FilesDiff files={files} proposal={proposal} mayComment={request?.mayComment} />}
     </div>
+  );
+}
+
+/** All but the diff of a proposal whose change is shown with another one. `children` are notices. */
+export function SameChange({ proposal, children }: { proposal: Proposal; children: ReactNode }) {
+  const { issue, title, pull_request_title, body, files } = proposal;
+  return (
+    <section aria-label={issue.repository} className="divide-y rounded border bg-surface text-sm">
+      <div className="flex flex-col gap-2 px-3 py-2">
+        <h3 className="wrap-anywhere">
+          <IssueLink issue={issue} /> <span className="ml-2 font-medium">{spelledOut(pull_request_title ?? title)}</span>
+        </h3>
+        {body && <Prose text={body} />}
+        {children}
+      </div>
+      <Texts {...proposal} startsOpen />
+      <Checks {...proposal} />
+      <BeyondDiff {...proposal} />
+      <Fold title={campaigns.inContext} aside={<Flags proposal={proposal} />}>
+        <FilesDiff files={files ?? []} proposal={proposal} />
+      </Fold>
+    </section>
+  );
+}
+
+/** Equal lines can be in files that differ in what the lines do not show. */
+function Flags({ proposal }: { proposal: Proposal }) {
+  const flags = new Set(entriesOf(proposal.files ?? [], proposal).flatMap((it) => it.flags));
+  return [...flags].map((flag) => (
+    <Badge key={flag} tone="amber">
+      {flag}
+    </Badge>
+  ));
+}
+
+function Checks({ verification }: Proposal) {
+  return (
+    <>
+      <Verification verification={verification} />
+      {verification.goal && <Goal goal={verification.goal} />}
+    </>
   );
 }
 
@@ -108,19 +151,19 @@ function Head({ proposal, request }: ReviewProps) {
 }
 
 /** The published texts besides the title and the summary. */
-function Texts({ title, body, reply, commit_message, pull_request_title, files, merge_commit }: Proposal) {
+function Texts({ title, body, reply, commit_message, pull_request_title, files, merge_commit, startsOpen }: Proposal & { startsOpen?: boolean }) {
   const hasCommit = files?.length !== 0 || merge_commit !== null;
   const message = commit_message ?? (pull_request_title && title);
   return (
     <>
       {reply && reply !== body && (
-        <Fold title={texts.reply} preview={reply}>
+        <Fold title={texts.reply} preview={reply} startsOpen={startsOpen}>
           <p className="text-muted">{texts.replyHint}</p>
           <Prose text={reply} />
         </Fold>
       )}
       {hasCommit && message && (
-        <Fold title={texts.commitMessage} preview={message}>
+        <Fold title={texts.commitMessage} preview={message} startsOpen={startsOpen}>
           <ExactText action={message} />
         </Fold>
       )}

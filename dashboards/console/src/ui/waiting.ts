@@ -56,6 +56,8 @@ interface ProposalFacts {
   /** Since 0.11.0. */
   repository?: string;
   verification: string;
+  /** Null without a goal. Since 0.11.0. */
+  goal?: string | null;
   files: number;
   additions: number;
   deletions: number;

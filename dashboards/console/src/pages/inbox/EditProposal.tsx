@@ -1,7 +1,7 @@
 import { Pencil } from "lucide-react";
 import { useState } from "react";
 import { api, changesOf, refetch, type Schemas } from "@/api";
-import { useCommands, usePath, useSetSearch } from "@/app";
+import { useCommands, useSearch, useSetSearch } from "@/app";
 import { texts } from "@/texts/proposals";
 import { Button, Field, FormDialog, Input, Textarea, useForm } from "@/ui";
 
@@ -10,7 +10,8 @@ export function EditProposal({ proposal }: { proposal: Schemas["Proposal"] }) {
   const { id, digest, body, reply, commit_message } = proposal;
   const [isOpen, setOpen] = useState(false);
   const setSearch = useSetSearch();
-  const isInInbox = usePath() === "/inbox";
+  // The address names the open approval in the inbox, and among a campaign's diffs.
+  const isInAddress = useSearch().item !== undefined;
   const initial = { title: proposal.pull_request_title ?? proposal.title, body, reply: reply ?? "", commit_message: commit_message ?? "" };
   const form = useForm({
     initial,
@@ -19,8 +20,8 @@ export function EditProposal({ proposal }: { proposal: Schemas["Proposal"] }) {
       const changes = changesOf(initial, values);
       if (Object.keys(changes).length === 0) return;
       const edited = await api.patch("/api/proposals/{id}", { path: { id }, body: { digest, ...changes }, key });
-      await refetch(["inbox", "assignments"]);
-      if (isInInbox) setSearch({ item: edited.approval_id ?? edited.task_id });
+      await refetch(["inbox", "assignments", "campaigns"]);
+      if (isInAddress) setSearch({ item: edited.approval_id ?? edited.task_id });
     },
     onDone: () => setOpen(false),
   });

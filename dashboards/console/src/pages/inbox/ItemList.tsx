@@ -2,7 +2,7 @@ import { useVirtualizer } from "@tanstack/react-virtual";
 import { useEffect, useMemo, useRef } from "react";
 import { texts } from "@/texts/inbox";
 import { Badge, cx, Mark, Money, Time, useNow } from "@/ui";
-import { Size, Verdict } from "@/ui/proposal-marks";
+import { GoalVerdict, Size, Verdict } from "@/ui/proposal-marks";
 import { type InboxItem, itemTitle, matterMark, matterWord, proposalFactsOf, repositoryOf } from "@/ui/waiting";
 import { type Day, endsSoon } from "./order";
 
@@ -139,11 +139,16 @@ function Row({ item, isChosen, isReached, outcome, choose }: RowProps) {
         </span>
         {!!cost && <Money usd={cost} className="text-sm" />}
       </span>
-      {repository && <span className="w-full truncate pl-6 text-xs text-muted">{repository}</span>}
+      {repository && (
+        <span className="flex w-full gap-2 pl-6 text-xs text-muted">
+          <span className="grow basis-0 truncate">{repository}</span>
+          {proposal?.goal && <Size {...proposal} />}
+        </span>
+      )}
       {proposal && (
         <span className="flex w-full min-w-0 items-center gap-2 pl-6 text-xs text-muted">
           <Verdict status={proposal.verification} />
-          <Size {...proposal} />
+          {proposal.goal ? <GoalVerdict status={proposal.goal} /> : <Size {...proposal} />}
         </span>
       )}
       <span className="flex w-full min-w-0 items-center gap-2 pl-6 text-xs text-muted">

@@ -3,6 +3,7 @@ import { type ReactNode, useEffect, useRef, useState } from "react";
 import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Account, useCommands, useOpen, usePlace } from "@/app";
 import { spelledOut } from "@/lib/hidden";
+import { texts as campaigns } from "@/texts/campaigns";
 import { texts } from "@/texts/inbox";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
 import { isAssignment } from "@/ui/is-assignment";
@@ -27,24 +28,27 @@ interface ItemPaneProps {
   answer: (answer: Answer, isOnePress?: boolean) => void;
   /** On another page, which does the scrolling. It can appear there at any moment, so no single key decides. */
   isEmbedded?: boolean;
+  /** Among a campaign's diffs: an answer covers `count` proposals, which `notice` and `below` show. */
+  group?: { count: number; notice: ReactNode; below: ReactNode; blocked: string | null };
 }
 
 /** One thing that waits: what somebody has to know about it, and what they can do. */
-export function ItemPane({ item, isBusy, answer: send, isEmbedded = false }: ItemPaneProps) {
+export function ItemPane({ item, isBusy, answer: send, isEmbedded = false, group }: ItemPaneProps) {
   const scroller = useRef<HTMLDivElement>(null);
   const [open, setOpen] = useState<Choice | null>(null);
   const can = useCan();
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
   const hasFixedPayload = !!task && isAssignment(task);
-  const choices = choicesOf(item, can("supervisor")).filter(
-    ({ wish, asks }) => !(isEmbedded && wish.endsWith("snooze")) && !(hasFixedPayload && asks === "payload"),
-  );
+  const maySnooze = !isEmbedded && !group;
+  const choices = choicesOf(item, can("supervisor"))
+    .filter(({ wish, asks }) => (maySnooze || !wish.endsWith("snooze")) && !(hasFixedPayload && asks === "payload"))
+    .map((it) => (group && group.count > 1 ? { ...it, label: campaigns.forEach(it.label, group.count) } : it));
   const proposalId = proposalOf(item);
   const review = useReview(item, send);
   const answer = proposalId ? review.answer : send;
   const tool = toolOf(item);
   const call = useToolCall(proposalId ? undefined : tool?.callId);
-  const blocked = byTask ?? review.blocked ?? (tool && !proposalId && !call.data ? texts.argumentsNotRead : null);
+  const blocked = byTask ?? review.blocked ?? group?.blocked ?? (tool && !proposalId && !call.data ? texts.argumentsNotRead : null);
   const question = item.replay_question;
   const warnings = tool && !question && item.approval ? warningsOf(item.approval) : [];
   const noApprovers = item.lacks_approvers && <NoApprovers quorum={item.approval?.quorum ?? 1} />;
@@ -74,6 +78,7 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false }: Ite
 
   const notices = (
     <>
+      {group?.notice}
       {warnings.map(({ title, text }) => (
         <Callout key={title} tone="person" title={title}>
           <p className="wrap-anywhere">{spelledOut(text)}</p>
@@ -105,6 +110,7 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false }: Ite
             <Content item={item} task={task} isLoading={isLoading} />
           </div>
         )}
+        {group?.below}
       </div>
       {/* The two margins cancel out. They keep the sticky decisions out of view until the diff is near. */}
       <footer className={cx("shrink-0 border-t py-3", isEmbedded ? "sticky bottom-0 mt-112 bg-[var(--ground,var(--surface))]" : "relative bg-surface px-4 sm:px-6")}>
@@ -252,23 +258,26 @@ interface PaneBarProps {
   /** What was decided last. */
   outcome: string | null;
   back: (() => void) | null;
+  backLabel?: string;
   /** Hides the list. */
   fill: (() => void) | null;
+  children?: ReactNode;
 }
 
 /** Above what is open: where one is, and what one has just done. */
-export function PaneBar({ place, outcome, back, fill }: PaneBarProps) {
+export function PaneBar({ place, outcome, back, backLabel = texts.backToList, fill, children }: PaneBarProps) {
   return (
     <div className="flex h-10 shrink-0 items-center gap-3 border-b px-4 text-xs text-muted sm:px-6">
       {back && (
         <Button kind="quiet" size="sm" icon={ChevronLeft} className="-ml-2" onClick={back}>
-          {texts.backToList}
+          {backLabel}
         </Button>
       )}
       <span className="tabular shrink-0 max-sm:hidden">{place}</span>
       <span role="status" className="ml-auto min-w-0 truncate">
         {outcome && <Mark state="done" label={outcome} />}
       </span>
+      {children}
       {fill && (
         <Button kind="quiet" size="sm" icon={Maximize2} keys="f" onClick={fill}>
           {texts.fullPage}

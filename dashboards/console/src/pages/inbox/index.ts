@@ -9,5 +9,5 @@ export const inbox = definePage({
   go: "i",
   listed: "supervisor",
   load: () => import("./InboxPage"),
-  embeds: { approval: () => import("./EmbeddedApproval") },
+  embeds: { approval: () => import("./EmbeddedApproval"), diffs: () => import("./CampaignReview") },
 });

@@ -9,7 +9,7 @@ import { type Answer, send } from "./send";
 
 /** Nobody has read in less what opened by itself: a second press was meant for the one before. What
  * took more than one press was meant for this one. */
-const SETTLE_MS = 500;
+export const SETTLE_MS = 500;
 
 interface Outcome {
   /** Of the item as it was: one that fails again is another one. */
@@ -36,7 +36,7 @@ export function useAnswers(onAnswered: (item: InboxItem, outcomes: ReadonlySet<s
       setLast(`${text}: ${itemTitle(item)}`);
       openedAt.current = performance.now();
       onAnswered(item, new Set(next.keys()));
-      void refetch(["inbox", "overview", "approvals", "tasks", "stop", "services", "assignments"]);
+      void refetch(["inbox", "overview", "approvals", "tasks", "stop", "services", "assignments", "campaigns"]);
     },
   });
 

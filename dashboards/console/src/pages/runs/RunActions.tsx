@@ -1,15 +1,19 @@
-import { Ban, GitFork, Pause, Play, RotateCcw } from "lucide-react";
+import { Ban, FileDiff, GitFork, Pause, Play, RotateCcw } from "lucide-react";
 import { useState } from "react";
 import { api, type Schemas } from "@/api";
-import { useCommands } from "@/app";
+import { useCommands, usePlace, useSetSearch } from "@/app";
+import { texts as campaigns } from "@/texts/campaigns";
 import { texts } from "@/texts/runs";
 import { Button, useAction, useConfirm } from "@/ui";
+import { type Campaign, isOpenRun } from "@/ui/campaign";
 import { ForkForm } from "./ForkForm";
 
-const touches = ["workflow-runs", "tasks", "inbox", "overview"];
+const touches = ["workflow-runs", "tasks", "inbox", "overview", "campaigns"];
 
 /** What can be done with a run as it stands. */
-export function RunActions({ run }: { run: Schemas["RunDetail"] }) {
+export function RunActions({ run, campaign }: { run: Schemas["RunDetail"]; campaign: Campaign | null | undefined }) {
+  const setSearch = useSetSearch();
+  const isOnPage = usePlace() === "page";
   const [isForking, setForking] = useState(false);
   const confirm = useConfirm();
   const path = { id: run.id };
@@ -46,15 +50,20 @@ export function RunActions({ run }: { run: Schemas["RunDetail"] }) {
     if (confirmed) cancel.start(confirmed.answer);
   }
 
-  const isOpen = run.status === "RUNNING" || run.status === "PAUSED";
+  const isOpen = isOpenRun(run.status);
+  const diffs = campaign?.assignments.filter((it) => it.has_waiting_diff) ?? [];
+  const review = () => setSearch({ item: diffs[0]?.approval_id ?? undefined, open: undefined }, { push: true });
   const actions = [
+    isOnPage && diffs.length > 0 && {
+      title: campaigns.review(diffs.length), icon: FileDiff, keys: "v", kind: "primary" as const, run: review,
+    },
     run.status === "RUNNING" && {
       title: texts.pause, icon: Pause, keys: "p", isBusy: pause.isBusy, run: () => pause.start(),
     },
     run.status === "PAUSED" && {
       title: texts.resume, icon: Play, keys: "p", isBusy: resume.isBusy, run: () => resume.start(),
     },
-    (run.status === "FAILED" || run.status === "CANCELLED") && {
+    (run.status === "FAILED" || run.status === "CANCELLED" || campaign?.can_retry === true) && {
       title: texts.retry, icon: RotateCcw, keys: "r", isBusy: retry.isBusy, run: () => retry.start(),
     },
     {

@@ -1,6 +1,7 @@
-import { apiQuery, refetch, type Schemas, useQuery } from "@/api";
-import { Account, Details, type DetailsProps, EntityLink, PageLink, useOpen } from "@/app";
+import { apiQuery, explain, refetch, type Schemas, useQuery } from "@/api";
+import { Account, Details, type DetailsProps, Embedded, EntityLink, PageLink, useOpen, usePlace, useSearch } from "@/app";
 import { useLive, wholeList } from "@/live";
+import { texts as campaigns } from "@/texts/campaigns";
 import { texts } from "@/texts/runs";
 import {
   Callout,
@@ -14,12 +15,16 @@ import {
   ShortId,
   Stat,
   Table,
+  Tabs,
   Time,
   Waterfall,
 } from "@/ui";
+import { type Campaign, isOpenRun, useCampaign } from "@/ui/campaign";
 import { runMark, runWord } from "@/ui/run-mark";
 import { variablesOf } from "@/ui/variables";
 import { WorkflowGraph } from "@/ui/workflow-graph";
+import { Assignments } from "./campaign/Assignments";
+import { Summary } from "./campaign/Summary";
 import { RunActions } from "./RunActions";
 import { detailOf, type Held, heldSteps, isReused, stateOf, wordOf } from "./steps";
 
@@ -30,16 +35,52 @@ export default function RunDetails({ id }: DetailsProps) {
   const run = useQuery(apiQuery("/api/workflow-runs/{id}", { path: { id } }));
   // A pause changes the run and none of its tasks.
   useLive("stops", () => void refetch(["workflow-runs"]));
+  const { data: campaign, error, isPending } = useCampaign(id, run.data?.status);
+  const isOnPage = usePlace() === "page";
+  const isReviewing = useSearch().item !== undefined;
+  if (campaign && isOnPage && isReviewing) return <Embedded kind="diffs" id={id} skeleton={null} />;
   return (
-    <Details
-      query={run}
+    <Details<Run>
+      // The page's layout depends on whether the run is a campaign.
+      query={{ ...run, data: isPending ? undefined : run.data }}
+      fills={isOnPage && !!campaign}
       title={(it) => it.workflow}
       mark={(it) => <Mark state={runMark(it.status)} title={runWord(it.status)} />}
       subtitle={(it) => `${runWord(it.status)}, ${texts.version(it.version)}`}
-      actions={(it) => <RunActions run={it} />}
+      actions={(it) => <RunActions run={it} campaign={campaign} />}
     >
-      {(it) => <RunBody run={it} />}
+      {(it) => (
+        <>
+          {error && <Callout tone="failed" title={campaigns.notLoaded(explain(error))} />}
+          <Standing run={it} />
+          {campaign ? <CampaignBody run={it} campaign={campaign} /> : <RunBody run={it} />}
+        </>
+      )}
     </Details>
+  );
+}
+
+/** The drawer leaves the table to the page, because the list below it has the same keys. */
+function CampaignBody({ run, campaign }: { run: Run; campaign: Campaign }) {
+  const tabs = [
+    { id: "assignments", label: campaigns.assignments, content: <Assignments all={campaign.assignments} /> },
+    { id: "run", label: campaigns.run, content: <div className="max-w-5xl pb-4"><RunBody run={run} /></div> },
+  ];
+  const isOnPage = usePlace() === "page";
+  return (
+    <>
+      <Summary campaign={campaign} />
+      {isOnPage ? (
+        <Tabs tabs={tabs} />
+      ) : (
+        <>
+          <EntityLink kind="run" id={run.id} asPage className="self-start text-sm text-accent-ink underline">
+            {campaigns.open}
+          </EntityLink>
+          <RunBody run={run} />
+        </>
+      )}
+    </>
   );
 }
 
@@ -56,7 +97,13 @@ function RunBody({ run }: { run: Run }) {
   const begun = run.templates.filter((step) => step.started_at);
   return (
     <div className="flex min-w-0 flex-col gap-4">
-      <Standing run={run} asked={asked} />
+      {asked[0] && (
+        <Callout
+          tone="person"
+          title={texts.waitsForPeople(asked.length)}
+          action={<PageLink to="/inbox" search={{ item: asked[0].id }}>{texts.toInbox}</PageLink>}
+        />
+      )}
       <div className="grid grid-cols-2 gap-3 max-sm:*:last:col-span-2 sm:grid-cols-3">
         <Stat label={texts.steps} value={texts.stepsDone(ended.length, run.templates.length)} />
         <Stat label={texts.took} value={<Duration from={run.started_at} to={run.finished_at} />} />
@@ -114,8 +161,8 @@ function RunBody({ run }: { run: Run }) {
   );
 }
 
-/** What keeps it, and what can be done about that. */
-function Standing({ run, asked }: { run: Run; asked: readonly { id: string }[] }) {
+/** Why it does not go on. */
+function Standing({ run }: { run: Run }) {
   const isOver = run.status === "FAILED" || run.status === "CANCELLED";
   return (
     <>
@@ -128,20 +175,13 @@ function Standing({ run, asked }: { run: Run; asked: readonly { id: string }[] }
         </Callout>
       )}
       {run.status === "PAUSED" && <Callout tone="info" title={texts.pausedTitle} />}
-      {asked[0] && (
-        <Callout
-          tone="person"
-          title={texts.waitsForPeople(asked.length)}
-          action={<PageLink to="/inbox" search={{ item: asked[0].id }}>{texts.toInbox}</PageLink>}
-        />
-      )}
     </>
   );
 }
 
 /** What the steps wait for that are neither done nor at work. */
 function useHeld(run: Run) {
-  const enabled = run.status === "RUNNING" || run.status === "PAUSED";
+  const enabled = isOpenRun(run.status);
   const tasksThat = (status: Schemas["TaskStatus"]) =>
     apiQuery("/api/tasks", { query: { workflow_run_id: run.id, status, limit: 200 } });
   const asking = useQuery({ ...tasksThat("AWAITING_APPROVAL"), enabled }).data?.items ?? [];

@@ -15,6 +15,7 @@ import {
   Json,
   KeyValues,
   Mark,
+  Money,
   Skeleton,
   Table,
   Time,
@@ -132,6 +133,7 @@ function Body({ schedule }: { schedule: Schedule }) {
           [texts.cron, <code key="cron" className="font-mono text-xs">{schedule.cron}</code>],
           [texts.timeZone, schedule.time_zone],
           [texts.overlap, texts.overlaps[schedule.overlap]],
+          schedule.budget_usd !== null && [texts.budget, <Money key="usd" usd={schedule.budget_usd} />],
           [texts.catchUp, formatDuration(schedule.catch_up_seconds * 1_000)],
           schedule.jitter_seconds > 0 && [
             texts.jitter,

@@ -1,12 +1,14 @@
 import { useState } from "react";
 import { api, apiQuery, changesOf, type Schemas, useQuery } from "@/api";
+import { texts as campaigns } from "@/texts/campaigns";
 import { cronInWords } from "@/texts/cron";
 import { texts } from "@/texts/schedules";
-import { Combobox, Field, FormDialog, Input, Select, useForm } from "@/ui";
+import { Combobox, Field, FormDialog, Input, MoneyInput, Select, useForm } from "@/ui";
 import { NumberInput } from "@/ui/input";
 import type { JsonSchema } from "@/ui/schema-fields";
 import { schemaOf, startingValues, type Variables, variablesOf } from "@/ui/variables";
 import { VariablesInput } from "@/ui/variables-input";
+import { assignsOf, budgetOf } from "@/ui/workflow-definition";
 import { loadWorkflows, useWorkflow } from "@/ui/workflow-input";
 import type { Schedule } from "./schedule";
 import { allZones, ownZone, timeIn } from "./zones";
@@ -23,7 +25,9 @@ interface Values {
   workflow: string | null;
   cron: string;
   time_zone: string;
-  overlap: Schemas["Overlap"];
+  /** Until the user chooses one, the API's default applies, which depends on the workflow. */
+  overlap: Schemas["Overlap"] | undefined;
+  budget_usd: number | null;
   /** Null: what the workflow's schema begins with. */
   variables: Variables | null;
   /** Of numbers that are left empty the usual one is meant. */
@@ -41,7 +45,8 @@ function valuesOf(schedule: Schedule | undefined): Values {
     workflow: schedule?.workflow ?? null,
     cron: schedule?.cron ?? "0 8 * * mon-fri",
     time_zone: schedule?.time_zone ?? ownZone(),
-    overlap: schedule?.overlap ?? "skip",
+    overlap: schedule?.overlap,
+    budget_usd: schedule?.budget_usd ?? null,
     variables: schedule ? variablesOf(schedule.variables) : null,
     catch_up_seconds,
     jitter_seconds,
@@ -88,6 +93,7 @@ export function ScheduleForm({ schedule, onClose, onDone }: ScheduleFormProps) {
   const workflow = useWorkflow(values.workflow);
   const schema: JsonSchema = schemaOf(workflow?.variables_schema);
   const variables: Variables = values.variables ?? startingValues(schema);
+  const usualOverlap = assignsOf(workflow).size > 0 ? "allow" : "skip";
   const nextStart = useNextStart(values.cron, values.time_zone);
   return (
     <FormDialog
@@ -126,7 +132,10 @@ export function ScheduleForm({ schedule, onClose, onDone }: ScheduleFormProps) {
         )}
       </Field>
       <Field form={form} name="overlap" label={texts.overlap}>
-        {(bind) => <Select {...bind} options={overlaps} />}
+        {(bind) => <Select {...bind} value={bind.value ?? usualOverlap} options={overlaps} />}
+      </Field>
+      <Field form={form} name="budget_usd" label={texts.budget} hint={campaigns.budgetDefault(budgetOf(workflow))} optional>
+        {(bind) => <MoneyInput {...bind} />}
       </Field>
       {workflow ? (
         <VariablesInput

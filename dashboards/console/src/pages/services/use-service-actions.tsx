@@ -3,10 +3,10 @@ import { type ReactNode, useState } from "react";
 import { api } from "@/api";
 import { texts } from "@/texts/services";
 import { type MenuItem, useAction, useConfirm } from "@/ui";
+import { RaiseBudgetDialog } from "@/ui/raise-budget";
 import { DeferDialog } from "./DeferDialog";
 import { isPutOff } from "./marks";
 import { PriceDialog } from "./PriceDialog";
-import { RaiseBudgetDialog } from "./RaiseBudgetDialog";
 import { ServiceForm } from "./ServiceForm";
 import { ShareDialog } from "./ShareDialog";
 import type { ServiceStatus } from "./types";
@@ -104,7 +104,17 @@ export function useServiceActions(service: ServiceStatus, isPaused: boolean) {
 function dialogOf(dialog: Dialog, service: ServiceStatus, onClose: () => void): ReactNode {
   switch (dialog) {
     case "raise":
-      return <RaiseBudgetDialog service={service} onClose={onClose} />;
+      return (
+        <RaiseBudgetDialog
+          name={service.name}
+          budget={service}
+          raise={(budget_usd, key) =>
+            api.post("/api/services/{id}/increase-budget", { path: { id: service.id }, body: { budget_usd }, key })
+          }
+          touches={["services", "analytics"]}
+          onClose={onClose}
+        />
+      );
     case "defer":
       return <DeferDialog service={service} onClose={onClose} />;
     case "price":

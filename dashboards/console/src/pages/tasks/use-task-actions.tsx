@@ -5,7 +5,7 @@ import { texts } from "@/texts/tasks";
 import { Cost, toast, useAction, useConfirm } from "@/ui";
 import type { Task } from "./task";
 
-const touches = ["tasks", "inbox", "overview", "workflow-runs", "assignments"];
+const touches = ["tasks", "inbox", "overview", "workflow-runs", "assignments", "campaigns"];
 
 /** What becomes of a task, and what it has cost. */
 async function withCost(body: string, id: string): Promise<ReactNode> {

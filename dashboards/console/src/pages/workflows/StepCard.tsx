@@ -1,21 +1,24 @@
 import type { Schemas } from "@/api";
+import { texts as assignments } from "@/texts/assignments";
 import { texts } from "@/texts/workflows";
 import { Badge, Json, KeyValues, Money } from "@/ui";
+import type { Assign } from "@/ui/workflow-definition";
 
 /** What a template of a workflow says. */
-export function StepCard({ step }: { step: Schemas["Template"] }) {
+export function StepCard({ step, assign }: { step: Schemas["Template"]; assign: Assign | undefined }) {
   const isListed = typeof step.for_each === "string";
   return (
     <div className="flex flex-col gap-3 border-t pt-4">
       <h3 className="font-mono text-sm font-medium">{step.key}</h3>
       <KeyValues
         items={[
-          [texts.stepTitle, step.title_template],
+          !!step.title_template && [texts.stepTitle, step.title_template],
+          ...(assign ? factsOf(assign) : []),
           step.depends_on.length > 0 && [texts.after, step.depends_on.join(", ")],
           !!step.condition && [texts.condition, <Expression key="if" text={step.condition} />],
           !!step.condition && [texts.whenUnmet, texts.unmet[step.when_unmet] ?? step.when_unmet],
           isListed && [texts.forEach, <Expression key="each" text={step.for_each ?? ""} />],
-          isListed && !!step.max_parallel && [texts.parallel, step.max_parallel],
+          !!step.max_parallel && [texts.parallel, step.max_parallel],
           !!step.concurrency_key && [texts.concurrencyKey, <Expression key="key" text={step.concurrency_key} />],
           !!step.concurrency_key && [texts.concurrencyLimit, step.concurrency_limit ?? 1],
           step.required_capabilities.length > 0 && [
@@ -31,13 +34,37 @@ export function StepCard({ step }: { step: Schemas["Template"] }) {
             texts.estimate,
             <Money key="usd" usd={step.estimated_cost_usd} />,
           ],
-          [texts.retries, step.max_retries],
-          [texts.whenExhausted, texts.exhausted[step.when_exhausted] ?? step.when_exhausted],
+          !assign && [texts.retries, step.max_retries],
+          [
+            texts.whenExhausted,
+            assign && step.when_exhausted === "fail_run"
+              ? texts.failsLast
+              : (texts.exhausted[step.when_exhausted] ?? step.when_exhausted),
+          ],
         ]}
       />
-      {hasPayload(step.payload_template) && <Json value={step.payload_template} />}
+      {!assign && hasPayload(step.payload_template) && <Json value={step.payload_template} />}
     </div>
   );
+}
+
+export function repositoriesOf({ repository, repositories }: Assign): string {
+  return repository ?? repositories?.match.join(", ") ?? "";
+}
+
+function factsOf(assign: Assign): Parameters<typeof KeyValues>[0]["items"] {
+  const { repositories, prompt, goal, base, dry_run, environment, budget_usd } = assign;
+  return [
+    [repositories ? texts.repositories : assignments.repository, repositoriesOf(assign)],
+    !!repositories?.except?.length && [texts.except, repositories.except.join(", ")],
+    !!repositories?.topic && [texts.topic, repositories.topic],
+    [assignments.prompt, <span className="whitespace-pre-wrap">{prompt}</span>],
+    !!goal && [assignments.form.goal, <Expression text={goal} />],
+    !!dry_run && [assignments.dryRun, assignments.dryRunBody],
+    !!base && [assignments.base, <Expression text={base} />],
+    !!environment && [assignments.commands, <Json value={environment} open={3} />],
+    typeof budget_usd === "number" && [texts.assignmentBudget, <Money usd={budget_usd} />],
+  ];
 }
 
 function Expression({ text }: { text: string }) {

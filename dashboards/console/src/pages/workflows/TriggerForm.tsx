@@ -1,9 +1,11 @@
 import { api, type Schemas } from "@/api";
 import { useOpen } from "@/app";
+import { texts as campaigns } from "@/texts/campaigns";
 import { texts } from "@/texts/workflows";
-import { FormDialog, useForm } from "@/ui";
+import { Field, FormDialog, MoneyInput, useForm } from "@/ui";
 import { missingOf, schemaOf, startingValues } from "@/ui/variables";
 import { VariablesInput } from "@/ui/variables-input";
+import { budgetOf } from "@/ui/workflow-definition";
 
 interface TriggerFormProps {
   workflow: Schemas["Workflow"];
@@ -15,10 +17,10 @@ export function TriggerForm({ workflow, onClose }: TriggerFormProps) {
   const { openPage } = useOpen();
   const schema = schemaOf(workflow.variables_schema);
   const form = useForm({
-    initial: { variables: startingValues(schema) },
+    initial: { variables: startingValues(schema), budget_usd: null as number | null },
     check: ({ variables }) => ({ variables: missingOf(schema, variables) }),
-    submit: ({ variables }, key) =>
-      api.post("/api/workflows/{id}/trigger", { path: { id: workflow.id }, body: { variables }, key }),
+    submit: (body, key) =>
+      api.post("/api/workflows/{id}/trigger", { path: { id: workflow.id }, body, key }),
     touches: ["workflow-runs", "tasks", "overview"],
     done: texts.started,
     onDone: (run) => {
@@ -43,6 +45,9 @@ export function TriggerForm({ workflow, onClose }: TriggerFormProps) {
         title={texts.variables}
         nothing={texts.noVariables}
       />
+      <Field form={form} name="budget_usd" label={texts.budget} hint={campaigns.budgetDefault(budgetOf(workflow))} optional>
+        {(bind) => <MoneyInput {...bind} />}
+      </Field>
     </FormDialog>
   );
 }

@@ -15,6 +15,7 @@ import {
   Duration,
   IconButton,
   Json,
+  KeyValues,
   Mark,
   Menu,
   Money,
@@ -26,10 +27,11 @@ import {
 } from "@/ui";
 import { runMark, runWord } from "@/ui/run-mark";
 import { schemaOf, takesNothing } from "@/ui/variables";
+import { type Assign, assignsOf, budgetOf } from "@/ui/workflow-definition";
 import { WorkflowGraph } from "@/ui/workflow-graph";
 import { runCommand } from "./command";
 import { DefinitionForm } from "./DefinitionForm";
-import { StepCard } from "./StepCard";
+import { repositoriesOf, StepCard } from "./StepCard";
 import { TriggerForm } from "./TriggerForm";
 
 type Workflow = Schemas["Workflow"];
@@ -100,10 +102,12 @@ function useActivation() {
 
 function Body({ workflow }: { workflow: Workflow }) {
   const schema = schemaOf(workflow.variables_schema);
+  const budget = budgetOf(workflow);
   return (
     <div className="flex min-w-0 flex-col gap-4">
       {!workflow.is_active && <Callout tone="info" title={texts.notActive} />}
       {workflow.description && <p className="text-base break-words">{workflow.description}</p>}
+      <KeyValues items={[budget !== undefined && [texts.runBudget, <Money usd={budget} />]]} />
       <Steps workflow={workflow} />
       <Runs workflow={workflow} />
       <Events workflow={workflow} />
@@ -124,6 +128,7 @@ function Steps({ workflow }: { workflow: Workflow }) {
   const path = { id: workflow.id };
   const templates = useQuery(wholeList("/api/workflows/{id}/templates", { path }));
   const [chosen, setChosen] = useState<string | null>(null);
+  const assigns = assignsOf(workflow);
   return (
     <Card title={texts.graph}>
       <Async query={templates} skeleton={<Skeleton height={120} />}>
@@ -134,12 +139,12 @@ function Steps({ workflow }: { workflow: Workflow }) {
               <WorkflowGraph
                 label={texts.graphLabel(workflow.name)}
                 templates={items}
-                describe={(it) => ({ detail: hintOf(it) })}
+                describe={(it) => ({ detail: hintOf(it, assigns.get(it.key)) })}
                 openKey={chosen}
                 onOpen={(key) => setChosen(key === chosen ? null : key)}
               />
               {step ? (
-                <StepCard step={step} />
+                <StepCard step={step} assign={assigns.get(step.key)} />
               ) : (
                 <p className="text-xs text-muted">{texts.chooseStep}</p>
               )}
@@ -152,7 +157,8 @@ function Steps({ workflow }: { workflow: Workflow }) {
 }
 
 /** What is special about a step, below its name. */
-function hintOf(step: Schemas["Template"]): string | undefined {
+function hintOf(step: Schemas["Template"], assign: Assign | undefined): string | undefined {
+  if (assign && !step.for_each) return texts.assigns(repositoriesOf(assign));
   if (step.needs_approval) return texts.approval;
   if (step.for_each) return `${texts.forEach} ${step.for_each}`;
   if (step.condition) return `${texts.condition} ${step.condition}`;

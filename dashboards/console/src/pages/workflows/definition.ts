@@ -2,7 +2,7 @@ import { type Document, isCollection, isScalar } from "yaml";
 import { texts } from "@/texts/workflows";
 import { type Mapping, readMapping, writeMapping } from "@/ui/yaml";
 
-const FIELDS = ["name", "version", "description", "variables_schema", "timeout_seconds", "templates"];
+const FIELDS = ["name", "version", "description", "variables_schema", "timeout_seconds", "budget_usd", "templates"];
 
 /** Reads a workflow's definition in YAML or JSON. */
 export function readDefinition(text: string): Mapping {

@@ -4,6 +4,7 @@ import { apiQuery, useCan, useQuery } from "@/api";
 import { Details, type DetailsProps, Embedded, EntityLink, Section, useCommands } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/assignments";
+import { texts as campaigns } from "@/texts/campaigns";
 import { texts as proposals } from "@/texts/proposals";
 import { texts as tasks } from "@/texts/tasks";
 import { Button, Callout, Code, devartCommand, ErrorText, KeyValues, Mark, Money, ShortId, Skeleton, Time } from "@/ui";
@@ -13,7 +14,7 @@ import { Proposal } from "../Issue";
 import { obstacles } from "../task";
 import { useReadsCode } from "../use-issue";
 import { useTaskActions } from "../use-task-actions";
-import { type Assignment, currentTurn, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
+import { type Assignment, canRetry, currentTurn, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
 import { MessageBox } from "./MessageBox";
 import { Turns } from "./Turns";
 
@@ -40,6 +41,11 @@ export default function AssignmentDetails({ id }: DetailsProps) {
           <EntityLink kind="task" id={it.id} className="text-accent-ink">
             {texts.openTask}
           </EntityLink>
+          {it.run_id && (
+            <EntityLink kind="run" id={it.run_id} asPage className="text-accent-ink">
+              {campaigns.open}
+            </EntityLink>
+          )}
         </>
       )}
       actions={(it) => <Actions assignment={it} review={() => change.current?.scrollIntoView()} />}
@@ -82,7 +88,7 @@ function Actions({ assignment, review }: { assignment: Assignment; review: () =>
   const cancel = () => void actions.cancel(assignment, texts.cancelBody);
   useCommands([
     hasWaitingDiff && { title: texts.review, run: review },
-    !blocked.retry && { title: tasks.retry, needs: "supervisor", run: retry },
+    canRetry(assignment) && { title: tasks.retry, needs: "supervisor", run: retry },
     !blocked.cancel && { title: tasks.cancelAction, needs: "supervisor", run: cancel },
   ]);
   return (
@@ -92,7 +98,7 @@ function Actions({ assignment, review }: { assignment: Assignment; review: () =>
           {texts.review}
         </Button>
       )}
-      {!blocked.retry && (
+      {canRetry(assignment) && (
         <Button size="sm" icon={RotateCcw} needs="supervisor" isBusy={actions.isBusy} onClick={retry}>
           {tasks.retry}
         </Button>
@@ -108,6 +114,7 @@ function Actions({ assignment, review }: { assignment: Assignment; review: () =>
 
 function Notices({ assignment }: { assignment: Assignment }) {
   const { status, error, needs_attention, next_id, repository, turns } = assignment;
+  const outcome = texts.outcomes[assignment.outcome ?? ""];
   const actions = useTaskActions();
   const mayAssign = useCan()("supervisor");
   const last = turns.at(-1);
@@ -124,6 +131,7 @@ function Notices({ assignment }: { assignment: Assignment }) {
         </Callout>
       )}
       {(status === "CANCELLED" || status === "SKIPPED") && error && <Callout tone="info" title={spelledOut(error)} />}
+      {outcome && <Callout tone="info" title={outcome} />}
       {needs_attention && (
         <Callout tone="person" title={texts.attention} action={retry}>
           {needs_attention}
@@ -142,7 +150,7 @@ function Notices({ assignment }: { assignment: Assignment }) {
 }
 
 function Facts({ assignment }: { assignment: Assignment }) {
-  const { repository, base, branch, pull_request: pull, cost_usd, budget_usd } = assignment;
+  const { repository, base, branch, pull_request: pull, cost_usd, budget_usd, goal, dry_run } = assignment;
   const code = (text: string) => <code className="font-mono text-xs wrap-anywhere">{text}</code>;
   return (
     <div className="grid grid-cols-[repeat(auto-fit,minmax(min(100%,360px),1fr))] items-start gap-x-8 gap-y-2">
@@ -156,6 +164,8 @@ function Facts({ assignment }: { assignment: Assignment }) {
       <KeyValues
         items={[
           [texts.base, base ? code(base) : texts.defaultBranch],
+          goal && [texts.form.goal, <span className="whitespace-pre-wrap">{code(spelledOut(goal))}</span>],
+          dry_run && [texts.dryRun, texts.dryRunBody],
           budget_usd !== null && [texts.form.budget, <Money usd={budget_usd} />],
           pull && [proposals.branch, code(branch)],
           assignment.has_environment && [texts.commands, texts.givenCommands],

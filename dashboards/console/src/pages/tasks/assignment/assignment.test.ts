@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Assignment, effectOfMessage, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
+import { type Assignment, canRetry, effectOfMessage, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
 
 const assignment = (changes: Partial<Assignment>, ...turns: Partial<Turn>[]) =>
   ({ status: "WAITING", state: "working", outcome: null, pull_request: null, can_continue: true, turns, ...changes }) as Assignment;
@@ -17,6 +17,16 @@ test("an assignment shows its own state, which can differ from its conversation'
   expect(label({ state: "failed", needs_attention: "The last turn failed." })).toBe("Needs attention");
   expect(label({ status: "FAILED" })).toBe("Failed");
   expect(label({ status: "AWAITING_APPROVAL", state: "queued" })).toBe("Needs approval");
+  expect(label({ status: "DONE", outcome: "not_needed" })).toBe("Not needed");
+  expect(label({ status: "DONE", outcome: "needed" })).toBe("Change needed");
+  expect(label({ status: "SKIPPED", outcome: "already_open" })).toBe("Already open");
+});
+
+test("of the skipped assignments, only a declined one can be retried", () => {
+  expect(canRetry(assignment({ status: "SKIPPED", outcome: "declined" }))).toBe(true);
+  expect(canRetry(assignment({ status: "SKIPPED", outcome: "already_open" }))).toBe(false);
+  expect(canRetry(assignment({ status: "FAILED" }))).toBe(true);
+  expect(canRetry(assignment({}))).toBe(false);
 });
 
 test("the diff stays while the next turn runs, until that has its own", () => {

@@ -1,21 +1,19 @@
 import type { Schemas } from "@/api";
-import { texts } from "@/texts/assignments";
+import type { texts } from "@/texts/assignments";
 import type { State } from "@/ui";
-import { issueMark } from "@/ui/issue-state";
-import { isFinished } from "../task";
+import { assignmentState, issueMark } from "@/ui/issue-state";
+import { isFinished, obstacles } from "../task";
 
 export type Assignment = Schemas["Assignment"];
 export type Turn = Assignment["turns"][number];
 
-/** `state` is the conversation's, which can go on after the assignment has ended. */
-export function markOf({ status, state, outcome, needs_attention }: Assignment): { state: State; label: string } {
-  if (outcome === "replied") return { state: "done", label: texts.states.replied };
-  if (outcome === "declined") return { state: "off", label: texts.states.declined };
-  if (outcome === "merged") return issueMark("merged");
-  if (isFinished(status)) return issueMark(status === "FAILED" ? "failed" : "cancelled");
-  if (needs_attention) return { state: "person", label: texts.attention };
-  if (status === "BLOCKED") return { state: "waiting", label: texts.states.waiting };
-  return issueMark(status === "AWAITING_APPROVAL" ? "needs_approval" : state);
+export function markOf(assignment: Assignment): { state: State; label: string } {
+  return issueMark(assignmentState(assignment));
+}
+
+/** Whether a retry would start it again. A run skips a declined assignment instead of cancelling it. */
+export function canRetry(assignment: Assignment): boolean {
+  return obstacles(assignment).retry === null || assignment.outcome === "declined";
 }
 
 /** The turn that runs or waits. Later ones are queued behind it. */

@@ -1,0 +1,53 @@
+import type { Schemas } from "@/api";
+import type { State } from "@/ui";
+import type { CampaignRow } from "@/ui/campaign";
+import { assignmentState, issueMark } from "@/ui/issue-state";
+
+/** What needs a user comes first, and what needed no work last. */
+const URGENCY: readonly State[] = [
+  "person",
+  "failed",
+  "working",
+  "waiting",
+  "queued",
+  "done",
+  "off",
+];
+
+function rankOf(state: string): number {
+  return state === "not_needed" ? URGENCY.length : URGENCY.indexOf(issueMark(state).state);
+}
+
+/** The rows of each state, the most urgent state first. Rows keep their order within a state. */
+export function byState(rows: readonly CampaignRow[]): Map<string, CampaignRow[]> {
+  const groups = new Map<string, CampaignRow[]>();
+  for (const row of rows) {
+    const state = assignmentState(row);
+    const group = groups.get(state);
+    if (group) group.push(row);
+    else groups.set(state, [row]);
+  }
+  return new Map([...groups].sort(([a], [b]) => rankOf(a) - rankOf(b) || a.localeCompare(b)));
+}
+
+export function totalsOf(rows: readonly CampaignRow[]) {
+  const sum = (of: (row: CampaignRow) => number | boolean | null) =>
+    rows.reduce((total, row) => total + Number(of(row)), 0);
+  return {
+    repositories: new Set(rows.map((it) => it.repository)).size,
+    files: sum((it) => it.files),
+    additions: sum((it) => it.additions),
+    deletions: sum((it) => it.deletions),
+    pulls: sum((it) => it.pull_request !== null),
+    merged: sum((it) => it.pull_request?.state === "merged"),
+  };
+}
+
+/** How many tasks this budget has refused, which it can do before it is empty. */
+export function waitsFor(
+  budgetId: string,
+  pending: readonly Pick<Schemas["Approval"], "subject" | "detail">[],
+): number {
+  const refuser = (detail: unknown) => (detail as { scope_id?: string } | null)?.scope_id;
+  return pending.filter((it) => it.subject === "budget" && refuser(it.detail) === budgetId).length;
+}
