@@ -55,6 +55,10 @@ async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
             false => "After the agent's repair, they passed",
         };
         ensure!(told.contains(verified), "{told}");
+        let totals = match cfg!(no_namespaces) {
+            true => "3 assignments: 3 needs approval.",
+            false => "5 assignments: 3 needs approval, 2 not needed.",
+        };
         let mut rest = told.as_str();
         let mut expected = vec![
             "a supervisor approves send_email",
@@ -92,6 +96,9 @@ async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
             "a search of devart's own docs",
             "found by keyword search",
             "the agent has proposed a change",
+            "Campaigns: one prompt",
+            totals,
+            "3 diffs wait for approval",
             "a comment on a pull request is waiting for your approval",
             "demo-agent is running",
         ]);

@@ -9,8 +9,8 @@ use devart_kit::http_client;
 use devart_stack::bridges::BRIDGES;
 use devart_stack::ports::Ports;
 use devart_stack::{health, mocks};
-use reqwest::{Client, Response};
-use serde_json::Value;
+use reqwest::{Client, Response, StatusCode};
+use serde_json::{Value, json};
 
 pub struct MockGithub {
     client: Client,
@@ -39,6 +39,18 @@ impl MockGithub {
         let request = self.client.post(format!("{}/{path}", self.url)).json(body);
         let response = request.send().await.and_then(Response::error_for_status);
         response.context("a request to the mock of GitHub failed")
+    }
+
+    /// Creates a repository with these files, unless the mock has it.
+    pub async fn create(&self, repository: &str, files: Value) -> Result<()> {
+        let request = self.client.get(format!("{}/repos/{repository}", self.url));
+        let response = request.bearer_auth("demo").send().await;
+        let response = response.context("the mock of GitHub does not respond")?;
+        if response.status() == StatusCode::NOT_FOUND {
+            let push = json!({"action": "push", "repository": repository, "files": files});
+            self.post("_actions", &push).await?;
+        }
+        Ok(())
     }
 
     /// All issues and pull requests, by repository and number.

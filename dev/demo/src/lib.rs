@@ -12,6 +12,7 @@ extern crate devart_common;
 
 mod agent;
 mod alerts;
+mod campaign;
 mod delivery;
 mod github;
 pub mod history;

@@ -1,10 +1,17 @@
 # shellcheck shell=sh
 # The demo's coding agent. Each run makes one model call, so that its turn has a cost, and a fixed
-# change. The first change has a bug, unless $SKIP_BUG is set because nothing would verify it.
-test -f greet.py
+# change. Its first change to greet.py has a bug, unless $SKIP_BUG is set because nothing would
+# verify it.
+test -f greet.py || test -f clock.py
 curl -fsS -o /dev/null "$OPENAI_BASE_URL/chat/completions" \
     -H "Authorization: Bearer $OPENAI_API_KEY" -H 'Content-Type: application/json' \
-    -d '{"model": "'"$DEVART_MODEL"'", "messages": [{"role": "user", "content": "Fix greet()."}]}'
+    -d '{"model": "'"$DEVART_MODEL"'", "messages": [{"role": "user", "content": "Fix it."}]}'
+
+if [ -f clock.py ]; then
+    sed -i 's/utcnow()/now(timezone.utc)/' clock.py
+    echo 'now() returns an aware datetime, without the deprecated call.'
+    exit
+fi
 
 name=name
 if [ -e "$DEVART_STATE_DIR/session" ] || [ -n "$SKIP_BUG" ]; then name='name.strip()'; fi

@@ -16,8 +16,8 @@ use uuid::Uuid;
 use super::agent::ExampleAgent;
 use super::delivery::{self, Delivery};
 use super::github::MockGithub;
-use super::registered;
 use super::steps::Steps;
+use super::{campaign, registered};
 
 const REPOSITORY: &str = "devart-examples/greeter";
 const CAPABILITY: &str = "demo-coding";
@@ -39,6 +39,7 @@ struct Turn {
 }
 
 /// Leaves one proposal in the inbox. It continues an earlier run's issue if that is unfinished.
+/// The same runner works on the campaign meanwhile.
 pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     let installation = Installation::open(layout)?;
     let Some(github) = MockGithub::find(layout, &installation)? else {
@@ -67,38 +68,40 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     ));
     // The admin signs in, and could not approve the change of an agent of their own.
     let mut runner = start_runner(layout, supervisor, steps).await?;
-    let proposed = await_proposal(database, number, &mut runner).await;
+    let worked = async {
+        let run_id = campaign::start(&github, [admin, supervisor], database, CAPABILITY).await?;
+        let id = await_proposal(database, number, &mut runner).await?;
+        campaign::await_diffs(admin, run_id, &mut runner).await?;
+        anyhow::Ok((id, run_id))
+    };
+    let worked = worked.await;
     runner.stop().await;
-    let id = proposed?;
+    let (id, run_id) = worked?;
     steps.say(&verification(database, id).await?);
     steps.say(&format!(
         "the agent has proposed a change: devart task diff {id}"
     ));
     steps.say("approve it, and devart opens a pull request: devart logs github-stand-in");
-    Ok(())
+    say!("");
+    campaign::print(database, run_id).await
 }
 
 /// The mock forgets its repositories when it restarts, and a waiting proposal needs its own.
 pub async fn restore(layout: &Layout, database: &mut PgConnection) -> Result<()> {
-    if let Some(github) = MockGithub::find(layout, &Installation::open(layout)?)?
-        && let Some(turn) = last_turn(database).await?.filter(|it| !it.is_finished)
-    {
+    let Some(github) = MockGithub::find(layout, &Installation::open(layout)?)? else {
+        return Ok(());
+    };
+    if let Some(turn) = last_turn(database).await?.filter(|it| !it.is_finished) {
         open_issue(&github, turn.number).await?;
     }
-    Ok(())
+    campaign::restore(&github, database).await
 }
 
 /// Creates the repository and the issue, unless the mock has them.
 async fn open_issue(github: &MockGithub, number: i32) -> Result<()> {
-    let seen = github.seen().await?;
-    let issues = seen.as_object().into_iter().flatten();
-    let names = Vec::from_iter(issues.filter(|it| it.1["issue"].is_object()).map(|it| it.0));
-    if !names.iter().any(|it| it.starts_with(REPOSITORY)) {
-        let files = json!({"greet.py": CODE, ".github/devart.yml": REPOSITORY_FILE});
-        let push = json!({"action": "push", "repository": REPOSITORY, "files": files});
-        github.post("_actions", &push).await?;
-    }
-    if !names.contains(&&format!("{REPOSITORY}#{number}")) {
+    let files = json!({"greet.py": CODE, ".github/devart.yml": REPOSITORY_FILE});
+    github.create(REPOSITORY, files).await?;
+    if !github.seen().await?[format!("{REPOSITORY}#{number}")]["issue"].is_object() {
         let issue = json!({
             "action": "open_issue", "repository": REPOSITORY, "number": number, "title": TITLE,
             "body": "Without a name, the home page says \"Hello, !\". Please fix it and add a test.",
@@ -145,7 +148,13 @@ async fn start_runner(layout: &Layout, api: &Api, steps: &Steps) -> Result<Examp
         false => ["--allow-untrusted", "--env=SKIP_BUG=1"],
     };
     command
-        .args(["agent", "run", "--capability", CAPABILITY])
+        .args([
+            "agent",
+            "run",
+            "--concurrency=4",
+            "--capability",
+            CAPABILITY,
+        ])
         .args(flags)
         .args(["--", "sh", "-ec", include_str!("agent.sh")]);
     ExampleAgent::spawn(layout, api, &agent, command, &[]).context("starting the runner")
