@@ -33,8 +33,17 @@ impl Stage for Checkout {
             .get("")
             .await
             .map_err(|it| advise(it, remote, work))?;
-        write_access::require_of_app(store, remote).await?;
-        if let Some(problem) = work.closed(remote, work.pull_number).await? {
+        let default = repository["default_branch"].as_str().unwrap_or_default();
+        // A runner waits meanwhile, so these are read together. Their errors count in this order.
+        let (app_access, closed, token_access, base, head) = tokio::join!(
+            write_access::require_of_app(store, remote),
+            work.closed(remote, work.pull_number),
+            write_access::require_of_token(remote, &repository),
+            BaseBranch::read(remote, work.message["base"].as_str(), default),
+            allowed_head(remote, work),
+        );
+        app_access?;
+        if let Some(problem) = closed? {
             return store.refuse_checkout(work.id(), &problem, true).await;
         }
         if repository["archived"] == true {
@@ -43,13 +52,8 @@ impl Stage for Checkout {
                 remote.repository
             )));
         }
-        write_access::require_of_token(remote, &repository).await?;
-        let default = repository["default_branch"].as_str().unwrap_or_default();
-        let head = work.head(remote).await?;
-        let base = BaseBranch::read(remote, work.message["base"].as_str(), default).await?;
-        if let Some(branch) = &work.branch {
-            rulesets::require_none_forbids(remote, branch, head.is_some()).await?;
-        }
+        token_access?;
+        let (base, head) = (base?, head?);
         let (mut pull, mut merge) = (Value::Null, None);
         if let (Some(number), Some(head)) = (work.pull_number, &head) {
             pull = remote.get(&format!("/pulls/{number}")).await?;
@@ -75,6 +79,15 @@ impl Stage for Checkout {
     async fn report(&self, store: &Store, work: &Work, problem: &str) -> Result<(), Refusal> {
         store.refuse_checkout(work.id(), problem, false).await
     }
+}
+
+/// The head of the turn's branch, if that exists. Fails if a ruleset forbids writing the branch.
+async fn allowed_head(remote: &Remote<'_>, work: &Work) -> Result<Option<String>, Refusal> {
+    let head = work.head(remote).await?;
+    if let Some(branch) = &work.branch {
+        rulesets::require_none_forbids(remote, branch, head.is_some()).await?;
+    }
+    Ok(head)
 }
 
 /// Explains why the repository could not be read.
