@@ -311,8 +311,10 @@ begin
     perform devart_private.check_changes(update_schedule.changes, array[
         'name', 'workflow', 'cron', 'time_zone', 'variables', 'overlap', 'catch_up_seconds',
         'jitter_seconds', 'pause_after_failures', 'is_active', 'budget_usd']);
-    perform devart_private.validated_amount('budget_usd', b::numeric)
-    from coalesce(update_schedule.changes ->> 'budget_usd') b where b is not null;
+    if update_schedule.changes ->> 'budget_usd' is not null then
+        perform devart_private.validated_amount(
+            'budget_usd', (update_schedule.changes ->> 'budget_usd')::numeric);
+    end if;
     select s.* into v_schedule from devart.schedules s
     where s.id = update_schedule.schedule_id and devart_private.in_project(s.project_id)
     for no key update;

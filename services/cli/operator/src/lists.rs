@@ -156,7 +156,7 @@ pub const SCHEDULES: List = List {
         ("NEXT", "next_at"),
     ],
     sql: as_json!(
-        "select id, name, workflow, cron, time_zone, is_active, reason, next_at
+        "select id, name, workflow, cron, time_zone, is_active, reason, next_at, budget_usd
          from devart.schedules where project_id = (select devart.current_project())
          order by name"
     ),
