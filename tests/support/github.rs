@@ -13,6 +13,8 @@ pub const PAYLOAD: &str = include_str!("../../dev/demo/src/pull_request.opened.j
 
 /// Makes each running task the turn of an issue.
 pub const ISSUE_TURNS: &str = include_str!("issue_turns.sql");
+/// For sweeps: gives those turns a goal.
+pub const GOAL_TURNS: &str = include_str!("goal_turns.sql");
 /// For sweeps: a query that makes an assignment in `assigned/PROJECT`.
 pub const ASSIGNMENT: &str = include_str!("assignment.sql");
 /// For sweeps: a query that starts a campaign, and marks the repositories as listed.

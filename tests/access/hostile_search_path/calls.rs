@@ -591,13 +591,22 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_owner", "select devart_private.pulls_to_check(0, 1)"),
     ("devart_owner", "select devart_private.report_pull(i.id, 'merged', null, null) from devart_private.issues i"),
     ("authenticated", "select devart.cancel_task(i.assignment_id) from devart.list_issues('a/c', with_assignments => true) i"),
-    ("authenticated", "select devart.set_github_rule('a/z', 'work', null, '{assigned}', assignable => true)"),
+    ("authenticated", "select devart.set_github_rule('a/z', 'work', null, '{}', assignable => true)"),
     ("authenticated", "select devart.match_repositories('{\"match\": [\"*\"]}'), devart.trigger_workflow(
         (devart.create_workflow('{\"name\": \"c\", \"templates\": [{\"key\": \"k\",
-            \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\"}}]}')).id, budget_usd => 1)"),
+            \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\", \"goal\": \"g\"}}]}')).id, budget_usd => 1)"),
+    ("devart_owner", "select devart_private.advance_changed_assignments(100)"),
+    ("devart_owner", "select devart_private.set_turn_commit(t.id, 'c', 'main', false, null, false,
+            repository_id => 9, repository_name => 'a/z')
+        from devart.tasks t where t.repository operator(pg_catalog.=) 'a/z'"),
+    ("devart_owner", r#"select devart.report_goal(s.task_id, s.lease_token,
+            '{"stage": "goal", "name": "goal", "command": "g", "exit_code": 1, "seconds": 1}')
+        from devart.tasks t, devart.start_task(t.id, '{agent}') s
+        where t.repository operator(pg_catalog.=) 'a/z'"#),
     ("authenticated", "select devart.campaign(r.id), devart.cancel_run(r.id) from devart.workflow_runs r
         where r.initial_budget_usd = 1"),
-    ("authenticated", "select devart.delete_task(t.id) from devart.tasks t where t.title = 'a/z: p'"),
+    ("authenticated", "select devart.delete_task(t.id) from devart.tasks t where t.title = 'a/z: p'
+        and t.template_id is not null"),
     ("devart_owner", "insert into devart_private.github_changed_runs (run_id) values (gen_random_uuid())"),
     ("authenticator", "select devart_private.is_ready()"),
     ("authenticator", "select devart_private.can_grow()"),

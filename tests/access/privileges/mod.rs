@@ -236,6 +236,9 @@ impl World {
         )
         .execute(&db.owner)
         .await?;
+        sqlx::query(crate::support::github::GOAL_TURNS)
+            .execute(&db.owner)
+            .await?;
         let assignment = sqlx::query_scalar::<_, Uuid>(crate::support::github::ASSIGNMENT);
         let assignment = assignment.fetch_one(&db.owner).await?;
         let campaign = sqlx::query_scalar::<_, Uuid>(crate::support::github::CAMPAIGN);

@@ -102,6 +102,11 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.propose_change('{own}', '{token}', 'parent', repeat('a', 40), '[{\"path\": \"a\"}]')",
         "----+--+---",
     ),
+    (
+        r#"select devart.report_goal('{own}', '{token}',
+            '{"stage": "goal", "name": "goal", "command": "true", "exit_code": 0, "seconds": 1}')"#,
+        "----+------",
+    ),
     ("select devart.git_ticket('{own}')", "----+--+---"),
     (
         "select devart.assign('p', 'assigned/default')",

@@ -475,6 +475,13 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
             "tree": "4b825dc642cb6eb9a060e54bf8d69288fbee4904"}"#,
         "----+--+---",
     ),
+    (
+        "POST",
+        "/api/tasks/{own}/goal",
+        r#"{"lease_token": "{token}", "run":
+            {"stage": "goal", "name": "goal", "command": "true", "exit_code": 0, "seconds": 1}}"#,
+        "----+------",
+    ),
     ("GET", "/api/tasks/{own}/issue", "", "-+++----++-"),
     (
         "PATCH",

@@ -39,8 +39,13 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
     if names(&["/pull-request", "/pr-feedback"]) {
         pull_request(db, own).await?;
     }
-    if names(&["/checkout", "/proposal", "/issue"]) {
+    if names(&["/checkout", "/proposal", "/issue", "/goal"]) {
         sqlx::query(crate::support::github::ISSUE_TURNS)
+            .execute(&db.owner)
+            .await?;
+    }
+    if names(&["/goal"]) {
+        sqlx::query(crate::support::github::GOAL_TURNS)
             .execute(&db.owner)
             .await?;
     }

@@ -276,7 +276,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
     ),
     (
         "act on the claimed turn of an issue, which only a webhook creates (github::issues)",
-        &["propose_change", "task_checkout"],
+        &["propose_change", "report_goal", "task_checkout"],
     ),
     (
         "edits the proposal of a turn, which only a webhook creates (github::issues)",

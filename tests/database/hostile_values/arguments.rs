@@ -64,6 +64,10 @@ const SENSIBLE: &[(&str, &str)] = &[
         // No task can wait while a step runs.
         "(select <own.id> from devart.complete_step(<own.id>, <own.lease_token>, 'saved'))",
     ),
+    (
+        "report_goal.run",
+        r#"'{"stage": "goal", "name": "goal", "command": "true", "exit_code": 0, "seconds": 1}'"#,
+    ),
     ("propose_change.parent", "'parent'"),
     ("propose_change.tree", "repeat('a', 40)"),
     ("propose_change.files", r#"'[{"path": "a"}]'"#),

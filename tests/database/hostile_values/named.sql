@@ -150,6 +150,7 @@ with named (kind, thing) as (
         jsonb_build_object(
             'id', coalesce(t.workflow_run_id, t.id), 'repository', t.payload -> 'repository')
     from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+    where t.finished_at is null
     union all
     select 'guest', jsonb_build_object('id', i.id, 'email', i.email)
     from devart_private.invitations i

@@ -141,6 +141,9 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
         }
         "parent" if path.ends_with("/proposal") => json!("parent"),
         "match" => json!(["*"]),
+        "run" if path.ends_with("/goal") => {
+            json!({"stage": "goal", "name": "goal", "command": "true", "exit_code": 0, "seconds": 1})
+        }
         "except" => json!([]),
         "tree" => json!("a".repeat(40)),
         "environment" => json!("setup: make"),

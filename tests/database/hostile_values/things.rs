@@ -26,6 +26,9 @@ impl Things {
         sqlx::query(crate::support::github::ISSUE_TURNS)
             .execute(&db.owner)
             .await?;
+        sqlx::query(crate::support::github::GOAL_TURNS)
+            .execute(&db.owner)
+            .await?;
         sqlx::query(crate::support::github::ASSIGNMENT)
             .execute(&db.owner)
             .await?;

@@ -48,8 +48,17 @@ impl World {
         sqlx::query("select devart_private.enable_topic('github.checkout')")
             .execute(&db.owner)
             .await?;
+        sqlx::query(
+            "insert into devart_private.github_bridge (credential, repositories_listed_at)
+             values ('token', now())",
+        )
+        .execute(&db.owner)
+        .await?;
         // Filling B makes every running task an issue's turn, so A's must be one beforehand.
         sqlx::raw_sql(include_str!("../../support/issue_turns.sql"))
+            .execute(&db.owner)
+            .await?;
+        sqlx::query(crate::support::github::GOAL_TURNS)
             .execute(&db.owner)
             .await?;
         let token = mcp::task_token(&api, &agent, &held).await?;

@@ -18,6 +18,10 @@ insert into devart.project_members (project_id, user_id, role) table moved;
 select devart_private.enable_topic(t)
 from unnest('{github.checkout,github.redelivery,notify.webhook}'::text[]) t;
 
+-- So does the bridge's list of repositories.
+insert into devart_private.github_bridge (credential, repositories_listed_at)
+values ('token', now()) on conflict (is_only) do nothing;
+
 -- The lease of A's task must outlast the sweep, however slow the machine is.
 select devart.set_setting('lease_seconds', '3600');
 
