@@ -8270,6 +8270,77 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1101_github_bridge.sql', 'c88cff094aa0941f76ab4ba86875db95f715f42c9d2212238f8d9d8864c4eeb3');
 commit;
 
+-- ---- sql/incremental/1102_goals.sql ----
+
+begin;
+-- An assignment's goal: a command that passes when the work is done.
+
+set local role devart_owner;
+
+alter table devart_private.issue_turns
+    -- The goal's status before any change, if this turn has checked it.
+    add column goal_on_base text
+        constraint issue_turns_goal_on_base_check check (goal_on_base in ('met', 'failed')),
+    -- The SHA-256 of the last lease token whose holder announced that it runs goals.
+    add column goal_lease_digest bytea;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1102_goals.sql', '32ba1a70cd1c65291a7970f45e6f9e7fdd3d6c4acbd14db00a419543bad12a3f');
+commit;
+
+-- ---- sql/incremental/1103_github_repositories.sql ----
+
+begin;
+-- The repositories that the GitHub bridge can reach, over which campaigns fan out.
+
+set local role devart_owner;
+
+create table devart_private.github_repositories (
+    -- GitHub's id, which a new name does not change.
+    id bigint primary key,
+    name text not null,
+    topics text[] not null default '{}',
+    -- Archived or disabled.
+    is_archived boolean not null default false,
+    installation_id bigint
+);
+create index github_repositories_name_idx on devart_private.github_repositories (lower(name));
+
+alter table devart_private.github_bridge add column repositories_listed_at timestamptz;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1103_github_repositories.sql', '15e2198c1a32ddd2f0927695c09a14715ee54aa15a45e50e44a8d481b2620ac3');
+commit;
+
+-- ---- sql/incremental/1104_campaigns.sql ----
+
+begin;
+-- Campaigns: workflows whose tasks are assignments, and budgets that a run gets at its start.
+
+set local role devart_owner;
+
+alter table devart.task_templates add column assign jsonb;
+
+alter table devart.workflow_runs add column initial_budget_usd numeric(18, 6);
+
+alter table devart.schedules add column budget_usd numeric(18, 6)
+    constraint schedules_budget_usd_check check (budget_usd >= 0 and budget_usd < 'Infinity');
+
+alter table devart_private.assignments
+    -- The digest of the project, the workflow's name, the template's key and a variable prompt.
+    add column work bytea,
+    -- The digest of work, the repository's id and the base. Null until that id is known.
+    add column key bytea,
+    add column is_cancelled_with_run boolean not null default false;
+create index assignments_key_idx on devart_private.assignments (key) where key is not null;
+
+-- Work that runs do not propose again. A row outlasts its assignment.
+create table devart_private.declined_keys (
+    key bytea primary key,
+    reason text not null
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1104_campaigns.sql', '5db28410e9ee28458dd876c12fa9c2c5c7ed40518f4137b49428db4e7149b9d4');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -12853,9 +12924,12 @@ begin
 end
 $$;
 
--- Releases unused leases, so that the rows can be claimed immediately. Returns how many.
+-- Releases leases without counting an attempt, and returns how many. A row can be claimed
+-- immediately, unless it is deferred by a delay of up to a day in seconds, with a reason.
+drop function if exists devart_private.return_outbox(text, bigint[], uuid[]);
 create or replace function devart_private.return_outbox(
-    p_topic text, p_ids bigint[], p_tokens uuid[]
+    p_topic text, p_ids bigint[], p_tokens uuid[], p_reasons text[] default null,
+    p_delays float8[] default null
 )
 returns int language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -12864,8 +12938,12 @@ declare
     v_count int;
 begin
     perform devart_private.require_bridge_of(p_topic);
-    update devart_private.outbox o set lease_token = null, lease_expires_at = null
-    from unnest(p_ids, p_tokens) h (id, token)
+    update devart_private.outbox o
+    set lease_token = null, lease_expires_at = null,
+        last_error = coalesce(left(h.reason, 2000), o.last_error),
+        next_attempt_at = case when h.delay > 0
+            then now() + make_interval(secs => least(h.delay, 86400)) else o.next_attempt_at end
+    from unnest(p_ids, p_tokens, p_reasons, p_delays) h (id, token, reason, delay)
     where o.id = h.id and o.topic = p_topic and o.lease_token = h.token;
     get diagnostics v_count = row_count;
     if v_count > 0 then
@@ -14675,7 +14753,7 @@ end
 $$;
 
 -- Returns a dependency because of which this task can never run, or null: one that is CANCELLED, or
--- an assignment that is DONE without a merge.
+-- an assignment that has ended without a merge.
 create or replace function devart_private.cancelled_dependency(p_task_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -14686,7 +14764,7 @@ set max_parallel_workers_per_gather = 0 as $$
     where d.task_id = p_task_id
       and (select p.status = 'CANCELLED' or exists (
                select from devart_private.assignments a
-               where a.task_id = p.id and p.result ->> 'outcome' = 'replied')
+               where a.task_id = p.id and p.result ->> 'outcome' not in ('merged', 'not_needed'))
            from devart.tasks p where p.id = d.depends_on)
     limit 1
 $$;
@@ -15313,14 +15391,19 @@ declare
     v_task devart.tasks;
     v_cancelled uuid;
 begin
-    v_task := devart_private.task_in_state(retry_task.task_id, '{FAILED,CANCELLED}', 'retried');
+    -- A run skips an assignment that was declined.
+    v_task := devart_private.task_in_state(retry_task.task_id, case when exists (
+            select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+            where a.task_id = retry_task.task_id and t.result ->> 'outcome' = 'declined')
+        then '{SKIPPED,CANCELLED}' else '{FAILED,CANCELLED}' end::devart.task_status[], 'retried');
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.refuse_without_run(retry_task.task_id);
     v_cancelled := devart_private.cancelled_dependency(retry_task.task_id);
     if v_cancelled is not null then
         perform devart_private.refuse_argument(
             'task_id',
-            format(case when (select t.status from devart.tasks t where t.id = v_cancelled) = 'DONE'
+            format(case when (select t.status from devart.tasks t where t.id = v_cancelled)
+                in ('DONE', 'SKIPPED')
                 then 'The task depends on assignment %s, which ended without a merge. Create a new '
                     'task instead.'
                 else 'The task depends on task %s, which is CANCELLED. Retry that task first.' end,
@@ -28683,7 +28766,8 @@ $$;
 
 -- Returns the token with which a task calls the gateway. It is valid only there, and only until the
 -- lease ends. Without provider_fetch, the gateway refuses its requests that ask the provider to
--- fetch a URL, search the web or call an MCP server.
+-- fetch a URL, search the web or call an MCP server. Returns null after it has declined a turn
+-- whose goal the agent cannot run, since an SDK may call a model before it asks for the checkout.
 -- Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
 drop function if exists devart.gateway_token(uuid, uuid);
 create or replace function devart.gateway_token(
@@ -28710,6 +28794,9 @@ begin
             where t.id = gateway_token.task_id and t.lease_token = v_sealed)
     ) then
         raise exception 'only the agent that works on the task may do this' using errcode = '42501';
+    end if;
+    if devart_private.decline_unless_goal_runs(task_id, lease_token) is not null then
+        return null;
     end if;
     return format('dvg_%s_%s', replace(gateway_token.task_id::text, '-', ''),
         encode(case when gateway_token.provider_fetch
@@ -32088,6 +32175,10 @@ begin
         format('templates.%s.required_capabilities', t.key), 'must be 20 at most')
     from jsonb_to_recordset(p_templates) as t (key text, required_capabilities text[])
     where cardinality(t.required_capabilities) > 20;
+    perform devart_private.checked_environment(
+        nullif(e #> '{assign,environment}', 'null'),
+        format('templates.%s.assign.environment', e ->> 'key'))
+    from jsonb_array_elements(p_templates) e;
     -- Validate here, so that the error does not wait until a run reaches the template.
     perform devart_private.lane_of(
         devart_private.canonical_capabilities(c.required_capabilities),
@@ -32102,14 +32193,15 @@ begin
         required_capabilities, service_id, estimated_cost_usd, depends_on, condition, when_unmet,
         for_each, max_items, max_parallel, min_success, needs_approval, max_retries,
         timeout_seconds, when_exhausted, compensate_with, position, level, predecessors,
-        successors, reads, compensates, concurrency_key, concurrency_limit)
+        successors, reads, compensates, concurrency_key, concurrency_limit, assign)
     select
         p_workflow_id, t.key, t.title_template, t.description_template, t.payload_template,
         t.priority, t.required_capabilities, devart_private.service_of_template(e.template),
         ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition, t.when_unmet,
         t.for_each, t.max_items, t.max_parallel, t.min_success, t.needs_approval, t.max_retries,
         t.timeout_seconds, t.when_exhausted, t.compensate_with, t.position, t.level,
-        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key, t.concurrency_limit
+        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key,
+        t.concurrency_limit, t.assign
     from jsonb_array_elements(p_templates) as e (template)
     cross join lateral jsonb_to_record(e.template) as t (
         key text, title_template text, description_template text, payload_template jsonb,
@@ -32118,13 +32210,14 @@ begin
         max_parallel int, min_success int, needs_approval boolean, max_retries int,
         timeout_seconds int, when_exhausted text, compensate_with text, "position" int, level int,
         predecessors int, successors int[], reads int[], compensates boolean,
-        concurrency_key text, concurrency_limit int);
+        concurrency_key text, concurrency_limit int, assign jsonb);
 end
 $$;
 
 -- Creates a workflow, or a new version of one. definition has name, version (null for the next
--- one), description, variables_schema, timeout_seconds and templates (docs/guides/workflows.md). An
--- identical definition returns the existing version. A version that has not run yet is replaced.
+-- one), description, variables_schema, timeout_seconds, budget_usd and templates
+-- (docs/guides/workflows.md). An identical definition returns the existing version. A version that
+-- has not run yet is replaced.
 -- Errors: 22023 with a path such as templates.review.condition, 55000 this version has already run,
 -- 42501.
 create or replace function devart.create_workflow(definition jsonb)
@@ -32350,8 +32443,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_slots int := devart_private.run_slot_count(p_tasks);
 begin
-    -- With max_parallel, slots would not help: each finishing task locks the node anyway.
-    if v_slots is null or p_template.max_parallel is not null then
+    -- With max_parallel, slots would not help: each finishing task locks the node anyway. Only
+    -- maintenance finishes assignments.
+    if v_slots is null or p_template.max_parallel is not null or p_template.assign is not null then
         return p_tasks;
     end if;
     insert into devart_private.run_slots (run_id, position, slot, open)
@@ -32385,36 +32479,23 @@ begin
 end
 $$;
 
--- Creates the tasks of a template that is ready, or requeues its existing ones in a retried run.
--- outcome is waits (there are tasks), done (the list was empty), later (some tasks are locked), or
--- unmet or failed with a reason.
-create or replace function devart_private.make_tasks(
-    p_run devart.workflow_runs, p_template devart.task_templates,
-    out outcome text, out reason text
+-- Renders and inserts a template's tasks, of which the first p_turns get a turn. outcome is null,
+-- or unmet or failed with a reason.
+create or replace function devart_private.insert_tasks(
+    p_run devart.workflow_runs, p_template devart.task_templates, p_turns int,
+    out outcome text, out reason text, out made uuid[]
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_node devart.run_nodes;
     v_from record;
-    v_made uuid[];
-    -- The number of a fan-out's tasks that get a turn immediately: none if they need approval.
-    v_turns int := case when p_template.max_parallel is null then null
-                        when p_template.needs_approval then 0
-                        else p_template.max_parallel end;
 begin
-    select n.* into v_node from devart.run_nodes n
-    where n.run_id = p_run.id and n.position = p_template.position and n.tasks_of = p_run.id;
-    if found then
-        outcome := devart_private.take_up_tasks(v_node, p_template);
-        return;
-    end if;
     select * into v_from from devart_private.context_of_template(p_run, p_template);
     with planned as materialized (
         select p.* from devart_private.plan_tasks(to_jsonb(p_template), v_from.context) p
-    ), made as (
+    ), inserted as (
         insert into devart.tasks as t (
             title, description, payload, item_index, status, open_dependencies, priority,
             service_id, required_capabilities, max_retries, estimated_cost_usd, needs_approval,
@@ -32423,8 +32504,8 @@ begin
         select
             p.title, p.description, p.payload, p.item_index,
             -- Blocked until an earlier task passes on its turn (release_next).
-            case when p.item_index >= v_turns then 'BLOCKED' end::devart.task_status,
-            coalesce((p.item_index >= v_turns)::int, 0),
+            case when p.item_index >= p_turns then 'BLOCKED' end::devart.task_status,
+            coalesce((p.item_index >= p_turns)::int, 0),
             coalesce(p_template.priority, p_run.priority), p_template.service_id,
             p_template.required_capabilities, p_template.max_retries,
             p_template.estimated_cost_usd, p_template.needs_approval, p_template.timeout_seconds,
@@ -32438,9 +32519,53 @@ begin
         from planned p where p.outcome = 'task' order by p.item_index
         returning t.id, t.item_index
     )
-    select p.outcome, p.reason, array(select m.id from made m order by m.id)
-    into outcome, reason, v_made
+    select p.outcome, p.reason, array(select m.id from inserted m order by m.id)
+    into outcome, reason, made
     from (values (1)) one left join planned p on p.outcome <> 'task';
+end
+$$;
+
+-- Creates the tasks of a template that is ready, or requeues its existing ones in a retried run.
+-- outcome is waits (there are tasks), done (the list was empty), later (some tasks are locked), or
+-- another outcome for end_node with a reason.
+create or replace function devart_private.make_tasks(
+    p_run devart.workflow_runs, p_template devart.task_templates,
+    out outcome text, out reason text
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_node devart.run_nodes;
+    v_needs_approval constant boolean :=
+        p_template.needs_approval or p_template.assign is not null and p_run.trust = 'external';
+    v_made uuid[];
+    -- The number of a fan-out's tasks that get a turn immediately: none if they need approval.
+    v_turns int := case when p_template.max_parallel is null then null
+                        when v_needs_approval then 0
+                        else p_template.max_parallel end;
+begin
+    select n.* into v_node from devart.run_nodes n
+    where n.run_id = p_run.id and n.position = p_template.position and n.tasks_of = p_run.id;
+    if found and p_template.assign is null then
+        outcome := devart_private.take_up_tasks(v_node, p_template);
+        return;
+    elsif found then
+        outcome := devart_private.take_up_assignments(v_node, p_template);
+        if outcome = 'ended' then
+            select * into outcome, reason
+            from devart_private.outcome_of_assignments(v_node, p_template);
+        end if;
+        return;
+    end if;
+    if p_template.assign is null then
+        select * into outcome, reason, v_made
+        from devart_private.insert_tasks(p_run, p_template, v_turns);
+    else
+        select * into outcome, reason, v_made
+        from devart_private.make_assignments(p_run, p_template, v_turns);
+    end if;
     if outcome is not null then
         return;
     end if;
@@ -32448,12 +32573,13 @@ begin
     update devart.run_nodes n
     set status = 'IN_PROGRESS', tasks_of = p_run.id, first_task_id = v_made[1],
         last_task_id = v_made[cardinality(v_made)],
-        items = case when p_template.for_each is not null then cardinality(v_made) end,
+        items = case when coalesce(p_template.for_each, p_template.assign ->> 'repositories')
+            is not null then cardinality(v_made) end,
         failed_items = 0, released_to = v_made[v_turns],
         open_parts = devart_private.open_parts(p_run.id, p_template, cardinality(v_made))
     where n.run_id = p_run.id and n.position = p_template.position;
     -- The run starts waiting for approval, which its check run must show.
-    if p_template.needs_approval then
+    if v_needs_approval then
         perform devart_private.look_at_check_of_run(p_run.id);
     end if;
 end
@@ -32528,9 +32654,9 @@ drop function if exists
     devart_private.leave_to_maintain(uuid, int[], int[]),
     devart_private.complete_run(uuid, int);
 
--- Ends a node with p_outcome: done, unmet, failed or cascaded. Returns the effect: ends (its
--- successors continue), cascades (its successors are skipped), over (the run fails) or compensates
--- (its compensation starts).
+-- Ends a node with p_outcome: done, unmet, failed, cascaded or unmerged. Returns the effect: ends
+-- (its successors continue), cascades (its successors are skipped), over (the run fails), lingers
+-- (the run fails after its open assignments) or compensates (its compensation starts).
 create or replace function devart_private.end_node(
     p_run devart.workflow_runs, p_template devart.task_templates, p_outcome text, p_reason text,
     p_spares_run boolean
@@ -32556,8 +32682,17 @@ begin
     set status = (v_end ->> 'status')::devart.task_status, reason = left(p_reason, 10000),
         cascades = (v_end -> 'cascades')::boolean
     where n.run_id = p_run.id and n.position = p_template.position;
+    -- maintain() checks for a lingering failure after each end that can make it due. This
+    -- transaction could miss a concurrent one.
+    if p_template.assign is not null then
+        insert into devart_private.due_runs (run_id) values (p_run.id);
+    end if;
     if v_end ->> 'effect' <> 'over' then
         return v_end ->> 'effect';
+    elsif p_run.reason is null and devart_private.has_open_assignments(p_run.id) then
+        perform devart_private.alert_campaign(p_run, v_end ->> 'failure');
+        insert into devart_private.due_runs (run_id) values (p_run.id);
+        return 'lingers';
     elsif p_spares_run then
         insert into devart_private.due_runs (run_id, failure)
         values (p_run.id, left(v_end ->> 'failure', 10000));
@@ -32588,7 +32723,7 @@ begin
     if v_made.outcome in ('waits', 'later') then
         return v_made.outcome;
     end if;
-    if v_made.outcome <> 'done' then
+    if v_made.outcome not in ('done', 'unmerged') then
         perform devart_private.note_in_run(
             p_run, p_template,
             case when v_made.outcome = 'unmet' and p_template.when_unmet <> 'fail' then 'SKIPPED'
@@ -32832,6 +32967,7 @@ begin
         update devart.run_nodes n set open_predecessors = 1
         where n.run_id = v_run.id and n.position = any (v_due);
         perform devart_private.advance_run(v_run, v_due, '{}', v_until);
+        perform devart_private.fail_ended_campaign(v_run);
         v_count := v_count + cardinality(v_due);
         -- Queue the run again for the nodes that were locked.
         insert into devart_private.due_runs (run_id)
@@ -32945,14 +33081,23 @@ begin
         end if;
         return;
     end if;
-    v_outcome := devart_private.judge_node_tasks(
-        v_node.items, v_template.min_success, v_node.failed_items, v_node.open_parts > 0);
+    if v_template.assign is null then
+        v_outcome := devart_private.judge_node_tasks(
+            v_node.items, v_template.min_success, v_node.failed_items, v_node.open_parts > 0);
+    elsif v_node.open_parts = 0 then
+        select * into v_outcome, p_error
+        from devart_private.outcome_of_assignments(v_node, v_template);
+    elsif not p_went_well then
+        perform devart_private.alert_campaign(
+            v_run, concat(t.payload ->> 'repository', ': ', p_error))
+        from devart.tasks t where t.id = p_task_id and t.status = 'FAILED';
+    end if;
     if v_outcome is null then
         if v_template.max_parallel is null then
             return;
         elsif p_waits_for_nothing or not devart_private.waits_for_turn(p_task_id, (
             select t.open_dependencies from devart.tasks t where t.id = p_task_id)) then
-            if not p_went_well then
+            if not p_went_well or v_template.assign is not null then
                 -- If the task is retried, it must wait for a new turn.
                 perform devart_private.give_turn_back(p_task_id);
             end if;
@@ -33343,7 +33488,7 @@ $$;
 
 -- Creates a run on behalf of p_started_by. The same key from the same caller returns the existing
 -- run with is_new false, which must not be started again. p_as has further columns of the run
--- (forked_from, schedule_id, trust, repository, priority, customer).
+-- (forked_from, schedule_id, trust, repository, priority, customer, budget_usd).
 -- Errors: P0002 no such workflow, 55000 it is not active, 22023 variables.<path>, 23505 the key was
 -- used for another run.
 create or replace function devart_private.start_run(
@@ -33387,7 +33532,8 @@ begin
         end if;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
-            forked_from, schedule_id, trust, repository, priority, project_id, customer)
+            forked_from, schedule_id, trust, repository, priority, project_id, customer,
+            initial_budget_usd)
         values (
             p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
             now() + make_interval(secs => v_workflow.timeout_seconds),
@@ -33396,7 +33542,11 @@ begin
             (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id,
             coalesce(p_as ->> 'customer', (
                 select o.customer from devart.workflow_runs o
-                where o.id = (p_as ->> 'forked_from')::uuid)))
+                where o.id = (p_as ->> 'forked_from')::uuid)),
+            devart.round_up_usd(coalesce((p_as ->> 'budget_usd')::numeric, (
+                select o.initial_budget_usd from devart.workflow_runs o
+                where o.id = (p_as ->> 'forked_from')::uuid
+            ), (v_workflow.definition ->> 'budget_usd')::numeric)))
         on conflict (
             coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
             project_id
@@ -33405,6 +33555,11 @@ begin
         if found then
             perform devart_private.note_first_run(v_run);
             perform devart_private.begin_nodes(v_run);
+            if v_run.initial_budget_usd is not null then
+                insert into devart.budgets (
+                    project_id, scope, scope_id, budget_usd, alert_thresholds)
+                values (v_run.project_id, 'run', v_run.id, v_run.initial_budget_usd, '{}');
+            end if;
             run := v_run;
             is_new := true;
             return;
@@ -33437,11 +33592,13 @@ $$;
 
 -- Starts a run of a workflow and returns its id. Validates the variables, fills in their defaults
 -- and creates the first tasks. The same idempotency_key from the same caller returns the first run.
+-- budget_usd replaces the workflow's own.
 -- Errors: P0002, 55000 the workflow is not active, 22023 variables.<path>, 23505, 42501.
-drop function if exists devart.trigger_workflow(uuid, jsonb, text);
+drop function if exists devart.trigger_workflow(uuid, jsonb, text),
+    devart.trigger_workflow(uuid, jsonb, text, text);
 create or replace function devart.trigger_workflow(
     workflow_id uuid, variables jsonb default '{}', idempotency_key text default null,
-    customer text default null
+    customer text default null, budget_usd numeric default null
 )
 returns uuid language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -33461,7 +33618,10 @@ begin
     select * into v_started from devart_private.start_run(
         trigger_workflow.workflow_id, trigger_workflow.variables,
         trigger_workflow.idempotency_key, devart.my_id(),
-        jsonb_strip_nulls(jsonb_build_object('customer', trigger_workflow.customer)));
+        jsonb_strip_nulls(jsonb_build_object(
+            'customer', trigger_workflow.customer,
+            'budget_usd', case when trigger_workflow.budget_usd is not null then trim_scale(
+                devart_private.validated_amount('budget_usd', trigger_workflow.budget_usd)) end)));
     if v_started.is_new then
         perform devart_private.begin_run(v_started.run);
     end if;
@@ -33778,7 +33938,7 @@ create or replace trigger schedules_audit after insert or delete on devart.sched
     for each row execute function devart_private.audit();
 create or replace trigger schedules_update_audit
     after update of name, workflow, cron, time_zone, variables, overlap, catch_up_seconds,
-        jitter_seconds, pause_after_failures, is_active
+        jitter_seconds, pause_after_failures, is_active, budget_usd
     on devart.schedules
     for each row when (old.* is distinct from new.*)
     execute function devart_private.audit();
@@ -34027,16 +34187,20 @@ $$;
 
 -- Creates a schedule that starts a workflow.
 -- - cron: five fields, or a shortcut such as @daily.
--- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished.
+-- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished. The default
+--   is skip, or allow for a campaign, whose runs do not repeat open work.
 -- - catch_up_seconds: how late a missed start may still happen.
 -- - jitter_seconds: the maximum random delay.
 -- - pause_after_failures: the number of consecutive failed runs that pauses it, or 0 for never.
+-- - budget_usd: the budget of each run, instead of the workflow's own.
 --
 -- Errors: 22023 naming the argument, 23505 the name is taken, 42501.
+drop function if exists devart.create_schedule(text, text, text, text, jsonb, text, int, int, int);
 create or replace function devart.create_schedule(
     name text, workflow text, cron text, time_zone text default 'UTC',
-    variables jsonb default '{}', overlap text default 'skip', catch_up_seconds int default 3600,
-    jitter_seconds int default 0, pause_after_failures int default 5
+    variables jsonb default '{}', overlap text default null, catch_up_seconds int default 3600,
+    jitter_seconds int default 0, pause_after_failures int default 5,
+    budget_usd numeric default null
 )
 returns devart.schedules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -34050,13 +34214,18 @@ begin
     where a.value is null;
     insert into devart.schedules as s (
         name, workflow, cron, time_zone, variables, overlap, catch_up_seconds, jitter_seconds,
-        pause_after_failures, created_by)
+        pause_after_failures, created_by, budget_usd)
     values (
         create_schedule.name, create_schedule.workflow, create_schedule.cron,
         coalesce(create_schedule.time_zone, 'UTC'), coalesce(create_schedule.variables, '{}'),
-        coalesce(create_schedule.overlap, 'skip'), coalesce(create_schedule.catch_up_seconds, 3600),
+        coalesce(create_schedule.overlap, case when devart_private.is_campaign(
+                devart_private.newest_workflow(create_schedule.workflow, devart.current_project()))
+            then 'allow' else 'skip' end),
+        coalesce(create_schedule.catch_up_seconds, 3600),
         coalesce(create_schedule.jitter_seconds, 0),
-        coalesce(create_schedule.pause_after_failures, 5), devart.my_id())
+        coalesce(create_schedule.pause_after_failures, 5), devart.my_id(),
+        case when create_schedule.budget_usd is not null
+            then devart_private.validated_amount('budget_usd', create_schedule.budget_usd) end)
     returning s.* into v_schedule;
     return v_schedule;
 end
@@ -34074,7 +34243,11 @@ begin
     perform devart_private.require_supervisor('tasks');
     perform devart_private.check_changes(update_schedule.changes, array[
         'name', 'workflow', 'cron', 'time_zone', 'variables', 'overlap', 'catch_up_seconds',
-        'jitter_seconds', 'pause_after_failures', 'is_active']);
+        'jitter_seconds', 'pause_after_failures', 'is_active', 'budget_usd']);
+    if update_schedule.changes ->> 'budget_usd' is not null then
+        perform devart_private.validated_amount(
+            'budget_usd', (update_schedule.changes ->> 'budget_usd')::numeric);
+    end if;
     select s.* into v_schedule from devart.schedules s
     where s.id = update_schedule.schedule_id and devart_private.in_project(s.project_id)
     for no key update;
@@ -34089,7 +34262,8 @@ begin
         time_zone = v_schedule.time_zone, variables = v_schedule.variables,
         overlap = v_schedule.overlap, catch_up_seconds = v_schedule.catch_up_seconds,
         jitter_seconds = v_schedule.jitter_seconds,
-        pause_after_failures = v_schedule.pause_after_failures, is_active = v_schedule.is_active
+        pause_after_failures = v_schedule.pause_after_failures, is_active = v_schedule.is_active,
+        budget_usd = v_schedule.budget_usd
     where s.id = v_schedule.id
     returning s.* into v_schedule;
     return v_schedule;
@@ -34210,7 +34384,8 @@ begin
     select * into v_started from devart_private.start_run(
         devart_private.newest_workflow(p_schedule.workflow, p_schedule.project_id),
         p_schedule.variables, null,
-        p_schedule.created_by, jsonb_build_object('schedule_id', p_schedule.id));
+        p_schedule.created_by, jsonb_strip_nulls(jsonb_build_object(
+            'schedule_id', p_schedule.id, 'budget_usd', p_schedule.budget_usd)));
     -- The author of the workflow version counts as a requester, like the schedule's creator.
     insert into devart_private.schedule_editors as e (schedule_id, editor, edited_at)
     select p_schedule.id, w.created_by, w.created_at from devart.workflows w
@@ -34403,19 +34578,21 @@ end
 $$;
 
 -- Sends an alert about a failed run, unless another run of the workflow failed in the last ten
--- minutes. A flood of these would delay other alerts.
+-- minutes. A flood of these would delay other alerts. A campaign may have sent its alert earlier.
 create or replace function devart_private.tell_of_failed_run(p_run_id uuid)
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.alert('run_failed', 'run ' || r.id, jsonb_build_object(
+begin
+    perform devart_private.alert('run_failed', 'run ' || r.id, jsonb_build_object(
         'run_id', r.id, 'workflow', w.name, 'reason', left(r.reason, 1000)), r.project_id)
     from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
-    where r.id = p_run_id and not exists (
+    where r.id = p_run_id and not devart_private.has_campaign_alert(r) and not exists (
         select from (
             select o.id, o.status, o.finished_at from devart.workflow_runs o
             where o.workflow_id = r.workflow_id order by o.id desc limit 100) o
         where o.id <> r.id and o.status = 'FAILED'
-          and o.finished_at > now() - interval '10 minutes')
+          and o.finished_at > now() - interval '10 minutes');
+end
 $$;
 
 -- Fails a run. If compensation is pending, the run ends when that finishes, and only its other
@@ -34534,6 +34711,8 @@ begin
               and (t.template_id = p_work.template_id
                    or p_work.template_id = '00000000-0000-0000-0000-000000000000')
               and not (t.status = 'DONE' and t.template_id = any (v_lasting))
+              -- An assignment cancels its own turns.
+              and t.required_capabilities <> '{devart:assignment}'
             union
             select c.id from below b join devart.tasks c on c.parent_task_id = b.id
         )
@@ -34686,6 +34865,9 @@ begin
     delete from devart.run_nodes n where n.run_id = old.id;
     delete from devart_private.run_slots s where s.run_id = old.id;
     delete from devart_private.due_runs d where d.run_id = old.id;
+    delete from devart.budgets b where old.initial_budget_usd is not null and b.id = (
+        select o.id from devart.budgets o where o.scope = 'run' and o.scope_id = old.id
+        for update skip locked);
     return null;
 end
 $$;
@@ -34874,7 +35056,7 @@ set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off se
 set max_parallel_workers_per_gather = 0 as $$
     with recursive work (id, is_below, runs_again) as (
         select t.id, false, t.status in ('FAILED', 'CANCELLED') from devart.tasks t
-        where t.workflow_run_id = p_run_id
+        where t.workflow_run_id = p_run_id and t.required_capabilities <> '{devart:assignment}'
         union
         select c.id, true, w.runs_again and c.status in ('FAILED', 'CANCELLED')
         from work w join devart.tasks c on c.parent_task_id = w.id
@@ -34976,7 +35158,8 @@ $$;
 
 -- Retries a failed or cancelled run. Successful tasks are kept and cost nothing more. The others
 -- run again with their retry counts reset, including the child tasks that agents created. As at the
--- start of a run, work that takes too long is left to maintain().
+-- start of a run, work that takes too long is left to maintain(). A campaign can also be retried
+-- while it is open (campaign_retries.sql).
 -- Errors: P0002, 55000 it is not failed or cancelled, or its results may have been deleted, 42501.
 create or replace function devart.retry_run(run_id uuid)
 returns devart.workflow_runs language plpgsql security definer
@@ -34988,6 +35171,14 @@ begin
     perform devart_private.require_run_manager(retry_run.run_id);
     perform devart_private.require_active_project(r.project_id)
     from devart.workflow_runs r where r.id = retry_run.run_id;
+    if exists (
+        select from devart.workflow_runs r
+        where r.id = retry_run.run_id and r.status in ('RUNNING', 'PAUSED')
+          and devart_private.is_campaign(r.workflow_id)
+    ) then
+        perform devart_private.retry_open_campaign(retry_run.run_id);
+        return (select r from devart.workflow_runs r where r.id = retry_run.run_id);
+    end if;
     -- Do this first. It cannot deadlock: maintain() may be cancelling the run's tasks, but waits
     -- for no locks.
     delete from devart_private.ended_work w
@@ -35057,7 +35248,7 @@ begin
       and (n.status <> 'IN_PROGRESS' or r.status not in ('RUNNING', 'PAUSED')
            -- The run has failed, and ends when its compensation finishes.
            or r.reason is not null and not k.compensates);
-    if found then
+    if found and not devart_private.release_from_run(p_task_id) then
         perform devart_private.refuse_argument(
             'task_id',
             format('Run %s has continued without this task. Retry the run instead.',
@@ -38339,9 +38530,10 @@ begin
         return null;
     elsif p_approval.detail ? 'proposal_id' then
         return (
-            select format('%s (+%s -%s%s)', t.title, p.arguments -> 'added_lines',
+            select format('%s (+%s -%s%s%s)', t.title, p.arguments -> 'added_lines',
                 p.arguments -> 'deleted_lines', ', verification '
-                    || nullif(p_approval.detail #>> '{proposal,verification}', 'not_verified'))
+                    || nullif(p_approval.detail #>> '{proposal,verification}', 'not_verified'),
+                ', goal ' || replace(p_approval.detail #>> '{proposal,goal}', '_', ' '))
             from devart_private.proposals p join devart.tasks t on t.id = p.task_id
             where p.id = (p_approval.detail ->> 'proposal_id')::uuid);
     end if;
@@ -58637,6 +58829,55 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/github/github_repositories.sql ----
+
+begin;
+-- The repositories that the bridge can reach, over which campaigns fan out.
+
+-- For the bridge: replaces the list. Each element is {id, name, topics, is_archived,
+-- installation_id}. The rows of failed_installations, which could not be listed, are kept.
+-- Errors: 22023 not an array, 55000 the bridge has not called report_github_bridge.
+create or replace function devart_private.report_repositories(
+    repositories jsonb, failed_installations bigint[] default '{}'
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if jsonb_typeof(repositories) is distinct from 'array' then
+        perform devart_private.refuse_argument('repositories', 'must be an array');
+    end if;
+    -- The lock on this row serializes reports.
+    update devart_private.github_bridge b set repositories_listed_at = now() where b.is_only;
+    if not found then
+        raise exception 'the GitHub bridge has not reported its credential yet'
+            using errcode = '55000';
+    end if;
+    with listed as (
+        -- Two installations can list a repository during its transfer.
+        select distinct on (l.id) l.id, l.name, coalesce(l.topics, '{}') as topics,
+            l.is_archived is true as is_archived, l.installation_id
+        from jsonb_to_recordset(repositories) l (
+            id bigint, name text, topics text[], is_archived boolean, installation_id bigint)
+        order by l.id, l.installation_id
+    ), removed as (
+        delete from devart_private.github_repositories r
+        where not exists (select from listed l where l.id = r.id)
+          and (r.installation_id = any (failed_installations)) is not true
+    )
+    insert into devart_private.github_repositories as r (
+        id, name, topics, is_archived, installation_id)
+    select l.* from listed l
+    except
+    select k.id, k.name, k.topics, k.is_archived, k.installation_id
+    from devart_private.github_repositories k
+    on conflict (id) do update
+    set name = excluded.name, topics = excluded.topics, is_archived = excluded.is_archived,
+        installation_id = excluded.installation_id;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/coding/issue_checks.sql ----
 
 begin;
@@ -59431,6 +59672,15 @@ begin
 end
 $$;
 
+-- Whether a turn can reopen a failed assignment. Otherwise it needs its approval, its place in a
+-- run or its key again, which only a retry gives it.
+create or replace function devart_private.can_reopen(p_assignment devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select not p_assignment.needs_approval and p_assignment.template_id is null and a.work is null
+    from devart_private.assignments a where a.task_id = p_assignment.id
+$$;
+
 -- A proposal lasts only while its task waits for it. Errors: 55000 the retry of an old turn,
 -- or of one whose assignment cannot reopen.
 create or replace function devart_private.follow_issue_turn()
@@ -59453,7 +59703,7 @@ begin
     elsif old.status = any (devart_private.finished_statuses()) and exists (
         select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
         where a.task_id = new.parent_task_id and t.status <> 'WAITING'
-          and (t.status <> 'FAILED' or t.needs_approval)
+          and (t.status <> 'FAILED' or not devart_private.can_reopen(t))
     ) then
         perform devart_private.refuse_argument('task_id', format('The turn''s assignment has '
             'ended. Retry or continue that instead: %s', new.parent_task_id), '55000');
@@ -59737,6 +59987,108 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/coding/goals.sql ----
+
+begin;
+-- An assignment's goal in its turns: which agents may run it, and its status before any change.
+
+-- The payload of a conversation's assignment if that has a goal, and otherwise null.
+create or replace function devart_private.goal_of_issue(p_issue_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.payload from devart_private.assignment_of_issue(p_issue_id) a
+    where a.payload ->> 'goal' is not null
+$$;
+
+-- The goal as a turn's checkout has it, or null. A dry run never gets beyond the base.
+create or replace function devart_private.goal_of_turn(p_turn devart_private.issue_turns)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'command', g -> 'goal', 'variables', coalesce(nullif(g -> 'variables', 'null'), '{}'),
+        'is_required', i.pull_number is null,
+        'checks_base', g @> '{"dry_run": true}'
+            or p_turn.subject is not null and p_turn.goal_on_base is distinct from 'failed'
+                and p_turn.continues is null and i.pull_number is null and not exists (
+                    select from devart_private.issue_turns u
+                    join devart_private.proposals p on p.task_id = u.task_id
+                    where u.issue_id = i.id))
+    from devart_private.issues i, devart_private.goal_of_issue(i.id) g
+    where i.id = p_turn.issue_id and g is not null
+$$;
+
+-- Declines a turn with a goal, unless its agent has announced under this lease that it runs goals.
+-- Older runners and SDKs cannot do that themselves. Returns the reason, or null if it may go on.
+create or replace function devart_private.decline_unless_goal_runs(
+    p_task_id uuid, p_lease_token uuid
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reason constant text := 'The assignment has a goal, which only `devart agent run --sandbox` '
+        'of 0.11.0 or later can run.';
+begin
+    if not exists (
+        select from devart_private.issue_turns u
+        where u.task_id = p_task_id and devart_private.goal_of_issue(u.issue_id) is not null
+          and u.goal_lease_digest is distinct from sha256(uuid_send(p_lease_token))
+    ) then
+        return null;
+    end if;
+    perform devart.decline_task(p_task_id, p_lease_token, v_reason, true);
+    return v_reason;
+end
+$$;
+
+-- Takes the record of the goal's run before any change, and ends the turn unless an agent has work
+-- to do. Errors: those of lock_lease, 22023 run, 42501 a task token, 55000 no such check is due.
+create or replace function devart.report_goal(task_id uuid, lease_token uuid, run jsonb)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_turn devart_private.issue_turns;
+    v_goal jsonb;
+    v_outcome jsonb;
+    v_message text;
+    v_ends boolean := true;
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    if devart.my_task_id() is not null then
+        perform devart_private.refuse_argument(
+            'run', 'needs the agent''s key instead of a task token', '42501');
+    end if;
+    select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
+    v_goal := devart_private.goal_of_turn(v_turn);
+    if v_turn.commit_id is null or (v_goal @> '{"checks_base": true}') is not true then
+        perform devart_private.refuse_argument(
+            'task_id', 'The task''s checkout has no goal to check on the base.', '55000');
+    end if;
+    run := coalesce(jsonb_strip_nulls(run), 'null');
+    perform devart_private.check_proposed_json('run', run, devart_private.schema_of_run());
+    v_outcome := devart_private.judge_goal(
+        jsonb_build_object('command', v_goal -> 'command', 'run', run));
+    update devart_private.issue_turns u set goal_on_base = nullif(v_outcome ->> 'status', 'broken')
+    where u.task_id = task_id;
+    if v_outcome ->> 'status' = 'broken' then
+        v_message := format('The goal is broken: %s.', left(v_outcome ->> 'cause', 1000));
+        perform devart.report_task_failure(task_id, lease_token,
+            concat_ws(e'\n', v_message, nullif(right(run ->> 'output', 2000), '')), false);
+    else
+        v_message := case when v_outcome ->> 'status' = 'met'
+            then 'The goal is already met, so no change is needed.'
+            else 'The goal is not met, so a change is needed.' end;
+        v_ends := v_outcome ->> 'status' = 'met'
+            or devart_private.goal_of_issue(v_turn.issue_id) @> '{"dry_run": true}';
+        perform devart.complete_task(task_id, lease_token, to_jsonb(v_message)) where v_ends;
+    end if;
+    return jsonb_build_object(
+        'status', v_outcome -> 'status', 'message', v_message, 'ends_turn', v_ends);
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/coding/issue_checkouts.sql ----
 
 begin;
@@ -59899,8 +60251,13 @@ set search_path = pg_catalog, pg_temp as $$
     where u.task_id = p_task_id
 $$;
 
--- Errors: those of lock_lease.
-create or replace function devart.task_checkout(task_id uuid, lease_token uuid)
+drop function if exists devart.task_checkout(uuid, uuid);
+
+-- Without runs_goals, a turn with a goal is declined, and the result has only the reason, as
+-- `declined`. Errors: those of lock_lease.
+create or replace function devart.task_checkout(
+    task_id uuid, lease_token uuid, runs_goals boolean default false
+)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -59910,6 +60267,8 @@ declare
     v_turn devart_private.issue_turns;
     v_issue devart_private.issues;
     v_patch jsonb;
+    v_goal jsonb;
+    v_declined text;
 begin
     perform devart_private.lock_lease(task_id, lease_token);
     select t.* into v_task from devart.tasks t where t.id = task_id;
@@ -59920,6 +60279,16 @@ begin
     if v_turn.task_id is null then
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
+    end if;
+    v_goal := devart_private.goal_of_turn(v_turn);
+    if v_goal is not null then
+        update devart_private.issue_turns u set goal_lease_digest = sha256(uuid_send(lease_token))
+        where u.task_id = task_id and runs_goals
+          and u.goal_lease_digest is distinct from sha256(uuid_send(lease_token));
+        v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
+        if v_declined is not null then
+            return jsonb_build_object('declined', v_declined);
+        end if;
     end if;
     v_issue := devart_private.issue_of_task(task_id);
     if v_turn.commit_id is null and not exists (
@@ -59946,7 +60315,7 @@ begin
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
         'has_given_environment', v_turn.has_given_environment is true,
-        'accepts_verification', true,
+        'accepts_verification', true, 'goal', v_goal,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),
@@ -60209,6 +60578,10 @@ returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when p_assignment.result ->> 'outcome' = 'replied' then 'no_change'
+        when p_assignment.result ->> 'outcome' in ('not_needed', 'needed', 'already_open')
+            or p_assignment.result ->> 'outcome' = 'declined'
+                and p_pull_state is null and p_proposal_state is distinct from 'rejected'
+            then p_assignment.result ->> 'outcome'
         when p_assignment.status = 'AWAITING_APPROVAL' then 'needs_approval'
         when p_assignment.status in ('BLOCKED', 'SCHEDULED')
             or p_assignment.status = 'WAITING' and p_status is null then 'queued'
@@ -60238,10 +60611,19 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
+-- Whether an assignment has only checked its goal.
+create or replace function devart_private.had_no_work(p_assignment devart.tasks)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_assignment.payload ? 'dry_run' or p_assignment.result ->> 'outcome' = 'not_needed')
+        is true
+$$;
+
 drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();
 
 -- task_id is the current turn, or the assignment before its first turn. Assignments are listed only
--- on request, because they have no number. Errors: 22023 max_rows out of range.
+-- on request, because they have no number, and those of runs only if they had work for an agent.
+-- Errors: 22023 max_rows out of range.
 create or replace function devart.list_issues(
     repository text default null, before uuid default null, max_rows int default 50,
     with_assignments boolean default false
@@ -60269,6 +60651,7 @@ begin
     left join devart_private.current_turn_of_issue(i.id) c on true
     where i.project_id = v_project_id and devart_private.sees_project(v_project_id)
       and coalesce(c.id, a.id) is not null and (i.number is not null or with_assignments)
+      and (a.template_id is null or c.id is not null and not devart_private.had_no_work(a))
       and (repository is null or lower(i.name) = lower(repository))
       and (before is null or i.id < before)
     order by i.id desc limit max_rows;
@@ -60295,6 +60678,7 @@ set search_path = pg_catalog, pg_temp as $$
           and (i.number is not null or with_assignments) and exists (
               select from devart_private.issue_turns u
               where u.issue_id = i.id and u.subject is not null)
+          and not devart_private.had_no_work(devart_private.assignment_of_issue(i.id))
         group by i.name) s
     order by lower(s.name)
 $$;
@@ -60319,20 +60703,27 @@ begin
 end
 $$;
 
+-- The JSON Schema of one script's run.
+create or replace function devart_private.schema_of_run()
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb '{"type": "object", "required": ["stage", "name", "command", "seconds"],
+        "additionalProperties": false, "properties": {
+            "stage": {"enum": ["setup", "services", "verify", "goal"]},
+            "name": {"type": "string"}, "command": {"type": "string"},
+            "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
+            "problem": {"type": "string"},
+            "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
+            "output": {"type": "string", "maxLength": 16384}}}'
+$$;
+
 -- Returns the record to store, without its null fields. Errors: 22023, 42501 a task token.
 create or replace function devart_private.checked_verification(p_record jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_runs constant jsonb := '{"type": "array", "items": {
-        "type": "object", "required": ["stage", "name", "command", "seconds"],
-        "additionalProperties": false, "properties": {
-            "stage": {"enum": ["setup", "services", "verify"]},
-            "name": {"type": "string"}, "command": {"type": "string"},
-            "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
-            "problem": {"type": "string"},
-            "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
-            "output": {"type": "string", "maxLength": 16384}}}}';
+    v_runs constant jsonb :=
+        jsonb_build_object('type', 'array', 'items', devart_private.schema_of_run());
     v_schema jsonb := '{"type": "object", "required": ["tree", "commands"],
         "additionalProperties": false, "properties": {
             "tree": {"type": "string", "pattern": "^[0-9a-f]{40}$"},
@@ -60375,7 +60766,10 @@ set search_path = pg_catalog, pg_temp as $$
             when i.base is null then 'default_branch' else 'base_branch' end,
         -- The bridge stores the diff only after it has derived the same tree from the files.
         'is_tree_confirmed', p.diff is not null,
-        'changes_only_title', p.files = '[]' and p.merge_commit is null))
+        'changes_only_title', p.files = '[]' and p.merge_commit is null,
+        'goal', (
+            select jsonb_build_object('command', g -> 'goal', 'is_required', p.opens_pull_request)
+            from devart_private.goal_of_issue(i.id) g where g is not null)))
     from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
     join devart_private.issues i on i.id = u.issue_id
     where p.id = p_id
@@ -60389,6 +60783,24 @@ set search_path = pg_catalog, pg_temp as $$
         'output', case when p_has_output then coalesce(r.run ->> 'output', '') end
     ) order by r.place), '[]')
     from jsonb_array_elements(p_runs) with ordinality r (run, place)
+    where r.run ->> 'stage' <> 'goal'
+$$;
+
+-- The core's GoalVerdict with the command and its run. The core has checked that it is the last.
+create or replace function devart_private.goal_in_verification(
+    p_task_id uuid, p_verdict jsonb, p_record jsonb, p_has_output boolean
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_verdict || jsonb_build_object(
+        'command', devart_private.goal_of_issue(u.issue_id) -> 'goal',
+        'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
+        'seconds', r.run -> 'seconds', 'output',
+        case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
+    from devart_private.issue_turns u, lateral (
+        select case when p_verdict ->> 'status' <> 'not_run' then p_record #> '{commands,-1}' end
+    ) r (run)
+    where u.task_id = p_task_id and p_verdict <> 'null'
 $$;
 
 -- It omits a record that does not count, whose commands could be taken for a pass.
@@ -60397,7 +60809,9 @@ create or replace function devart_private.verification_of(
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.verdict - 'is_required' || jsonb_build_object(
+    select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
+        'goal', devart_private.goal_in_verification(
+            p.task_id, w.verdict -> 'goal', v.record, p_has_output),
         'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
         'agent', (
             select a.name from devart.agents a where a.id = p.agent_id and v.record is not null),
@@ -60408,7 +60822,8 @@ set search_path = pg_catalog, pg_temp as $$
         'repairs', coalesce((v.record -> 'repairs')::int, 0),
         'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
     from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
-        lateral (select case when w.verdict ->> 'reason' is null then p.verification end) v (record)
+        lateral (select case when w.verdict -> 'has_record' = 'true' then p.verification end)
+            v (record)
     where p.id = p_id
 $$;
 
@@ -60417,13 +60832,16 @@ create or replace function devart_private.verification_in_words(p_verification j
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
-        'Verification ', p_verification ->> 'status', ': ',
-        left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
+        'Verification ', p_verification ->> 'status',
+        ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
         case when (p_verification -> 'also_fails_without_change')::boolean
             then ' It also fails without this change.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
         case when p_verification ->> 'commands_from' = 'assignment'
             then ' The requester chose these commands.' end))
+        || case p_verification #>> '{goal,status}' when 'met' then ' The goal is met.'
+            when 'failed' then ' The goal is not met.'
+            when 'not_run' then ' The goal was not checked.' else '' end
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
     where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
        or c.run ->> 'problem' is not null
@@ -60847,6 +61265,13 @@ begin
 end
 $$;
 
+-- Whether a verdict or a verification has a goal that is required and not met.
+create or replace function devart_private.misses_goal(p_verdict jsonb)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_verdict @> '{"goal": {"is_required": true}}' and p_verdict #>> '{goal,status}' <> 'met'
+$$;
+
 -- Whether a user must approve it, whatever the policies say. An edit alone never publishes.
 create or replace function devart_private.proposal_needs_approval(p_id uuid)
 returns boolean language sql stable
@@ -60854,6 +61279,7 @@ set search_path = pg_catalog, pg_temp as $$
     select (devart_private.rule_of_issue(i)).needs_approval is not false
         or p.edited_by is not null
         or (v -> 'is_required')::boolean and v ->> 'status' <> 'passed'
+        or devart_private.misses_goal(v)
         or devart_private.commands_from(p.task_id) is not distinct from 'assignment'
         or exists (
             select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
@@ -60872,7 +61298,7 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'repository', p.arguments -> 'repository',
         'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
-        'verification_text', devart_private.verification_in_words(v),
+        'verification_text', devart_private.verification_in_words(v), 'goal', v #> '{goal,status}',
         'files', jsonb_array_length(p.diff),
         'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
         'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
@@ -61022,6 +61448,7 @@ begin
         perform devart_private.end_proposal(
             v_id, 'refused', 'The approval request expired. Retry the task to ask again.');
     else
+        perform devart_private.decline_key_of_turn(p_approval.subject_id);
         perform devart_private.end_proposal(
             v_id, 'rejected', concat('The approver rejected the change: ', p_approval.note));
     end if;
@@ -61076,7 +61503,10 @@ begin
             'issue_number', i.number, 'commit', p.commit_id, 'commit_message', p.commit_message,
             'pull_request_title', p.pull_request_title, 'merge_commit', p.merge_commit,
             'verification', devart_private.public_verification(p.id),
-            'is_ready', (devart_private.rule_of_issue(i)).ready is true, 'reviewer', (
+            'goal', v #> '{goal,status}',
+            'is_ready', (devart_private.rule_of_issue(i)).ready is true
+                and not devart_private.misses_goal(v),
+            'reviewer', (
                 select f.sender from devart_private.issue_turns f
                 where f.issue_id = i.id and f.is_on_issue and f.subject is not null
                 order by f.created_at limit 1)),
@@ -61084,6 +61514,7 @@ begin
     from devart_private.proposals p
     join devart_private.issue_turns u on u.task_id = p.task_id
     join devart_private.issues i on i.id = u.issue_id
+    cross join devart_private.verdict_of_proposal(p.id) v
     where p.id = id and (p.state in ('inspecting', 'publishing')
         or p.state = 'withdrawn' and p.commit_id is not null);
 end
@@ -61314,6 +61745,118 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/coding/assignment_keys.sql ----
+
+begin;
+-- The key of a run's assignment, which keeps runs from proposing the same change twice.
+
+-- Gives these assignments of runs their repository's id, their rule's base and their key, if the
+-- bridge lists the repository and a rule allows it. Each key is computed once.
+create or replace function devart_private.identify_assignments(p_task_ids uuid[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    with identified as (
+        update devart_private.issues i
+        set repository = g.id, name = g.name, installation_id = g.installation_id,
+            base = coalesce(i.base, r.base)
+        from devart_private.assignments a, devart_private.github_repositories g,
+            devart_private.rule_of_repository(g.name, 'work') r
+        where a.task_id = any (p_task_ids) and a.work is not null and a.key is null
+          and i.id = a.issue_id and lower(g.name) = lower(i.name)
+          and r.project_id = i.project_id and r.assignable
+        returning a.task_id, i.repository, i.base
+    )
+    update devart_private.assignments a
+    set key = sha256(a.work || convert_to(concat(d.repository, ' ', d.base), 'UTF8'))
+    from identified d where a.task_id = d.task_id
+$$;
+
+-- The core's TakenKey for an assignment that has not started, and the reason for users. An older
+-- assignment holds the key even while it waits for its place, so a later run cannot exceed
+-- max_parallel.
+create or replace function devart_private.taken_key(
+    p_assignment devart_private.assignments, out kind text, out reason text
+)
+language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select 'open', case when i.pull_state = 'open'
+        then format('Pull request #%s is already open for this work.', i.pull_number)
+        else format('Assignment %s is already open for this work.', o.task_id) end
+    from devart_private.assignments o join devart.tasks t on t.id = o.task_id
+    join devart_private.issues i on i.id = o.issue_id
+    where o.key = p_assignment.key and o.issue_id <> p_assignment.issue_id
+      and (i.pull_state = 'open' or t.status <> all (devart_private.finished_statuses())
+          and (o.is_started or o.task_id < p_assignment.task_id))
+    union all
+    select 'declined', d.reason || ' To propose it again, retry this assignment.'
+    from devart_private.declined_keys d where d.key = p_assignment.key
+    limit 1
+$$;
+
+-- Serializes the decisions about a project's keys. False if another transaction makes one.
+create or replace function devart_private.try_lock_key(p_task_id uuid)
+returns boolean language sql
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select devart_private.try_lock(hashtextextended('devart assignments ' || t.project_id, 0))
+        from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+        where a.task_id = p_task_id and a.work is not null and not a.is_started), true)
+$$;
+
+create or replace function devart_private.decline_key(p_key bytea, p_reason text)
+returns void language sql strict
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.declined_keys values (p_key, p_reason) on conflict do nothing
+$$;
+
+-- Called with the rejection, because the assignment may be cancelled before maintenance ends it.
+create or replace function devart_private.decline_key_of_turn(p_task_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.decline_key(a.key, 'An earlier change for this work was rejected.')
+    from devart_private.issue_of_task(p_task_id) i
+    join devart_private.assignments a on a.issue_id = i.id where i.pull_number is null
+$$;
+
+-- A closed pull request declines its work, also after its assignment was cancelled.
+create or replace function devart_private.follow_pull_with_key()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if new.pull_state = 'closed' then
+        perform devart_private.decline_key(
+            a.key, format('Pull request #%s for this work was closed.', new.pull_number))
+        from devart_private.assignments a where a.issue_id = new.id;
+    else
+        delete from devart_private.declined_keys d using devart_private.assignments a
+        where a.issue_id = new.id and d.key = a.key;
+    end if;
+    return null;
+end
+$$;
+create or replace trigger issues_follow_pull_with_key after update of pull_state
+    on devart_private.issues
+    for each row when (new.number is null and new.pull_state is distinct from old.pull_state)
+    execute function devart_private.follow_pull_with_key();
+
+-- devart no longer follows the pull request of a deleted assignment, so it must assume that it
+-- stays open.
+create or replace function devart_private.keep_key_of_open_pull()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.decline_key(old.key, format(
+        'Pull request #%s for this work was open when its assignment was deleted.', i.pull_number))
+    from devart_private.issues i where i.id = old.issue_id and i.pull_state = 'open';
+    return old;
+end
+$$;
+create or replace trigger assignments_keep_key before delete on devart_private.assignments
+    for each row when (old.key is not null) execute function devart_private.keep_key_of_open_pull();
+reset role;
+commit;
+
 -- ---- sql/idempotent/coding/assignment_progress.sql ----
 
 begin;
@@ -61373,7 +61916,11 @@ set search_path = pg_catalog, pg_temp as $$
                     where c.parent_task_id = p_task.id) then 'retried'
                 else 'new' end
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
-            else 'held' end,
+            when p_task.status = 'SKIPPED' then 'done' else 'held' end,
+        'goal', case when p_task.payload ? 'dry_run' then 'dry_run'
+            when p_task.payload ? 'goal' then 'required' end,
+        'taken_key', case when not a.is_started and a.key is not null
+            then (devart_private.taken_key(a)).kind end,
         'pull_request', case when i.pull_state = 'open' and i.is_pull_missing then 'missing'
             else i.pull_state end,
         'has_open_turn', exists (select from devart_private.open_turns(i.id)),
@@ -61382,6 +61929,7 @@ set search_path = pg_catalog, pg_temp as $$
                 'end', case when p.state = 'rejected' then 'rejected'
                     when t.status = 'SKIPPED' then 'cancelled' else lower(t.status::text) end,
                 'is_for_checks', u.kind = 'checks', 'is_pushed', p.commit_id is not null,
+                'goal_on_base', u.goal_on_base,
                 'leaves_change', p.id is null and (
                     u.continues is not null and devart_private.has_only_replied(t)
                     or u.is_on_branch and i.pull_number is null) is true)
@@ -61410,18 +61958,41 @@ create or replace function devart_private.end_assignment(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    -- DONE would start them.
+    -- DONE and SKIPPED would start them.
     perform devart_private.cancel_unfinished(
         array(select d from devart_private.dependents(p_task.id) d where devart_private.waits(d)),
-        format('depends on assignment %s, whose agent only replied', p_task.id))
-    where p_outcome = 'replied';
+        format('depends on assignment %s, which ended without a merge', p_task.id))
+    where p_outcome not in ('merged', 'not_needed');
     update devart.tasks t
     set status = case when p_outcome is null then 'FAILED'
-            when p_outcome = 'declined' then 'CANCELLED' else 'DONE' end::devart.task_status,
+            when p_outcome = 'declined' and t.template_id is null then 'CANCELLED'
+            when p_outcome in ('declined', 'already_open') then 'SKIPPED'
+            else 'DONE' end::devart.task_status,
         finished_at = now(), last_error = p_error,
         result = jsonb_build_object('outcome', p_outcome)
     where t.id = p_task.id;
 end
+$$;
+
+-- Why an assignment cannot have a turn, or null. Those of a run are first checked here.
+create or replace function devart_private.why_not_started(
+    p_task devart.tasks, p_issue devart_private.issues
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when devart_private.github_full_name(p_issue.name) is null
+            then format('%s is not a repository''s name, such as acme/shop.', p_issue.name)
+        when (devart_private.rule_of_issue(p_issue)).assignable is not true
+            then format('No work rule of this project allows assignments in %s.', p_issue.name)
+        when a.work is not null and a.key is null then format(
+            'The GitHub bridge does not list %s. Check its current name, and the access of the App '
+            'or the token. A new repository is listed within a few minutes.', p_issue.name)
+        when not devart_private.is_branch_name(p_issue.base)
+            or devart_private.is_agents_branch(p_issue.base)
+            then format('The branch %s cannot be a base.', to_jsonb(p_issue.base))
+        when p_task.description !~ '[^[:space:]]' then 'Its prompt is empty.' end
+    from devart_private.assignments a where a.task_id = p_task.id
 $$;
 
 -- Starts the first turn since the assignment was created or retried.
@@ -61430,13 +62001,14 @@ create or replace function devart_private.start_assignment(
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_problem constant text := devart_private.why_not_started(p_task, p_issue);
 begin
-    if (devart_private.rule_of_issue(p_issue)).assignable then
+    if v_problem is null then
         perform devart_private.add_prompt_turn(
             p_issue.id, coalesce(p_message, p_task.description, p_task.title));
     else
-        perform devart_private.end_assignment(p_task, null,
-            format('No work rule of this project allows assignments in %s.', p_issue.name));
+        perform devart_private.end_assignment(p_task, null, v_problem);
     end if;
 end
 $$;
@@ -61481,6 +62053,9 @@ declare
     v_issue constant devart_private.issues := devart_private.issue_of_assignment(p_task.id);
     v_step constant jsonb := devart_private.step_of_assignment(p_task);
     v_turn constant devart.tasks := devart_private.last_finished_turn(v_issue.id);
+    v_why_taken constant text := (
+        select (devart_private.taken_key(a)).reason from devart_private.assignments a
+        where a.task_id = p_task.id and not a.is_started and a.key is not null);
 begin
     update devart_private.assignments a set is_started = true
     where a.task_id = p_task.id and p_task.status = 'WAITING' and not a.is_started;
@@ -61497,9 +62072,13 @@ begin
         perform devart_private.report_assignment(v_issue, p_task.status = 'CANCELLED');
     when 'end' then
         perform devart_private.end_assignment(p_task, v_step ->> 'detail', case
-            when v_step ->> 'detail' <> 'declined' then null
+            when v_step ->> 'detail' not in ('declined', 'already_open') then null
+            when v_why_taken is not null then v_why_taken
             when v_issue.pull_state = 'closed' then 'The pull request was closed.'
             else v_turn.last_error end);
+    when 'miss_goal' then
+        perform devart_private.end_assignment(
+            p_task, null, 'The agent made no change, and the goal is not met.');
     when 'fail' then
         perform devart_private.end_assignment(p_task, null, case
             when v_turn.id is null then 'Its turn was deleted.'
@@ -61530,6 +62109,9 @@ begin
         continue when cardinality(v_all) > cardinality(array(
             select t.id from devart.tasks t where t.id = any (v_all)
             order by t.id for no key update skip locked));
+        continue when not devart_private.try_lock_key(v_id);
+        perform devart_private.identify_assignments(array[v_id]) from devart_private.assignments a
+        where a.task_id = v_id and a.work is not null and a.key is null;
         -- A change that commits after this statement leaves its row for the next round.
         delete from devart_private.changed_assignments c where c.task_id = v_id;
         perform devart_private.advance_assignment(t) from devart.tasks t where t.id = v_id;
@@ -61542,11 +62124,21 @@ $$;
 create or replace function devart_private.advance_changed_assignments(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_until constant timestamptz := clock_timestamp() + interval '1 second';
+    v_count int := 0;
+    v_more int;
 begin
-    return devart_private.do_rows('advance_assignments', array(
-        select distinct c.task_id from devart_private.changed_assignments c
-        where c.task_id <> all ((select devart_private.put_off('advance_assignments'))::uuid[])
-        order by c.task_id limit p_limit));
+    -- The end of one assignment can give its place to the next, which then starts in this round.
+    loop
+        v_more := devart_private.do_rows('advance_assignments', array(
+            select distinct c.task_id from devart_private.changed_assignments c
+            where c.task_id <> all ((select devart_private.put_off('advance_assignments'))::uuid[])
+            order by c.task_id limit p_limit - v_count));
+        v_count := v_count + v_more;
+        exit when v_more = 0 or clock_timestamp() > v_until;
+    end loop;
+    return v_count;
 end
 $$;
 
@@ -61570,9 +62162,16 @@ begin
         new.result := jsonb_build_object(
             'outcome', new.result -> 'outcome', 'repository', v_issue.name,
             'pull_request', devart_private.pull_request_json(v_issue));
+        update devart_private.assignments a set is_cancelled_with_run = true
+        from devart.workflow_runs r
+        where new.status = 'CANCELLED' and a.task_id = new.id and r.id = new.workflow_run_id
+          and r.reason is not null;
     elsif old.status = any (devart_private.finished_statuses()) then
         new.result := null;
-        update devart_private.assignments a set is_started = false where a.task_id = new.id;
+        update devart_private.assignments a set is_started = false, is_cancelled_with_run = false
+        where a.task_id = new.id;
+        delete from devart_private.declined_keys d using devart_private.assignments a
+        where old.result ->> 'outcome' = 'declined' and a.task_id = new.id and d.key = a.key;
     end if;
     if new.status = 'TODO' then
         insert into devart.task_waits (task_id, kind, expires_at, project_id, is_assignment)
@@ -61616,7 +62215,8 @@ begin
     if exists (select from devart_private.assignments a where a.task_id = new.depends_on) then
         perform devart_private.refuse_argument('depends_on',
             'A task cannot depend on an assignment that has ended without a merge.')
-        from devart.tasks t where t.id = new.depends_on and t.result ->> 'outcome' = 'replied';
+        from devart.tasks t where t.id = new.depends_on and t.status <> 'CANCELLED'
+          and t.result ->> 'outcome' not in ('merged', 'not_needed');
     end if;
     return new;
 end
@@ -61861,7 +62461,12 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when i.pull_state = 'merged' then 'Its pull request was merged. Make a new assignment.'
-        when p_task.status = 'CANCELLED' or p_task.status = 'FAILED' and p_task.needs_approval
+        when p_task.payload ? 'dry_run' then 'A dry run has no agent. Make a new assignment.'
+        when p_task.result ->> 'outcome' = 'not_needed'
+            then 'Its goal already passes. Make a new assignment.'
+        when p_task.result ->> 'outcome' = 'already_open' then p_task.last_error
+        when p_task.status in ('CANCELLED', 'SKIPPED')
+            or p_task.status = 'FAILED' and not devart_private.can_reopen(p_task)
             then format(
                 'The assignment has ended. Retry it first: devart task retry %s', p_task.id)
         when i.pull_state = 'closed' then 'Its pull request was closed.'
@@ -61937,12 +62542,13 @@ begin
             'status', v_task.status, 'state', devart_private.state_of_issue(
                 v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task),
             'outcome', v_task.result -> 'outcome',
-            'error', case when v_task.status not in ('FAILED', 'CANCELLED') then null
+            'error', case when v_task.status not in ('FAILED', 'CANCELLED', 'SKIPPED') then null
                 when strpos(v_task.last_error, devart_private.withheld_mark()) > 0
                     then coalesce(v_turns #>> '{-1,error}', v_task.last_error)
                 else v_task.last_error end,
             'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
-            'has_environment', v_task.payload ? 'environment',
+            'has_environment', v_task.payload ? 'environment', 'goal', v_task.payload -> 'goal',
+            'dry_run', v_task.payload ? 'dry_run', 'run_id', v_task.workflow_run_id,
             'budget_usd', (
                 select b.budget_usd from devart.budgets b
                 where b.scope = 'task' and b.scope_id = id),
@@ -61969,15 +62575,16 @@ commit;
 
 begin;
 -- Creates and continues assignments. An assignment's task has its prompt as the description, and
--- its repository, base and environment as the payload, so that an approval of the task covers them.
+-- its other settings as the payload, so that an approval of the task covers them.
 
 -- Returns the environment to store, in the form of a parsed .github/devart.yml. Errors: 22023.
-create or replace function devart_private.checked_environment(p_environment jsonb)
+drop function if exists devart_private.checked_environment(jsonb);
+create or replace function devart_private.checked_environment(p_environment jsonb, p_field text)
 returns jsonb language plpgsql strict
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 begin
-    perform devart_private.check_json(p_environment, 'environment', 1 << 17);
-    perform devart_private.check_proposed_json('environment', p_environment, '{
+    perform devart_private.check_json(p_environment, p_field, 1 << 17);
+    perform devart_private.check_proposed_json(p_field, p_environment, '{
         "type": "object", "additionalProperties": false, "properties": {
             "setup": {"type": ["string", "null"]}, "services": {"type": ["string", "null"]},
             "verify": {"type": "array", "items": {
@@ -62020,7 +62627,10 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_id constant uuid := devart.uuid_v7();
 begin
-    insert into devart_private.assignments (task_id, issue_id) values (v_id, p_issue_id);
+    -- One that continues a run's assignment has the same key.
+    insert into devart_private.assignments (task_id, issue_id, work, key)
+    select v_id, p_issue_id, o.work, o.key from (values (1)) one
+    left join devart_private.assignments o on o.task_id = p_new.id;
     insert into devart.tasks (
         id, title, description, priority, payload, required_capabilities, max_retries, status,
         trust, idempotency_key, request_digest)
@@ -62074,8 +62684,9 @@ begin
 end
 $$;
 
--- environment is a parsed devart.yml, which counts only if the repository has none. The other
--- optional arguments work as in create_task.
+-- environment is a parsed devart.yml, which counts only if the repository has none. goal is a
+-- command that passes when the work is done, and dry_run only checks it. The other optional
+-- arguments work as in create_task.
 -- Errors: 22023, 23503 a dependency, 23505 the key was used with other arguments, 55000 a rule, the
 -- bridge or its credential is missing, 42501.
 create or replace function devart.assign(
@@ -62083,7 +62694,8 @@ create or replace function devart.assign(
     environment jsonb default null, budget_usd numeric default null,
     priority devart.task_priority default null, files uuid[] default null,
     depends_on uuid[] default null, needs_approval boolean default false,
-    untrusted boolean default false, idempotency_key text default null
+    untrusted boolean default false, idempotency_key text default null, goal text default null,
+    dry_run boolean default false
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -62098,7 +62710,12 @@ begin
     perform devart_private.check_length('title', title, 300);
     perform devart_private.check_base(base);
     perform devart_private.check_list('depends_on', depends_on);
-    environment := devart_private.checked_environment(nullif(environment, 'null'));
+    environment := devart_private.checked_environment(nullif(environment, 'null'), 'environment');
+    if goal !~ '[^[:space:]]' or octet_length(goal) > 10000 then
+        perform devart_private.refuse_argument('goal', 'must be a command of at most 10,000 bytes');
+    elsif dry_run and goal is null then
+        perform devart_private.refuse_argument('dry_run', 'needs a goal');
+    end if;
     if budget_usd is not null then
         budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
     end if;
@@ -62106,7 +62723,8 @@ begin
         v_new.idempotency_key := idempotency_key;
         v_new.request_digest := sha256(convert_to(jsonb_build_array(
             'assign', prompt, repository, title, base, environment, trim_scale(budget_usd),
-            priority, files, depends_on, needs_approval is true, untrusted is true)::text, 'UTF8'));
+            priority, files, depends_on, needs_approval is true, untrusted is true, goal,
+            dry_run is true)::text, 'UTF8'));
         -- Makes a repeated request wait for the standbys, as in begin_idempotent.
         perform pg_logical_emit_message(true, 'devart.repeated', '');
         if devart_private.earlier_assignment(v_new) is not null then
@@ -62122,7 +62740,8 @@ begin
     v_new.needs_approval := needs_approval is true;
     v_new.trust := case when untrusted then 'external' else 'internal' end;
     v_new.payload := jsonb_strip_nulls(jsonb_build_object(
-        'repository', repository, 'base', coalesce(base, v_rule.base), 'environment', environment));
+        'repository', repository, 'base', coalesce(base, v_rule.base), 'environment', environment,
+        'goal', goal, 'dry_run', nullif(dry_run, false)));
     v_new.id := devart_private.insert_assignment(
         v_new, devart_private.begin_conversation(
             v_project_id, repository, v_new.title, v_new.payload ->> 'base'),
@@ -62183,6 +62802,618 @@ begin
         update devart_private.issue_turns u set author = devart.my_id() where u.task_id = v_turn_id;
     end if;
     return devart.assignment(v_task.id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/repository_matches.sql ----
+
+begin;
+-- The repositories that the patterns of a campaign select, among those that the bridge lists.
+
+-- The listed repositories that these names or patterns match.
+create or replace function devart_private.repositories_like(p_patterns jsonb)
+returns table (id bigint) language sql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select g.id from jsonb_array_elements_text(p_patterns) p
+    join devart_private.github_repositories g on lower(g.name) = lower(p)
+    union
+    select g.id from devart_private.github_repositories g
+    where lower(g.name) like any (array(
+        select replace(replace(lower(p), '_', '\_'), '*', '%')
+        from jsonb_array_elements_text(p_patterns) p where strpos(p, '*') > 0))
+$$;
+
+-- p_selection has match, except and topic. left_out is archived, not_assignable or null. A name
+-- without * is never left out, so that its assignment can fail with the cause.
+-- Errors: 55000 there is no list yet.
+create or replace function devart_private.selected_repositories(
+    p_project_id uuid, p_selection jsonb
+)
+returns table (name text, left_out text) language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = on set enable_hashjoin = on as $$
+begin
+    if not exists (
+        select from devart_private.github_bridge b where b.repositories_listed_at is not null
+    ) then
+        perform devart_private.refuse_argument('repositories', 'The GitHub bridge has not listed '
+            'the repositories yet. To see whether it runs: devart status', '55000');
+    end if;
+    return query
+    with named as materialized (
+        select lower(p) as name, min(p) as written
+        from jsonb_array_elements_text(p_selection -> 'match') p
+        where strpos(p, '*') = 0 group by 1
+    ), chosen as (
+        select l.id from devart_private.repositories_like(p_selection -> 'match') l
+        except
+        select l.id from devart_private.repositories_like(p_selection -> 'except') l
+    )
+    select g.name, case when lower(g.name) in (select n.name from named n) then null
+        when (r.project_id = p_project_id and r.assignable) is not true then 'not_assignable'
+        when g.is_archived then 'archived' end
+    from chosen c join devart_private.github_repositories g on g.id = c.id,
+        devart_private.rule_of_repository(g.name, 'work') r
+    where p_selection ->> 'topic' is null or lower(p_selection ->> 'topic') = any (g.topics)
+    union all
+    select n.written, null from named n
+    where not exists (
+            select from devart_private.github_repositories g where lower(g.name) = n.name)
+      and n.name not in (select lower(e) from jsonb_array_elements_text(p_selection -> 'except') e);
+end
+$$;
+
+-- Returns the selection with its defaults, by the rules of a workflow file. Errors: 22023.
+create or replace function devart_private.checked_selection(p_selection jsonb)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_selection, 'repositories', 1 << 18);
+    return devart_private.check_workflow(jsonb_build_object(
+        'name', 'n', 'templates', jsonb_build_array(jsonb_build_object(
+            'key', 'k', 'assign', jsonb_build_object(
+                'prompt', 'p', 'repositories', coalesce(nullif(p_selection, 'null'), '{}'))))))
+        #> '{0,assign,repositories}';
+exception when invalid_parameter_value then
+    raise exception '%', replace(sqlerrm, 'templates.k.assign.', '')
+        using errcode = '22023', detail = '{"field": "repositories"}';
+end
+$$;
+
+-- What a campaign over these repositories would find. It only counts those that are left out,
+-- which may belong to other projects. Errors: 22023, 55000 there is no list yet, 42501.
+create or replace function devart.match_repositories(repositories jsonb)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_selection jsonb;
+begin
+    perform devart_private.require_supervisor('tasks');
+    v_selection := devart_private.checked_selection(match_repositories.repositories);
+    return (
+        with open_work as (
+            select lower(coalesce(g.name, i.name)) as name, jsonb_agg(jsonb_build_object(
+                'id', t.id, 'title', t.title, 'run_id', t.workflow_run_id,
+                'pull_request', devart_private.pull_request_json(i)) order by t.id) as list
+            from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+            join devart_private.issues i on i.id = a.issue_id
+            left join devart_private.github_repositories g on g.id::text = i.repository
+            where i.project_id = v_project_id and not t.payload ? 'dry_run'
+              and (t.status <> all (devart_private.finished_statuses()) or i.pull_state = 'open')
+            group by 1
+        )
+        select jsonb_build_object(
+            'repositories', coalesce(jsonb_agg(jsonb_build_object(
+                'name', s.name, 'open_assignments', coalesce(o.list, '[]')
+            ) order by lower(s.name) collate "C") filter (where s.left_out is null), '[]'),
+            'archived', count(*) filter (where s.left_out = 'archived'),
+            'not_assignable', count(*) filter (where s.left_out = 'not_assignable'),
+            'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
+        from devart_private.selected_repositories(v_project_id, v_selection) s
+        left join open_work o on o.name = lower(s.name));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workflows/run_assignments.sql ----
+
+begin;
+-- Campaigns: the nodes of a run whose tasks are assignments (coding/assignments.sql). Such a node
+-- ends only after all of its assignments, and a run does not fail while one is open.
+
+create or replace function devart_private.is_campaign(p_workflow_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.task_templates k
+        where k.workflow_id = p_workflow_id and k.assign is not null);
+end
+$$;
+
+-- The rows of plan_tasks, with one for each repository that the template selects.
+-- Errors: 22023, 55000, 54000.
+create or replace function devart_private.plan_assignments(
+    p_run devart.workflow_runs, p_template devart.task_templates, p_context jsonb
+)
+returns table (
+    outcome text, reason text, item_index int, title text, description text, payload jsonb
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_selection constant jsonb := nullif(p_template.assign -> 'repositories', 'null');
+    v_plan record;
+    v_names text[];
+begin
+    for v_plan in select * from devart_private.plan_tasks(to_jsonb(p_template), p_context) loop
+        select v_plan.outcome, regexp_replace(regexp_replace(v_plan.reason,
+                '^description_template ', 'assign.prompt '), '^payload_template ', 'assign '),
+            v_plan.item_index, v_plan.title, v_plan.description, v_plan.payload
+        into outcome, reason, item_index, title, description, payload;
+        if v_selection is null or outcome <> 'task' then
+            return next;
+            continue;
+        end if;
+        v_names := array(
+            select s.name from devart_private.selected_repositories(p_run.project_id, v_selection) s
+            where s.left_out is null order by lower(s.name) collate "C");
+        if v_names = '{}' then
+            raise exception 'no repository matches that the GitHub bridge lists, that is not '
+                'archived, and that a work rule of this project allows assignments in'
+                using errcode = '22023';
+        elsif cardinality(v_names) > coalesce(p_template.max_items, 10000) then
+            raise exception '% repositories match, but max_items is %',
+                cardinality(v_names), coalesce(p_template.max_items, 10000) using errcode = '54000';
+        end if;
+        return query
+        select 'task', null, n.place::int - 1, v_plan.title, v_plan.description,
+            v_plan.payload || jsonb_build_object('repository', n.name)
+        from unnest(v_names) with ordinality n (name, place);
+    end loop;
+end
+$$;
+
+-- The part of the payload that all assignments of a template share.
+create or replace function devart_private.shared_payload(
+    p_run devart.workflow_runs, p_assign jsonb
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_strip_nulls(jsonb_build_object(
+            'environment', p_assign -> 'environment', 'goal', p_assign -> 'goal',
+            'dry_run', nullif(p_assign -> 'dry_run', 'false')))
+        || case when p_assign ->> 'goal' is null or p_run.variables = '{}' then '{}'
+            else jsonb_build_object('variables', p_run.variables) end
+$$;
+
+-- The part of make_tasks for a template with assign. The first p_turns assignments get a place.
+-- A name or a base that cannot work fails only its own assignment, when that starts.
+create or replace function devart_private.make_assignments(
+    p_run devart.workflow_runs, p_template devart.task_templates, p_turns int,
+    out outcome text, out reason text, out made uuid[]
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_shared constant jsonb := devart_private.shared_payload(p_run, p_template.assign);
+    v_work constant jsonb := (
+        select jsonb_build_array(w.project_id, w.name, p_template.key)
+        from devart.workflows w where w.id = p_run.workflow_id);
+    v_from record;
+    v_plan record;
+    v_rule devart.github_rules;
+    v_name text;
+    v_base text;
+    v_id uuid;
+    v_bytes bigint := 0;
+begin
+    made := '{}';
+    select * into v_from from devart_private.context_of_template(p_run, p_template);
+    -- An agent wrote the result of any other template.
+    if exists (
+        select from devart.task_templates k
+        where k.workflow_id = p_run.workflow_id and k.position = any (p_template.reads)
+          and k.assign is null
+    ) then
+        v_from.trust := 'external';
+    end if;
+    for v_plan in
+        select * from devart_private.plan_assignments(p_run, p_template, v_from.context)
+    loop
+        if v_plan.outcome <> 'task' then
+            select v_plan.outcome, v_plan.reason into outcome, reason;
+            return;
+        end if;
+        v_bytes := v_bytes + octet_length(v_plan.description) + pg_column_size(v_shared);
+        if v_bytes > 64 << 20 then
+            raise exception 'its assignments take more than 64 MiB' using errcode = '54000';
+        end if;
+        v_id := devart.uuid_v7();
+        v_name := left(coalesce(v_plan.payload ->> 'repository', 'null'), 201);
+        v_rule := (
+            select r from devart_private.rule_of_repository(v_name, 'work') r
+            where r.project_id = p_run.project_id);
+        v_base := coalesce(left(v_plan.payload ->> 'base', 201), v_rule.base);
+        v_plan.title := devart_private.title_of_prompt(v_plan.title);
+        insert into devart_private.assignments (task_id, issue_id, work)
+        values (
+            v_id, devart_private.begin_conversation(p_run.project_id, v_name, v_plan.title, v_base),
+            case when not v_shared ? 'dry_run' then sha256(convert_to((v_work || jsonb_build_array(
+                case when p_template.assign -> 'has_variable_prompt' = 'true'
+                    then v_plan.description end))::text, 'UTF8')) end);
+        insert into devart.tasks (
+            id, title, description, payload, item_index, status, open_dependencies, priority,
+            required_capabilities, max_retries, needs_approval, workflow_run_id, template_id,
+            created_by, trust, repository, project_id)
+        values (
+            v_id, v_name || ': ' || v_plan.title, v_plan.description,
+            jsonb_strip_nulls(jsonb_build_object('repository', v_name, 'base', v_base)) || v_shared,
+            v_plan.item_index, 'BLOCKED', coalesce((v_plan.item_index >= p_turns)::int, 0),
+            coalesce(p_template.priority, p_run.priority, v_rule.priority), '{devart:assignment}',
+            0, p_template.needs_approval or p_run.trust = 'external', p_run.id, p_template.id,
+            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository,
+            p_run.project_id);
+        made := made || v_id;
+    end loop;
+    perform devart_private.identify_assignments(made);
+    insert into devart.budgets (
+        project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)
+    select p_run.project_id, 'task', m, devart.round_up_usd(b::numeric), true, '{}'
+    from unnest(made) m, coalesce(p_template.assign ->> 'budget_usd') b where b is not null;
+    update devart.tasks t set status = 'TODO'
+    where t.id = any (made) and t.status = 'BLOCKED' and t.open_dependencies = 0;
+end
+$$;
+
+-- The outcome for end_node, after the last assignment has ended. A cancelled or declined one is no
+-- failure, but is not merged either.
+create or replace function devart_private.outcome_of_assignments(
+    p_node devart.run_nodes, p_template devart.task_templates, out outcome text, out reason text
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case 'failed'
+            when devart_private.judge_node_tasks(
+                p_node.items, p_template.min_success, c.failed, false) then 'failed'
+            when devart_private.judge_node_tasks(
+                p_node.items, p_template.min_success, coalesce(p_node.items, 1) - c.merged, false)
+                then 'unmerged'
+            else 'done' end,
+        case when c.failed = 0 then null when p_node.items is null then c.error
+            else format('%s of %s assignments failed', c.failed, p_node.items) end
+    from (
+        select count(*) filter (where t.status = 'FAILED')::int as failed,
+            count(*) filter (where t.result ->> 'outcome' in ('merged', 'not_needed'))::int
+                as merged,
+            min(t.last_error) as error
+        from devart_private.tasks_of_node(p_node) t) c
+$$;
+
+create or replace function devart_private.has_open_assignments(p_run_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.run_nodes n join devart.task_templates k on k.id = n.template_id
+        where n.run_id = p_run_id and n.status = 'IN_PROGRESS' and k.assign is not null);
+end
+$$;
+
+create or replace function devart_private.has_campaign_alert(p_run devart.workflow_runs)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.alerts a
+        where a.id >= devart_private.first_id_at(p_run.began_at) and a.key = 'run ' || p_run.id
+          and a.kind = 'campaign_failing');
+end
+$$;
+
+-- Sends the one alert about a campaign's failures. Its end may be days away.
+create or replace function devart_private.alert_campaign(p_run devart.workflow_runs, p_reason text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.alert('campaign_failing', 'run ' || p_run.id, jsonb_build_object(
+        'run_id', p_run.id, 'workflow', w.name, 'reason', r, 'message', format(
+            'A part of the campaign %s has failed: %s The rest continues, without further '
+            'alerts. To see all failures: devart workflow status %s',
+            w.name, rtrim(r, '.') || '.', p_run.id)), p_run.project_id)
+    from devart.workflows w, left(split_part(p_reason, e'\n', 1), 500) r
+    where w.id = p_run.workflow_id and not devart_private.has_campaign_alert(p_run)
+$$;
+
+-- Fails a run whose failure has waited for its assignments (end_node).
+create or replace function devart_private.fail_ended_campaign(p_run devart.workflow_runs)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_run.reason is not null or not devart_private.is_campaign(p_run.workflow_id)
+       or devart_private.has_open_assignments(p_run.id)
+       or devart_private.has_due_failure(p_run.id) then
+        return;
+    end if;
+    -- It waits for a retry, which locks all nodes, and then sees that retry's changes.
+    perform from devart.run_nodes n where n.run_id = p_run.id and n.status = 'FAILED'
+    order by n.position for no key update;
+    perform devart_private.fail_run(p_run.id,
+        string_agg(format('%s failed: %s', k.key, n.reason), '; ' order by n.position))
+    from devart.run_nodes n join devart.task_templates k on k.id = n.template_id
+    where n.run_id = p_run.id and n.status = 'FAILED'
+    having count(*) > 0 and not devart_private.has_open_assignments(p_run.id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workflows/campaign_retries.sql ----
+
+begin;
+-- Retries the assignments of a run. Each begins a new turn, so its old turns are not requeued.
+
+-- Whether a retry of its run takes an assignment. One that a user cancelled stays cancelled.
+create or replace function devart_private.is_retried_with_run(p_task devart.tasks)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_task.status = 'FAILED' or p_task.status = 'CANCELLED' and exists (
+        select from devart_private.assignments a
+        where a.task_id = p_task.id and a.is_cancelled_with_run);
+end
+$$;
+
+-- Like take_up_tasks, for assignments. Returns waits, later, or ended if none is open.
+create or replace function devart_private.take_up_assignments(
+    p_node devart.run_nodes, p_template devart.task_templates
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_open constant uuid[] := array(
+        select t.id from devart_private.tasks_of_node(p_node) t
+        where t.status <> all (devart_private.finished_statuses())
+           or devart_private.is_retried_with_run(t));
+begin
+    if cardinality(v_open) > cardinality(array(
+        select t.id from devart.tasks t where t.id = any (v_open)
+        order by t.id for no key update skip locked))
+    then
+        return 'later';
+    end if;
+    -- One with a pull request keeps its place. The others get theirs from give_turns.
+    update devart.tasks t
+    set status = 'TODO', run_at = null, finished_at = null,
+        open_dependencies = (p_template.max_parallel is not null
+            and (devart_private.issue_of_assignment(t.id)).pull_state is distinct from 'open')::int
+            + (select count(*) from devart.task_dependencies d
+               where d.task_id = t.id and devart_private.is_open_dependency(d.depends_on))
+    where t.id = any (v_open) and t.status in ('FAILED', 'CANCELLED');
+    update devart.run_nodes n
+    set status = 'IN_PROGRESS', released_to = null, overruns = 0, open_parts = c.open,
+        failed_items = c.failed
+    from (
+        select count(*) filter (where t.status <> all (devart_private.finished_statuses())) as open,
+            count(*) filter (where t.status in ('FAILED', 'CANCELLED')) as failed
+        from devart_private.tasks_of_node(p_node) t) c
+    where n.run_id = p_node.run_id and n.position = p_node.position
+    returning n.* into p_node;
+    insert into devart_private.due_runs (run_id) values (p_node.run_id);
+    return case when p_node.open_parts = 0 then 'ended' else 'waits' end;
+end
+$$;
+
+-- The nodes with assignments that a retry of an open run looks at.
+create or replace function devart_private.campaign_nodes_to_retry(p_run_id uuid)
+returns setof devart.run_nodes language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select n.* from devart.run_nodes n join devart.task_templates k on k.id = n.template_id
+    where n.run_id = p_run_id and k.assign is not null
+      and (n.status = 'FAILED' and k.when_exhausted = 'fail_run'
+           or n.status = 'IN_PROGRESS' and exists (
+               select from devart_private.tasks_of_node(n) t where t.status = 'FAILED'))
+    order by n.position
+$$;
+
+-- retry_run for a campaign that has not ended. Errors: 55000.
+create or replace function devart_private.retry_open_campaign(p_run_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_failed constant uuid[] := array(
+        select t.id from devart_private.campaign_nodes_to_retry(p_run_id) n,
+            devart_private.tasks_of_node(n) t
+        where t.status = 'FAILED');
+    v_run devart.workflow_runs;
+begin
+    perform devart_private.lock_with_dependents(v_failed, true);
+    perform from devart.run_nodes n where n.run_id = p_run_id order by n.position for no key update;
+    v_run := devart_private.run_in_state(p_run_id, '{RUNNING,PAUSED}', 'retried now. Try again');
+    if v_run.reason is not null or devart_private.has_due_failure(p_run_id) then
+        perform devart_private.refuse_argument(
+            'run_id', 'The run is about to fail. Retry it when it has ended.', '55000');
+    elsif not exists (select from devart_private.campaign_nodes_to_retry(p_run_id)) then
+        perform devart_private.refuse_argument(
+            'run_id', 'The campaign is open, and none of its assignments has failed.', '55000');
+    end if;
+    update devart.tasks t set status = 'TODO', run_at = null, finished_at = null
+    from devart.run_nodes n
+    where t.id = any (v_failed) and t.status = 'FAILED' and n.run_id = p_run_id
+      and n.template_id = t.template_id and n.status = 'IN_PROGRESS';
+    perform devart_private.retry_node(n) from devart_private.campaign_nodes_to_retry(p_run_id) n
+    where n.status = 'FAILED';
+    if found then
+        perform devart_private.go_on_from_nodes(v_run);
+    end if;
+end
+$$;
+
+-- Lets a user retry an assignment that its run has left behind, such as a declined one. It then
+-- runs on its own, within the run's budget. False if only a retry of the run may take the task.
+create or replace function devart_private.release_from_run(p_task_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.tasks t
+    set open_dependencies = t.open_dependencies
+        - devart_private.waits_for_turn(t.id, t.open_dependencies)::int
+    from devart_private.assignments a, devart.run_nodes n
+    where t.id = p_task_id and a.task_id = t.id and n.run_id = t.workflow_run_id
+      and n.template_id = t.template_id
+      and (n.status in ('DONE', 'SKIPPED') or not devart_private.is_retried_with_run(t));
+    if found and exists (
+        select from devart.tasks t
+        where t.id = p_task_id and devart_private.is_over(t.workflow_run_id, t.template_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'task_id', 'Its run has just ended. Try again in a few seconds.', '55000');
+    end if;
+    return found;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workflows/campaign_reads.sql ----
+
+begin;
+-- A campaign as users see it: one row for each assignment.
+
+-- Equal for two diffs with the same paths, modes and changed lines, whatever is around them.
+create or replace function devart_private.digest_of_changed_lines(p_diff jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select encode(sha256(convert_to(jsonb_agg(jsonb_build_array(
+        f -> 'path', f -> 'previous_path', f -> 'status', f -> 'old_mode', f -> 'mode', array(
+            select l.line
+            from string_to_table(f ->> 'patch', e'\n') with ordinality l (line, place)
+            where left(l.line, 1) in ('+', '-', '\') order by l.place),
+        -- The patch does not show these exactly.
+        case when f ->> 'patch' is null or 'true' in (f -> 'is_not_utf8', f -> 'was_binary')
+            then f -> 'blob' end
+    ) order by f ->> 'path')::text, 'UTF8')), 'hex')
+    from jsonb_array_elements(p_diff) f
+$$;
+
+-- The columns for the last proposal of a conversation. Null if a later turn has taken it over.
+create or replace function devart_private.proposal_in_campaign(p_issue_id uuid)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id constant uuid := (
+        select p.id from devart_private.issue_turns u
+        join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = p_issue_id and u.subject is not null
+        order by p.created_at desc limit 1);
+begin
+    if v_id is null then
+        return null;
+    end if;
+    return (
+        select jsonb_strip_nulls(jsonb_build_object(
+            'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
+            'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
+            'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
+            'approval_id', case when p.state = 'pending' then p.approval_id end,
+            'turn_id', case when p.state = 'pending' then p.task_id end,
+            'same_change', case when p.state = 'pending' and v ->> 'status' = 'passed'
+                and p.merge_commit is null then devart_private.digest_of_changed_lines(p.diff) end))
+        from devart_private.proposals p, devart_private.verification_of(p.id) v
+        where p.id = v_id and p.diff is not null
+          and p.state not in ('returned', 'outdated', 'withdrawn'));
+end
+$$;
+
+create or replace function devart_private.row_of_campaign(p_task devart.tasks)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue devart_private.issues;
+    v_turn record;
+    v_step jsonb;
+begin
+    select i.* into v_issue from devart_private.assignments a
+    join devart_private.issues i on i.id = a.issue_id where a.task_id = p_task.id;
+    select c.id, c.status, u.goal_on_base, (devart_private.last_proposal(c.id)).state into v_turn
+    from devart_private.current_turn_of_issue(v_issue.id) c
+    join devart_private.issue_turns u on u.task_id = c.id;
+    if p_task.status = 'WAITING' and v_turn.status = any (devart_private.finished_statuses()) then
+        v_step := devart_private.step_of_assignment(p_task);
+    end if;
+    return jsonb_build_object(
+        'id', p_task.id, 'repository', v_issue.name, 'status', p_task.status,
+        'state', devart_private.state_of_issue(
+            v_issue.pull_state, v_turn.status, v_turn.state, p_task),
+        'outcome', p_task.result -> 'outcome',
+        'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
+            then left(p_task.last_error, 1000) end,
+        'needs_attention', case when v_step ->> 'step' = 'needs_attention'
+            then v_step -> 'detail' end,
+        -- Retention can delete the turn of a finished assignment.
+        'goal', case p_task.result ->> 'outcome' when 'not_needed' then 'met'
+            when 'needed' then 'failed'
+            else case when p_task.payload ? 'goal' then coalesce(v_turn.goal_on_base, 'not_run') end
+            end,
+        'verification', null, 'files', null, 'additions', null, 'deletions', null,
+        'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
+        'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,
+        'approval_id', case when 'AWAITING_APPROVAL' in (p_task.status, v_turn.status) then (
+            select a.id from devart.approvals a
+            where a.subject_id in (p_task.id, v_turn.id) and a.status = 'PENDING'
+            order by a.created_at desc limit 1) end
+    ) || coalesce(devart_private.proposal_in_campaign(v_issue.id), '{}');
+end
+$$;
+
+-- Null if the run's workflow has no assign. Errors: P0002.
+create or replace function devart.campaign(run_id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_run constant devart.workflow_runs := (
+        select r from devart.workflow_runs r
+        where r.id = campaign.run_id and devart_private.sees_project(r.project_id));
+    v_name constant text := (select w.name from devart.workflows w where w.id = v_run.workflow_id);
+    v_costs jsonb;
+    v_rows jsonb;
+    v_is_nothing_needed boolean;
+begin
+    if v_run.id is null then
+        perform devart_private.refuse_argument(
+            'run_id', format('No run has the id %s.', campaign.run_id), 'P0002');
+    elsif not devart_private.is_campaign(v_run.workflow_id) then
+        return null;
+    end if;
+    select jsonb_object_agg(c.task_id, c.total_usd) into v_costs
+    from devart.run_costs(v_run.id) c where c.parent_task_id is null and c.total_usd <> 0;
+    select jsonb_agg(devart_private.row_of_campaign(t) || jsonb_build_object(
+            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0')
+        ) order by k.position, t.id),
+        bool_and(t.result ->> 'outcome' is not distinct from 'not_needed')
+    into v_rows, v_is_nothing_needed
+    from devart.tasks t join devart.task_templates k on k.id = t.template_id
+    where t.workflow_run_id = v_run.id and k.assign is not null
+      and t.required_capabilities = '{devart:assignment}';
+    return jsonb_build_object(
+        'run_id', v_run.id, 'workflow', v_name, 'status', v_run.status,
+        'budget_usd', (
+            select b.budget_usd from devart.budgets b
+            where b.scope = 'run' and b.scope_id = v_run.id),
+        'cost_usd', devart_private.cost_of_run(v_run),
+        'advice', case when v_is_nothing_needed and not exists (
+            select from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+            where w.project_id = v_run.project_id and w.name = v_name and r.id < v_run.id
+              and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal') = (
+                  select jsonb_path_query_array(o.definition, '$.templates[*].assign.goal')
+                  from devart.workflows o where o.id = v_run.workflow_id))
+            then 'The goal already passes in every repository. If you expected changes, check '
+                'that it fails in a clone that needs one.' end,
+        'can_retry', v_run.status in ('FAILED', 'CANCELLED') or v_run.status <> 'COMPLETED'
+            and exists (select from devart_private.campaign_nodes_to_retry(v_run.id)),
+        'assignments', coalesce(v_rows, '[]'));
 end
 $$;
 reset role;
@@ -71810,7 +73041,19 @@ comment on function devart.find_runs is
 comment on function devart.cancel_run is
     'Cancels a run and its open tasks.';
 comment on function devart.retry_run is
-    'Continues a failed or cancelled run. Tasks that succeeded are not run again.';
+    'Continues a failed or cancelled run, or the failed assignments of an open campaign. Tasks '
+    'that succeeded are not run again.';
+comment on function devart.campaign is
+    'Returns a run''s assignments with their state, verification and cost, or null if its workflow '
+    'has none.';
+comment on function devart.match_repositories is
+    'Returns the repositories that a campaign would select, with their open assignments.';
+comment on column devart.task_templates.assign is
+    'What its assignments ask for. Null if its tasks are ordinary ones.';
+comment on column devart.workflow_runs.initial_budget_usd is
+    'The budget that it started with. devart.budgets has the current one.';
+comment on column devart.schedules.budget_usd is
+    'The budget of each run. Null for that of the workflow.';
 comment on function devart.fork_run is
     'Starts a new run at the template from_key, reusing the results that do not depend on it. '
     'variables overrides variables, and without removes them.';
@@ -71922,7 +73165,11 @@ comment on function devart.turn_texts is
     'For approvers, and for members who may read prompts.';
 comment on function devart.task_checkout is
     'Returns the repository, commit and prompt of a task, or null if it has no checkout. The '
-    'commit is null until the bridge has fetched it.';
+    'commit is null until the bridge has fetched it. Declines a turn with a goal, unless '
+    'runs_goals is true.';
+comment on function devart.report_goal is
+    'Takes the run of a turn''s goal on the base. Ends the turn if the goal is met or broken, or '
+    'in a dry run.';
 comment on function devart.git_ticket is
     'Returns the proof that the git proxy needs to serve a running task its repository, or the '
     'submodule with this index in its checkout.';
@@ -72922,12 +74169,12 @@ grant execute on function
     devart.create_slack_link_code(), devart.unlink_slack(), devart.slack_status(),
     devart.set_slack_channel(text),
     devart.create_workflow(jsonb), devart.set_workflow_activation(uuid, boolean),
-    devart.trigger_workflow(uuid, jsonb, text, text), devart.check_workflow_completion(uuid),
+    devart.trigger_workflow, devart.check_workflow_completion(uuid),
     devart.cancel_run(uuid, text), devart.retry_run(uuid),
     devart.fork_run(uuid, text, jsonb, text, text[]),
     devart.run_cost(uuid), devart.run_costs(uuid), devart.run_templates(uuid),
     devart.find_runs(devart.run_status, uuid, uuid, int),
-    devart.create_schedule(text, text, text, text, jsonb, text, int, int, int),
+    devart.create_schedule, devart.campaign, devart.match_repositories,
     devart.update_schedule(uuid, jsonb), devart.delete_schedule(uuid),
     devart.schedule_problem(uuid),
     devart.next_starts(uuid, int), devart.preview_starts(text, text, int),
@@ -73025,7 +74272,7 @@ grant execute on function
     devart_private.acknowledge_outbox(text, bigint[], uuid[]),
     devart_private.fail_outbox(text, bigint[], uuid[], text[], float8[], int),
     devart_private.extend_outbox(text, bigint[], uuid[], interval),
-    devart_private.return_outbox(text, bigint[], uuid[]),
+    devart_private.return_outbox(text, bigint[], uuid[], text[], float8[]),
     devart_private.outbox_depth(text),
     devart_private.create_task_as, devart_private.complete_task_as,
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
@@ -73070,7 +74317,7 @@ begin
                 devart_private.acknowledge_outbox(text, bigint[], uuid[]),
                 devart_private.fail_outbox(text, bigint[], uuid[], text[], float8[], int),
                 devart_private.extend_outbox(text, bigint[], uuid[], interval),
-                devart_private.return_outbox(text, bigint[], uuid[]),
+                devart_private.return_outbox(text, bigint[], uuid[], text[], float8[]),
                 devart_private.outbox_depth(text), devart_private.is_ready(),
                 devart_private.readiness(text[]), devart_private.register_topic(text)
                 to %I', v_role);
@@ -73121,7 +74368,7 @@ grant execute on function
     devart_private.record_github_grants(jsonb),
     devart_private.answer_for_asker(text, text, text, text),
     devart_private.report_github_bridge, devart_private.github_deliveries_to_read,
-    devart_private.receive_polled_delivery,
+    devart_private.receive_polled_delivery, devart_private.report_repositories,
     devart_private.github_missed(jsonb), devart_private.begin_redelivery(text)
     to devart_bridge_github;
 
@@ -73164,7 +74411,8 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 
 -- Issues, assignments and proposals
 grant execute on function devart.edit_proposal to authenticated;
-grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket
+grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket,
+    devart.report_goal
     to devart_agent;
 grant execute on function devart.task_issue, devart.proposal to authenticated;
 grant execute on function

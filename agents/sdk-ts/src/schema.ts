@@ -143,6 +143,7 @@ export interface components {
             /** @description Null until the bridge has fetched it. It is the same in every attempt. */
             commit?: string | null;
             environment?: components["schemas"]["RepositoryEnvironment"] | null;
+            goal?: components["schemas"]["Goal"] | null;
             /** @description Whether `environment` comes from the assignment, because the repository has no file. */
             has_given_environment?: boolean;
             /** @description False for a review. */
@@ -291,6 +292,16 @@ export interface components {
             /** @description Valid until the lease ends, and only at the gateway. */
             api_key: string;
             base_url: string;
+        };
+        /** @description A command that passes when the work is done. */
+        Goal: {
+            /** @description Whether to run it on `commit` first, and report that to `/api/tasks/{id}/goal`. */
+            checks_base: boolean;
+            command: string;
+            /** @description False once a pull request exists. Its status is then only reported. */
+            is_required: boolean;
+            /** @description The run's variables, for the command's environment. */
+            variables: Record<string, unknown>;
         };
         /** @description An agent's status report. */
         Heartbeat: {
@@ -458,6 +469,7 @@ export interface components {
         };
         /** @description The input of a new run. */
         NewRun: {
+            budget_usd?: components["schemas"]["Usd"] | null;
             /** @description The customer of the run's tasks. */
             customer?: string | null;
             /** @description As the workflow's `variables_schema` declares them; at most 256 KiB. */
@@ -621,7 +633,7 @@ export interface components {
          *     agent's key, and may have 1 MiB.
          */
         NewVerification: {
-            /** @description The checkout's scripts in order. The list may end after a failure. */
+            /** @description The checkout's scripts in order, and then its goal. The list may end after a failure. */
             commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description The same scripts without the change. */
             parent_commands?: components["schemas"]["VerificationRun"][] | null;
@@ -1226,7 +1238,7 @@ export interface components {
             command: string;
             /** Format: int32 */
             exit_code?: number | null;
-            /** @description The key under `verify`, or `setup`, `services` or `--setup`. */
+            /** @description The key under `verify`, or `setup`, `services`, `--setup` or `goal`. */
             name: string;
             /** @description Null for a caller who may not read prompts. */
             output?: string | null;
@@ -1234,7 +1246,7 @@ export interface components {
             problem?: string | null;
             /** Format: double */
             seconds: number;
-            /** @description `setup`, `services` or `verify`. */
+            /** @description `setup`, `services`, `verify` or `goal`. */
             stage: string;
         };
         /** @description A named command that checks a change. */

@@ -15762,11 +15762,49 @@ export interface components {
         };
         /** @description A graph of task templates. */
         NewWorkflow: {
+            /** @description The most that each run may spend, in US dollars. */
+            budget_usd?: number;
             /** @description What it is for. */
             description?: string;
             /** @description What it is called; its versions share it. */
             name: string;
             templates: {
+                /** @description Makes its tasks assignments, each of which asks a coding agent for one pull request. */
+                assign?: {
+                    /** @description The branch to change. May contain placeholders. */
+                    base?: string;
+                    /** @description The most that each assignment may spend, in US dollars. */
+                    budget_usd?: number;
+                    /** @description Only checks the goal. */
+                    dry_run?: boolean;
+                    /** @description The scripts for repositories without .github/devart.yml. */
+                    environment?: {
+                        /** @description Starts the services that the tests need. */
+                        services?: string;
+                        /** @description Installs the dependencies. */
+                        setup?: string;
+                        /** @description The commands that a change must pass, in order. */
+                        verify?: {
+                            command: string;
+                            name: string;
+                        }[];
+                    };
+                    /** @description A command that passes when the work is done. It has no placeholders, and gets the run's variables in its environment. */
+                    goal?: string;
+                    /** @description What the agent must do. May contain placeholders. */
+                    prompt: string;
+                    /** @description One assignment for each repository that matches. */
+                    repositories?: {
+                        /** @description Names or patterns to leave out. */
+                        except?: string[];
+                        /** @description Names as owner/name, in which * matches any characters. */
+                        match: string[];
+                        /** @description Only repositories with this topic. */
+                        topic?: string;
+                    };
+                    /** @description One repository, as owner/name. May contain placeholders. */
+                    repository?: string;
+                };
                 /** @description With when_exhausted compensate: the key of the template that runs then; the run fails after it. */
                 compensate_with?: string;
                 /** @description Limits how many tasks with this key run at once, across runs. May contain placeholders. */
@@ -15816,7 +15854,7 @@ export interface components {
                 /** @description How long an attempt may run. */
                 timeout_seconds?: number;
                 /** @description The task's title; {{ variables.name }} and {{ tasks.<key>.result.<field> }} are filled in. */
-                title_template: string;
+                title_template?: string;
                 /**
                  * @description When the task fails permanently: fail the run, skip the task, skip it and its dependents, or compensate.
                  * @enum {string}
