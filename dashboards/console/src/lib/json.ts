@@ -92,6 +92,7 @@ export const freeMembers: ReadonlySet<string> = new Set([
   "answer",
   "app_metadata",
   "arguments",
+  "assign",
   "before",
   "catalog",
   "chunk",

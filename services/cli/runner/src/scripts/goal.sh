@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016,SC2064
+# shellcheck shell=bash disable=SC2016,SC2034,SC2064,SC2089,SC2090
 # Runs the goal $2. After each pipeline with a status other than a single 0 or 1, also in a subshell,
 # it appends a line to the file $1: the depth of the subshell with the option e if that is on, $?,
 # and PIPESTATUS. `!` changes only $?, so the line shows the status that it has hidden.
