@@ -6,6 +6,7 @@ create table devart_private.github_repositories (
     -- GitHub's id, which a new name does not change.
     id bigint primary key,
     name text not null,
+    default_branch text,
     topics text[] not null default '{}',
     -- Archived or disabled.
     is_archived boolean not null default false,

@@ -66,6 +66,7 @@ async fn assign_previews_and_starts_a_campaign_through_the_api() -> Result<()> {
     );
 
     allow(&db).await?;
+    cli(&[&ASSIGN[..], &["--except=acme/3r"]].concat())?.refused("does not know: acme/3r");
     let started = cli(&[&ASSIGN[..], &["--except=acme/r3"]].concat())?.ok();
     assert_has(
         &started.stderr,

@@ -37,6 +37,7 @@ struct Page {
 struct Listed {
     id: u64,
     full_name: String,
+    default_branch: Option<String>,
     topics: Option<Vec<String>>,
     archived: Option<bool>,
     disabled: Option<bool>,
@@ -183,6 +184,7 @@ impl Listed {
     fn row(&self, installation_id: Option<u64>) -> Value {
         json!({
             "id": self.id, "name": self.full_name, "topics": self.topics,
+            "default_branch": self.default_branch,
             "is_archived": self.archived == Some(true) || self.disabled == Some(true),
             "installation_id": installation_id,
         })

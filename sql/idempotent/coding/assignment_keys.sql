@@ -1,7 +1,8 @@
 -- The key of a run's assignment, which keeps runs from proposing the same change twice.
 
 -- Gives these assignments of runs their repository's id, their rule's base and their key, if the
--- bridge lists the repository and a rule allows it. Each key is computed once.
+-- bridge lists the repository and a rule allows it. Each key is computed once. It is the same
+-- whether or not the default branch is named as the base.
 create or replace function devart_private.identify_assignments(p_task_ids uuid[])
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -14,7 +15,7 @@ set search_path = pg_catalog, pg_temp as $$
         where a.task_id = any (p_task_ids) and a.work is not null and a.key is null
           and i.id = a.issue_id and lower(g.name) = lower(i.name)
           and r.project_id = i.project_id and r.assignable
-        returning a.task_id, i.repository, i.base
+        returning a.task_id, i.repository, nullif(i.base, g.default_branch) as base
     )
     update devart_private.assignments a
     set key = sha256(a.work || convert_to(concat(d.repository, ' ', d.base), 'UTF8'))

@@ -98,6 +98,11 @@ begin
             ) order by lower(s.name) collate "C") filter (where s.left_out is null), '[]'),
             'archived', count(*) filter (where s.left_out = 'archived'),
             'not_assignable', count(*) filter (where s.left_out = 'not_assignable'),
+            'unknown_except', array(
+                select e from jsonb_array_elements_text(v_selection -> 'except') e
+                where strpos(e, '*') = 0 and not exists (
+                    select from devart_private.github_repositories g
+                    where lower(g.name) = lower(e))),
             'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
         from devart_private.selected_repositories(v_project_id, v_selection) s
         left join open_work o on o.name = lower(s.name));

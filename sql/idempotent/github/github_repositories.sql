@@ -1,7 +1,7 @@
 -- The repositories that the bridge can reach, over which campaigns fan out.
 
--- For the bridge: replaces the list. Each element is {id, name, topics, is_archived,
--- installation_id}. The rows of failed_installations, which could not be listed, are kept.
+-- For the bridge: replaces the list. Each element is {id, name, default_branch, topics,
+-- is_archived, installation_id}. The rows of failed_installations, which could not be listed, stay.
 -- Errors: 22023 not an array, 55000 the bridge has not called report_github_bridge.
 create or replace function devart_private.report_repositories(
     repositories jsonb, failed_installations bigint[] default '{}'
@@ -20,10 +20,11 @@ begin
     end if;
     with listed as (
         -- Two installations can list a repository during its transfer.
-        select distinct on (l.id) l.id, l.name, coalesce(l.topics, '{}') as topics,
+        select distinct on (l.id) l.id, l.name, l.default_branch, coalesce(l.topics, '{}') as topics,
             l.is_archived is true as is_archived, l.installation_id
         from jsonb_to_recordset(repositories) l (
-            id bigint, name text, topics text[], is_archived boolean, installation_id bigint)
+            id bigint, name text, default_branch text, topics text[], is_archived boolean,
+            installation_id bigint)
         order by l.id, l.installation_id
     ), removed as (
         delete from devart_private.github_repositories r
@@ -31,13 +32,13 @@ begin
           and (r.installation_id = any (failed_installations)) is not true
     )
     insert into devart_private.github_repositories as r (
-        id, name, topics, is_archived, installation_id)
+        id, name, default_branch, topics, is_archived, installation_id)
     select l.* from listed l
     except
-    select k.id, k.name, k.topics, k.is_archived, k.installation_id
+    select k.id, k.name, k.default_branch, k.topics, k.is_archived, k.installation_id
     from devart_private.github_repositories k
     on conflict (id) do update
-    set name = excluded.name, topics = excluded.topics, is_archived = excluded.is_archived,
-        installation_id = excluded.installation_id;
+    set name = excluded.name, default_branch = excluded.default_branch, topics = excluded.topics,
+        is_archived = excluded.is_archived, installation_id = excluded.installation_id;
 end
 $$;

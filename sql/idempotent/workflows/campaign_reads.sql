@@ -109,12 +109,14 @@ begin
     from devart.run_costs(v_run.id) c where c.parent_task_id is null and c.total_usd <> 0;
     select jsonb_agg(devart_private.row_of_campaign(t) || jsonb_build_object(
             'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0')
-        ) order by k.position, t.id),
-        bool_and(t.result ->> 'outcome' is not distinct from 'not_needed')
-    into v_rows, v_is_nothing_needed
+        ) order by k.position, t.id)
+    into v_rows
     from devart.tasks t join devart.task_templates k on k.id = t.template_id
     where t.workflow_run_id = v_run.id and k.assign is not null
       and t.required_capabilities = '{devart:assignment}';
+    -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
+    select bool_and(r ->> 'outcome' is not distinct from 'not_needed') into v_is_nothing_needed
+    from jsonb_array_elements(v_rows) r where not r @> '{"status": "FAILED", "goal": "not_run"}';
     return jsonb_build_object(
         'run_id', v_run.id, 'workflow', v_name, 'status', v_run.status,
         'budget_usd', (
@@ -127,8 +129,12 @@ begin
               and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal') = (
                   select jsonb_path_query_array(o.definition, '$.templates[*].assign.goal')
                   from devart.workflows o where o.id = v_run.workflow_id))
-            then 'The goal already passes in every repository. If you expected changes, check '
-                'that it fails in a clone that needs one.' end,
+            then 'The goal already passes in every repository where it ran. If you expected '
+                'changes, check that it fails in a clone that needs one.' end,
+        'budget_requests', (
+            select count(*) from jsonb_array_elements(v_rows) r
+            join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
+            where a.subject = 'budget' and a.detail ->> 'scope' = 'run'),
         'can_retry', v_run.status in ('FAILED', 'CANCELLED') or v_run.status <> 'COMPLETED'
             and exists (select from devart_private.campaign_nodes_to_retry(v_run.id)),
         'assignments', coalesce(v_rows, '[]'));

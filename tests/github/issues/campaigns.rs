@@ -41,7 +41,8 @@ impl Issues {
     async fn list(&mut self, names: &[&str]) -> Result<()> {
         let row = |(id, name): (u32, &&str)| {
             let topics = Vec::from_iter((id < 3).then_some("python"));
-            json!({"id": id, "name": name, "topics": topics, "is_archived": *name == "acme/old"})
+            json!({"id": id, "name": name, "topics": topics, "is_archived": *name == "acme/old",
+                "default_branch": "main"})
         };
         let rows = json!(Vec::from_iter((1..).zip(names).map(row)));
         self.run(
@@ -238,6 +239,7 @@ async fn no_run_proposes_open_or_declined_work_again() -> Result<()> {
     }
     it.list(&["acme/a2", "acme/b", "acme/c", "acme/d"]).await?;
     definition["templates"][0]["assign"]["prompt"] = json!("Other words");
+    definition["templates"][0]["assign"]["base"] = json!("main");
     let fork = it
         .act(&format!("devart.fork_run('{first}', 'all')"))
         .await?;
@@ -286,6 +288,40 @@ async fn no_run_proposes_open_or_declined_work_again() -> Result<()> {
         it.states(last).await?,
         "RUNNING already_open declined queued declined"
     );
+    definition["templates"][0]["assign"]["base"] = json!("release");
+    let other = it.launch(&definition, "").await?;
+    assert_eq!(
+        it.states(other).await?,
+        "RUNNING queued queued queued blocked"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_a_first_run_that_needs_nothing_doubts_its_goal() -> Result<()> {
+    let mut it = Issues::with_repositories().await?;
+    for (goal, second, is_doubted) in [
+        ("a", None, true),
+        ("a", None, false),
+        ("b", Some("failed"), false),
+    ] {
+        let mut definition = workflow(&["acme/a", "acme/b"], 2);
+        definition["templates"][0]["assign"]["goal"] = json!(goal);
+        let run = it.launch(&definition, "").await?;
+        let first = id_of(&it.row(run, 0).await?["id"])?;
+        let turn = id_of(&it.row(run, 1).await?["turn_id"])?;
+        let second = second.map_or("null".to_owned(), |it| format!("'{it}'"));
+        it.run(&format!(
+            "select devart_private.end_assignment(t, 'not_needed', null) from devart.tasks t
+             where id = '{first}';
+             update devart_private.issue_turns set goal_on_base = {second} where task_id = '{turn}'"
+        ))
+        .await?;
+        assert_eq!(it.campaign(run).await?["advice"], Value::Null);
+        it.break_row(run, 1).await?;
+        let advice = it.campaign(run).await?["advice"].take();
+        assert_eq!(advice.is_string(), is_doubted, "{goal} {second}");
+    }
     Ok(())
 }
 
@@ -418,6 +454,7 @@ async fn a_run_gets_its_budget_and_one_increase_lets_all_of_it_continue() -> Res
         &campaign["assignments"][0]["cost_usd"],
     ];
     assert_eq!(costs.map(Value::as_f64), [Some(0.8); 2]);
+    assert_eq!(campaign["budget_requests"], 3);
     let raise = format!(
         "select devart.update_budget(id, '{{\"budget_usd\": 5}}') from devart.budgets
          where scope_id = '{run}'"

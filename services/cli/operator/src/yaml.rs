@@ -331,6 +331,11 @@ fn parts(value: &Value) -> usize {
 /// string.
 fn scalar(text: Cow<str>, style: ScalarStyle, tag: Option<&Tag>) -> Result<Value> {
     if let Some(tag) = tag {
+        // A lone `!` is a tag too, as in `goal: ! git grep old`.
+        ensure!(
+            tag.to_string() != "!!",
+            "YAML reads a leading ! as a tag. Put the value in quotes"
+        );
         ensure!(
             tag.is_yaml_core_schema() && tag.suffix == "str",
             "the tag {tag} is not supported"
@@ -405,6 +410,7 @@ mod tests {
             told("a: !secret x"),
             "line 1: the tag !secret is not supported"
         );
+        assert!(told("goal: ! git grep a").ends_with("Put the value in quotes"));
         assert!(told("a: 1\n---\nb: 2").contains("one document only"));
     }
 

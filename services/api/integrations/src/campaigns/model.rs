@@ -20,6 +20,8 @@ pub struct Campaign {
     pub cost_usd: Usd,
     /// A warning if the first run with this goal needed no change anywhere.
     pub advice: Option<String>,
+    /// How many assignments wait for the run's budget to be raised.
+    pub budget_requests: i64,
     /// Whether a retry of the run would do anything.
     pub can_retry: bool,
     /// In the order of the task templates, and then of the repositories.
@@ -80,6 +82,8 @@ pub struct RepositoryMatches {
     pub archived: i64,
     /// How many are left out because no rule of this project allows assignments there.
     pub not_assignable: i64,
+    /// The names without `*` in `except` that the GitHub bridge does not list.
+    pub unknown_except: Vec<String>,
     /// When the GitHub bridge last listed the repositories.
     pub listed_at: Timestamp,
 }

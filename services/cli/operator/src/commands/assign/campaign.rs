@@ -54,7 +54,16 @@ async fn preview(remote: &Remote, selection: &Value, is_dry_run: bool) -> Result
     let has_match = first.is_some();
     // A missing credential or rule explains why nothing is listed or matches.
     problems::report(remote, &example, is_dry_run).await?;
-    let listed_at = plain(&matched?["listed_at"]);
+    let matched = matched?;
+    let listed_at = plain(&matched["listed_at"]);
+    // After a typo, the campaign would change the repository that it was to leave out.
+    let unknown = Vec::from_iter(items(&matched["unknown_except"]).map(plain));
+    ensure!(
+        unknown.is_empty(),
+        "nothing was assigned, because --except names a repository that devart does not know: {}. \
+         It last listed them at {listed_at}",
+        unknown.join(", ")
+    );
     ensure!(
         has_match,
         "nothing was assigned. Check --repo, --except and --topic, and the repositories that the \

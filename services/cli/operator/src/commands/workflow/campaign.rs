@@ -31,6 +31,7 @@ pub struct Campaign {
     budget_usd: Value,
     cost_usd: Value,
     advice: Option<String>,
+    budget_requests: usize,
     can_retry: bool,
     assignments: Vec<Row>,
 }
@@ -72,6 +73,14 @@ impl Row {
     /// A BLOCKED assignment waits for a place under `max_parallel`, which another one holds.
     fn is_moving(&self) -> bool {
         !self.is_finished() && !self.waits_for_user() && self.status != "BLOCKED"
+    }
+
+    /// Once a pull request exists, its goal is only reported.
+    fn has_failing_diff(&self) -> bool {
+        let misses_goal = self.goal.as_ref().is_some_and(|it| it != "met");
+        self.has_waiting_diff
+            && (self.verification.as_deref() == Some("failed")
+                || misses_goal && self.pull_request.is_null())
     }
 
     fn cells(&self) -> Value {
@@ -122,14 +131,12 @@ impl Campaign {
 
     pub fn require_no_failure(&self) -> Result<()> {
         let has_failed = |it: &&Row| {
-            it.status == "FAILED"
-                || it.needs_attention.is_some()
-                || it.has_waiting_diff && it.verification.as_deref() == Some("failed")
+            it.status == "FAILED" || it.needs_attention.is_some() || it.has_failing_diff()
         };
         let count = self.assignments.iter().filter(has_failed).count();
         ensure!(
             count == 0,
-            "{} failed, failed verification or needed attention",
+            "{} failed, failed verification, missed the goal or needed attention",
             counted(count, "assignment", "assignments")
         );
         Ok(())
@@ -145,6 +152,7 @@ impl Campaign {
         paragraphs.extend(self.advice.as_deref().map(one_line));
         paragraphs.extend(self.decisions(page));
         let id = &self.run_id;
+        paragraphs.extend(self.budget_advice());
         if self.can_retry {
             paragraphs.push(format!("To retry what failed: devart workflow retry {id}"));
         }
@@ -157,6 +165,17 @@ impl Campaign {
         for paragraph in paragraphs.iter().filter(|it| !it.is_empty()) {
             say!("\n{paragraph}");
         }
+    }
+
+    fn budget_advice(&self) -> Option<String> {
+        let count = counted(self.budget_requests, "assignment waits", "assignments wait");
+        (self.budget_requests > 0).then(|| {
+            format!(
+                "{count} because the run's budget is too low for the next model call. To raise it \
+                 for all: devart budget set run {} USD",
+                self.run_id
+            )
+        })
     }
 
     fn states(&self) -> BTreeMap<String, usize> {
@@ -257,7 +276,7 @@ mod tests {
     fn campaign(rows: &[&Value]) -> Campaign {
         let whole = json!({
             "run_id": "r", "budget_usd": 100, "cost_usd": 0.250, "can_retry": false,
-            "assignments": rows,
+            "budget_requests": 0, "assignments": rows,
         });
         serde_json::from_value(whole).expect("a campaign")
     }
@@ -308,5 +327,33 @@ mod tests {
         assert_eq!(others, "");
         assert!(it.require_no_failure().is_err());
         assert!(campaign(&[&diff]).require_no_failure().is_ok());
+    }
+
+    #[test]
+    fn a_diff_that_misses_its_goal_is_a_failure_until_it_has_a_pull_request() {
+        let (none, pull) = (Value::Null, json!({"url": "u"}));
+        for (goal, pull, is_ok) in [
+            ("met", &none, true),
+            ("failed", &none, false),
+            ("not_run", &none, false),
+            ("failed", &pull, true),
+        ] {
+            let diff = json!({
+                "has_waiting_diff": true, "verification": "not_verified", "goal": goal,
+                "pull_request": pull,
+            });
+            let found = campaign(&[&diff]).require_no_failure();
+            assert_eq!(found.is_ok(), is_ok, "{diff}");
+        }
+    }
+
+    #[test]
+    fn a_spent_budget_names_the_command_that_raises_it() {
+        let mut it = campaign(&[]);
+        assert_eq!(it.budget_advice(), None);
+        it.budget_requests = 2;
+        let advice = it.budget_advice().expect("advice");
+        assert!(advice.starts_with("2 assignments wait"), "{advice}");
+        assert!(advice.ends_with("devart budget set run r USD"), "{advice}");
     }
 }
