@@ -8298,6 +8298,7 @@ create table devart_private.github_repositories (
     -- GitHub's id, which a new name does not change.
     id bigint primary key,
     name text not null,
+    default_branch text,
     topics text[] not null default '{}',
     -- Archived or disabled.
     is_archived boolean not null default false,
@@ -8307,7 +8308,7 @@ create index github_repositories_name_idx on devart_private.github_repositories 
 
 alter table devart_private.github_bridge add column repositories_listed_at timestamptz;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('1103_github_repositories.sql', '15e2198c1a32ddd2f0927695c09a14715ee54aa15a45e50e44a8d481b2620ac3');
+insert into devart_private.migrations (name, sha256) values ('1103_github_repositories.sql', 'fad670778eec85d41c0496b2022cf74d3cff273897eeacccdbee4e23d073ce09');
 commit;
 
 -- ---- sql/incremental/1104_campaigns.sql ----
@@ -58834,8 +58835,8 @@ commit;
 begin;
 -- The repositories that the bridge can reach, over which campaigns fan out.
 
--- For the bridge: replaces the list. Each element is {id, name, topics, is_archived,
--- installation_id}. The rows of failed_installations, which could not be listed, are kept.
+-- For the bridge: replaces the list. Each element is {id, name, default_branch, topics,
+-- is_archived, installation_id}. The rows of failed_installations, which could not be listed, stay.
 -- Errors: 22023 not an array, 55000 the bridge has not called report_github_bridge.
 create or replace function devart_private.report_repositories(
     repositories jsonb, failed_installations bigint[] default '{}'
@@ -58854,10 +58855,11 @@ begin
     end if;
     with listed as (
         -- Two installations can list a repository during its transfer.
-        select distinct on (l.id) l.id, l.name, coalesce(l.topics, '{}') as topics,
+        select distinct on (l.id) l.id, l.name, l.default_branch, coalesce(l.topics, '{}') as topics,
             l.is_archived is true as is_archived, l.installation_id
         from jsonb_to_recordset(repositories) l (
-            id bigint, name text, topics text[], is_archived boolean, installation_id bigint)
+            id bigint, name text, default_branch text, topics text[], is_archived boolean,
+            installation_id bigint)
         order by l.id, l.installation_id
     ), removed as (
         delete from devart_private.github_repositories r
@@ -58865,14 +58867,14 @@ begin
           and (r.installation_id = any (failed_installations)) is not true
     )
     insert into devart_private.github_repositories as r (
-        id, name, topics, is_archived, installation_id)
+        id, name, default_branch, topics, is_archived, installation_id)
     select l.* from listed l
     except
-    select k.id, k.name, k.topics, k.is_archived, k.installation_id
+    select k.id, k.name, k.default_branch, k.topics, k.is_archived, k.installation_id
     from devart_private.github_repositories k
     on conflict (id) do update
-    set name = excluded.name, topics = excluded.topics, is_archived = excluded.is_archived,
-        installation_id = excluded.installation_id;
+    set name = excluded.name, default_branch = excluded.default_branch, topics = excluded.topics,
+        is_archived = excluded.is_archived, installation_id = excluded.installation_id;
 end
 $$;
 reset role;
@@ -61751,7 +61753,8 @@ begin;
 -- The key of a run's assignment, which keeps runs from proposing the same change twice.
 
 -- Gives these assignments of runs their repository's id, their rule's base and their key, if the
--- bridge lists the repository and a rule allows it. Each key is computed once.
+-- bridge lists the repository and a rule allows it. Each key is computed once. It is the same
+-- whether or not the default branch is named as the base.
 create or replace function devart_private.identify_assignments(p_task_ids uuid[])
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -61764,7 +61767,7 @@ set search_path = pg_catalog, pg_temp as $$
         where a.task_id = any (p_task_ids) and a.work is not null and a.key is null
           and i.id = a.issue_id and lower(g.name) = lower(i.name)
           and r.project_id = i.project_id and r.assignable
-        returning a.task_id, i.repository, i.base
+        returning a.task_id, i.repository, nullif(i.base, g.default_branch) as base
     )
     update devart_private.assignments a
     set key = sha256(a.work || convert_to(concat(d.repository, ' ', d.base), 'UTF8'))
@@ -62910,6 +62913,11 @@ begin
             ) order by lower(s.name) collate "C") filter (where s.left_out is null), '[]'),
             'archived', count(*) filter (where s.left_out = 'archived'),
             'not_assignable', count(*) filter (where s.left_out = 'not_assignable'),
+            'unknown_except', array(
+                select e from jsonb_array_elements_text(v_selection -> 'except') e
+                where strpos(e, '*') = 0 and not exists (
+                    select from devart_private.github_repositories g
+                    where lower(g.name) = lower(e))),
             'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
         from devart_private.selected_repositories(v_project_id, v_selection) s
         left join open_work o on o.name = lower(s.name));
@@ -63391,12 +63399,14 @@ begin
     from devart.run_costs(v_run.id) c where c.parent_task_id is null and c.total_usd <> 0;
     select jsonb_agg(devart_private.row_of_campaign(t) || jsonb_build_object(
             'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0')
-        ) order by k.position, t.id),
-        bool_and(t.result ->> 'outcome' is not distinct from 'not_needed')
-    into v_rows, v_is_nothing_needed
+        ) order by k.position, t.id)
+    into v_rows
     from devart.tasks t join devart.task_templates k on k.id = t.template_id
     where t.workflow_run_id = v_run.id and k.assign is not null
       and t.required_capabilities = '{devart:assignment}';
+    -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
+    select bool_and(r ->> 'outcome' is not distinct from 'not_needed') into v_is_nothing_needed
+    from jsonb_array_elements(v_rows) r where not r @> '{"status": "FAILED", "goal": "not_run"}';
     return jsonb_build_object(
         'run_id', v_run.id, 'workflow', v_name, 'status', v_run.status,
         'budget_usd', (
@@ -63409,8 +63419,12 @@ begin
               and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal') = (
                   select jsonb_path_query_array(o.definition, '$.templates[*].assign.goal')
                   from devart.workflows o where o.id = v_run.workflow_id))
-            then 'The goal already passes in every repository. If you expected changes, check '
-                'that it fails in a clone that needs one.' end,
+            then 'The goal already passes in every repository where it ran. If you expected '
+                'changes, check that it fails in a clone that needs one.' end,
+        'budget_requests', (
+            select count(*) from jsonb_array_elements(v_rows) r
+            join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
+            where a.subject = 'budget' and a.detail ->> 'scope' = 'run'),
         'can_retry', v_run.status in ('FAILED', 'CANCELLED') or v_run.status <> 'COMPLETED'
             and exists (select from devart_private.campaign_nodes_to_retry(v_run.id)),
         'assignments', coalesce(v_rows, '[]'));

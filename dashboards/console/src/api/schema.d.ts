@@ -13189,6 +13189,11 @@ export interface components {
             advice: string | null;
             /** @description In the order of the task templates, and then of the repositories. */
             assignments: components["schemas"]["CampaignAssignment"][];
+            /**
+             * Format: int64
+             * @description How many assignments wait for the run's budget to be raised.
+             */
+            budget_requests: number;
             budget_usd: components["schemas"]["Usd"] | null;
             /** @description Whether a retry of the run would do anything. */
             can_retry: boolean;
@@ -18384,6 +18389,8 @@ export interface components {
              */
             not_assignable: number;
             repositories: components["schemas"]["RepositoryMatch"][];
+            /** @description The names without `*` in `except` that the GitHub bridge does not list. */
+            unknown_except: string[];
         };
         /** @description Repositories, as in `assign.repositories` of a workflow. */
         RepositorySelection: {

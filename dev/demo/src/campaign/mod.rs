@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use devart_operator::api::{Api, text};
 use devart_operator::commands::workflow::follow;
 use devart_operator::yaml;
@@ -54,6 +54,7 @@ pub async fn start(
         "required_capabilities": [capability], "assignable": true,
     });
     admin.post("/api/github/rules", &rule).await?;
+    await_listing(supervisor).await?;
     let workflow = supervisor.post("/api/workflows", &definition()?).await?;
     let path = format!("/api/workflows/{}/trigger", text(&workflow, "id")?);
     let run = supervisor.post(&path, &json!({})).await?;
@@ -130,6 +131,23 @@ async fn push(github: &MockGithub) -> Result<()> {
         github.create(&format!("{OWNER}/{name}"), files).await?;
     }
     Ok(())
+}
+
+/// A campaign finds only the repositories that the bridge has listed.
+async fn await_listing(api: &Api) -> Result<()> {
+    let (started, selection) = (Instant::now(), json!({"match": [format!("{OWNER}/*")]}));
+    loop {
+        let matched = api.post("/api/repositories/match", &selection).await;
+        let count = |it: &Value| it["repositories"].as_array().map_or(0, Vec::len);
+        if matched.as_ref().map_or(0, count) >= REPOSITORIES.len() {
+            return Ok(());
+        }
+        if started.elapsed() > TIMEOUT {
+            matched?;
+            bail!("the bridge has not listed the campaign's repositories; see: devart logs github");
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
 }
 
 async fn unfinished(database: &mut PgConnection) -> Result<Option<Uuid>> {

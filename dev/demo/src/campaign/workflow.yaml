@@ -5,13 +5,6 @@ templates:
   - key: change
     max_parallel: 10
     assign:
-      # Names instead of devart-shop/*, because the bridge has not listed the new repositories yet.
-      repositories:
-        match:
-          - devart-shop/billing
-          - devart-shop/cart
-          - devart-shop/login
-          - devart-shop/search
-          - devart-shop/stock
+      repositories: {match: [devart-shop/*]}
       prompt: Replace the deprecated datetime.utcnow()
       goal: "! git grep -n utcnow"

@@ -136,6 +136,8 @@ fn settings(port: u16) -> Vec<(&'static str, String)> {
         ("GITHUB_APP_PRIVATE_KEY", KEY.clone()),
         ("GITHUB_API_URL", url(port)),
         ("GITHUB_BRIDGE_IS_DEMO", "true".to_owned()),
+        // A campaign can then use a repository as soon as it is created on the mock.
+        ("GITHUB_REPOSITORIES_INTERVAL_MS", "2000".to_owned()),
     ]
 }
 
