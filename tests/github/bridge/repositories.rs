@@ -53,8 +53,8 @@ async fn a_broken_or_suspended_installation_harms_only_itself() -> Result<()> {
         .until_listed("a/app 1 {go}, a/old 1 archived, b/off 2 archived")
         .await;
     let branches = "select distinct default_branch from devart_private.github_repositories";
-    let branches = sqlx::query_scalar(branches).fetch_all(&world.db.owner);
-    assert_eq!(branches.await?, [Some("main".to_owned())]);
+    let branches = sqlx::query_scalar::<_, String>(branches).fetch_all(&world.db.owner);
+    assert_eq!(branches.await?, ["main"]);
     drop(bridge);
 
     // A new process has no earlier list of the broken installation.

@@ -58,7 +58,7 @@ export function columnsOf(hasKeys: boolean, hasGoals: boolean): Column<CampaignR
     {
       id: "cost",
       header: texts.cost,
-      width: "64px",
+      width: "76px",
       align: "right",
       sort: (it) => it.cost_usd,
       cell: ({ cost_usd }) => (
