@@ -8320,7 +8320,9 @@ set local role devart_owner;
 
 alter table devart.task_templates add column assign jsonb;
 
-alter table devart.workflow_runs add column initial_budget_usd numeric(18, 6);
+alter table devart.workflow_runs add column initial_budget_usd numeric(18, 6)
+    constraint workflow_runs_initial_budget_usd_check
+        check (initial_budget_usd >= 0 and initial_budget_usd < 'Infinity');
 
 alter table devart.schedules add column budget_usd numeric(18, 6)
     constraint schedules_budget_usd_check check (budget_usd >= 0 and budget_usd < 'Infinity');
@@ -8339,7 +8341,7 @@ create table devart_private.declined_keys (
     reason text not null
 );
 reset role;
-insert into devart_private.migrations (name, sha256) values ('1104_campaigns.sql', '5db28410e9ee28458dd876c12fa9c2c5c7ed40518f4137b49428db4e7149b9d4');
+insert into devart_private.migrations (name, sha256) values ('1104_campaigns.sql', '9019578b38116832dd6d63a85313fa934d0f28efa8ff0ccb7618921fb19aa1a1');
 commit;
 
 -- ---- sql/idempotent/projects/current_project.sql ----
@@ -62970,9 +62972,9 @@ begin
             select s.name from devart_private.selected_repositories(p_run.project_id, v_selection) s
             where s.left_out is null order by lower(s.name) collate "C");
         if v_names = '{}' then
-            raise exception 'no repository matches that the GitHub bridge lists, that is not '
-                'archived, and that a work rule of this project allows assignments in'
-                using errcode = '22023';
+            perform devart_private.refuse_argument('repositories', 'No repository matches that the '
+                'GitHub bridge lists, that is not archived, and that a work rule of this project '
+                'allows assignments in.');
         elsif cardinality(v_names) > coalesce(p_template.max_items, 10000) then
             raise exception '% repositories match, but max_items is %',
                 cardinality(v_names), coalesce(p_template.max_items, 10000) using errcode = '54000';

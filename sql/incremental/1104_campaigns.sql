@@ -4,7 +4,9 @@ set local role devart_owner;
 
 alter table devart.task_templates add column assign jsonb;
 
-alter table devart.workflow_runs add column initial_budget_usd numeric(18, 6);
+alter table devart.workflow_runs add column initial_budget_usd numeric(18, 6)
+    constraint workflow_runs_initial_budget_usd_check
+        check (initial_budget_usd >= 0 and initial_budget_usd < 'Infinity');
 
 alter table devart.schedules add column budget_usd numeric(18, 6)
     constraint schedules_budget_usd_check check (budget_usd >= 0 and budget_usd < 'Infinity');

@@ -74,6 +74,8 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.task_checkout('{own}', '{token}')",
     "select devart.propose_change('{own}', '{token}', 'parent', repeat('a', 40), '[{\"path\": \"a\"}]')",
     "select devart.report_lost_state('{own}', '{token}')",
+    r#"select devart.report_goal('{own}', '{token}',
+        '{"stage": "goal", "name": "goal", "command": "true", "exit_code": 0, "seconds": 1}')"#,
     "select devart.save_workspace('{own}', '{token}', 'w') from devart.open_workspace('{own}', '{token}', 'w')",
     "select devart.upload_workspace_archive('{own}', '{token}', 'w', 'x') from devart.open_workspace('{own}', '{token}', 'w')",
     "select devart.upload_file('a', 'x', null, '{own}', '{token}')",

@@ -39,9 +39,9 @@ begin
             select s.name from devart_private.selected_repositories(p_run.project_id, v_selection) s
             where s.left_out is null order by lower(s.name) collate "C");
         if v_names = '{}' then
-            raise exception 'no repository matches that the GitHub bridge lists, that is not '
-                'archived, and that a work rule of this project allows assignments in'
-                using errcode = '22023';
+            perform devart_private.refuse_argument('repositories', 'No repository matches that the '
+                'GitHub bridge lists, that is not archived, and that a work rule of this project '
+                'allows assignments in.');
         elsif cardinality(v_names) > coalesce(p_template.max_items, 10000) then
             raise exception '% repositories match, but max_items is %',
                 cardinality(v_names), coalesce(p_template.max_items, 10000) using errcode = '54000';

@@ -349,7 +349,7 @@ async fn a_dependent_waits_for_the_merge_and_a_run_fails_only_after_its_assignme
     assert!(
         reason
             .to_string()
-            .contains("none failed: no repository matches"),
+            .contains("none failed: No repository matches"),
         "{reason}"
     );
     Ok(())
