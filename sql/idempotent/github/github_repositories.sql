@@ -20,8 +20,9 @@ begin
     end if;
     with listed as (
         -- Two installations can list a repository during its transfer.
-        select distinct on (l.id) l.id, l.name, l.default_branch, coalesce(l.topics, '{}') as topics,
-            l.is_archived is true as is_archived, l.installation_id
+        select distinct on (l.id) l.id, l.name, l.default_branch,
+            coalesce(l.topics, '{}') as topics, l.is_archived is true as is_archived,
+            l.installation_id
         from jsonb_to_recordset(repositories) l (
             id bigint, name text, default_branch text, topics text[], is_archived boolean,
             installation_id bigint)
