@@ -8320,9 +8320,11 @@ set local role devart_owner;
 
 alter table devart.task_templates add column assign jsonb;
 
-alter table devart.workflow_runs add column initial_budget_usd numeric(18, 6)
-    constraint workflow_runs_initial_budget_usd_check
-        check (initial_budget_usd >= 0 and initial_budget_usd < 'Infinity');
+-- The constraint comes last, so that the table is not rewritten.
+create domain devart.run_budget_usd as numeric(18, 6);
+alter table devart.workflow_runs add column initial_budget_usd devart.run_budget_usd;
+alter domain devart.run_budget_usd add constraint workflow_runs_initial_budget_usd_check
+    check (value >= 0 and value < 'Infinity') not valid;
 
 alter table devart.schedules add column budget_usd numeric(18, 6)
     constraint schedules_budget_usd_check check (budget_usd >= 0 and budget_usd < 'Infinity');
@@ -8341,7 +8343,7 @@ create table devart_private.declined_keys (
     reason text not null
 );
 reset role;
-insert into devart_private.migrations (name, sha256) values ('1104_campaigns.sql', '9019578b38116832dd6d63a85313fa934d0f28efa8ff0ccb7618921fb19aa1a1');
+insert into devart_private.migrations (name, sha256) values ('1104_campaigns.sql', '62b2e0022df1971f5a03cf5ddf8d7afd0acef69e4429a12d500310716424fbf8');
 commit;
 
 -- ---- sql/idempotent/projects/current_project.sql ----
@@ -62882,8 +62884,8 @@ begin
                 'prompt', 'p', 'repositories', coalesce(nullif(p_selection, 'null'), '{}'))))))
         #> '{0,assign,repositories}';
 exception when invalid_parameter_value then
-    raise exception '%', replace(sqlerrm, 'templates.k.assign.', '')
-        using errcode = '22023', detail = '{"field": "repositories"}';
+    perform devart_private.refuse_argument('repositories',
+        'The selection is invalid: ' || replace(sqlerrm, 'templates.k.assign.', ''));
 end
 $$;
 

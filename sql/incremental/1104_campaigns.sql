@@ -4,9 +4,11 @@ set local role devart_owner;
 
 alter table devart.task_templates add column assign jsonb;
 
-alter table devart.workflow_runs add column initial_budget_usd numeric(18, 6)
-    constraint workflow_runs_initial_budget_usd_check
-        check (initial_budget_usd >= 0 and initial_budget_usd < 'Infinity');
+-- The constraint comes last, so that the table is not rewritten.
+create domain devart.run_budget_usd as numeric(18, 6);
+alter table devart.workflow_runs add column initial_budget_usd devart.run_budget_usd;
+alter domain devart.run_budget_usd add constraint workflow_runs_initial_budget_usd_check
+    check (value >= 0 and value < 'Infinity') not valid;
 
 alter table devart.schedules add column budget_usd numeric(18, 6)
     constraint schedules_budget_usd_check check (budget_usd >= 0 and budget_usd < 'Infinity');

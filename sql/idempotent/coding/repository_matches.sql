@@ -64,8 +64,8 @@ begin
                 'prompt', 'p', 'repositories', coalesce(nullif(p_selection, 'null'), '{}'))))))
         #> '{0,assign,repositories}';
 exception when invalid_parameter_value then
-    raise exception '%', replace(sqlerrm, 'templates.k.assign.', '')
-        using errcode = '22023', detail = '{"field": "repositories"}';
+    perform devart_private.refuse_argument('repositories',
+        'The selection is invalid: ' || replace(sqlerrm, 'templates.k.assign.', ''));
 end
 $$;
 
