@@ -27,6 +27,8 @@ struct Project {
     tests: &'static str,
     /// What the tests print when they pass.
     passed: &'static str,
+    /// The same for the command of `verify`.
+    verified: &'static str,
 }
 
 const PROJECTS: [Project; 5] = [
@@ -36,34 +38,39 @@ const PROJECTS: [Project; 5] = [
         dependency: "currency.js",
         tests: "npm test",
         passed: "# pass 1",
+        verified: "# pass 1",
     },
     Project {
         name: "python",
         source: "shop.py",
         dependency: "psycopg",
-        tests: "python -m unittest -v",
-        passed: "... ok",
+        tests: "python -m pytest",
+        passed: "1 passed",
+        verified: "tests/test_shop.py .",
     },
     Project {
         name: "rust",
         source: "src/lib.rs",
         dependency: "itoa",
-        tests: "cargo test --locked --lib",
+        tests: "cargo test --locked --workspace",
         passed: "ok. 1 passed",
+        verified: "every_item_is_charged ... ok",
     },
     Project {
         name: "maven",
         source: "src/main/java/Shop.java",
         dependency: "junit",
-        tests: "mvn test",
+        tests: "mvn verify",
         passed: "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0",
+        verified: "Tests run: 1, Failures: 0",
     },
     Project {
         name: "go",
-        source: "shop.go",
+        source: "cart/shop.go",
         dependency: "go-humanize",
-        tests: "go test -vet=off -v",
+        tests: "go test -v ./...",
         passed: "--- PASS: TestEveryItemIsCharged",
+        verified: "/cart",
     },
 ];
 
@@ -114,6 +121,14 @@ impl Project {
         .await;
         let log = team.world.log(id).await?.join("\n");
         ensure!(task.status == "AWAITING_APPROVAL", "{task:?}\n{log}");
+        // The file's own command must reach the test, which only Node's has in the root.
+        let verification = &team.proposal(id).await?["verification"];
+        let output = verification["commands"].as_array().and_then(|it| it.last());
+        let output = output
+            .map(|it| it["output"].to_string())
+            .unwrap_or_default();
+        ensure!(output.contains(self.verified), "{verification}");
+        ensure!(verification["status"] == "passed", "{verification}");
         let before = team.pull_requests();
         team.publish(id).await?;
         let mut pulls = team.pull_requests();

@@ -1,4 +1,4 @@
 # Compiling here puts the standard library into the cache too.
-setup: go test -vet=off -run '^$'
+setup: go test -run '^$' ./...
 verify:
-  tests: go test -vet=off
+  tests: go test ./...

@@ -1,4 +1,4 @@
 # Surefire downloads its JUnit provider only when it runs tests.
-setup: mvn test -Dmaven.test.failure.ignore
+setup: mvn verify -Dmaven.test.failure.ignore
 verify:
-  tests: mvn test
+  tests: mvn verify

@@ -7,4 +7,4 @@ services: |
   initdb -E UTF8 --no-sync
   pg_ctl start -l $TMPDIR/log -o "-k $PGHOST -c listen_addresses="
 verify:
-  tests: python -m unittest
+  tests: python -m pytest

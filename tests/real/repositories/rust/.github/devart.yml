@@ -6,4 +6,4 @@ setup: |
   END
   cargo fetch --locked
 verify:
-  tests: cargo test --locked --lib
+  tests: cargo test --locked --workspace

@@ -1,4 +1,4 @@
-package shop
+package cart
 
 import "github.com/dustin/go-humanize"
 
