@@ -251,9 +251,36 @@ async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
          from devart.schedules
          where workflow = $1 and project_id = (select devart.current_project()) order by id desc",
     );
-    let schedules = schedules.bind(&name).fetch_all(db).await;
+    let schedules = schedules.bind(&name).fetch_all(&mut *db).await;
     warn_of_schedules(schedules.map_err(Error::from));
+    for selection in selections_with_except(&document.value) {
+        let query = sqlx::query_scalar("select devart.match_repositories($1)");
+        let matched = query.bind(selection).fetch_one(&mut *db).await;
+        warn_of_except(matched.map_err(Error::from));
+    }
     Ok(())
+}
+
+fn selections_with_except(definition: &Value) -> impl Iterator<Item = &Value> {
+    let templates = definition["templates"].as_array().into_iter().flatten();
+    let selections = templates.map(|it| &it["assign"]["repositories"]);
+    selections.filter(|it| it["except"][0].is_string())
+}
+
+/// After a typo or a rename, a campaign would change the repository that it was to leave out. It is
+/// no error, because the repository may have been deleted.
+fn warn_of_except(matched: Result<Value>) {
+    match matched {
+        Err(error) => warn!("warning: the names in except were not checked: {error:#}"),
+        Ok(matched) => {
+            for name in matched["unknown_except"].as_array().into_iter().flatten() {
+                warn!(
+                    "warning: except names {name}, which devart does not know. If it is misspelled \
+                     or was renamed, correct it before a run changes that repository"
+                );
+            }
+        }
+    }
 }
 
 /// Warns of the schedules that cannot start an applied workflow. It is stored by now, so a failure

@@ -7,7 +7,8 @@ use anyhow::{Context, Result, anyhow};
 use serde_json::{Value, json};
 
 use super::{
-    Fork, OfRun, Workflow, follow, open, print_changes, warn_of_schedules, warn_of_statements,
+    Fork, OfRun, Workflow, follow, open, print_changes, selections_with_except, warn_of_except,
+    warn_of_schedules, warn_of_statements,
 };
 use crate::remote::{Refusal, Remote, without_nulls};
 use crate::table::{self, Column, Format, plain};
@@ -79,6 +80,9 @@ async fn apply(remote: &Remote, file: &Path) -> Result<()> {
     let starts_it = |schedule: &Value| schedule["workflow"] == workflow["name"];
     let schedules = remote.all("/api/schedules").await;
     warn_of_schedules(schedules.map(|all| all.into_iter().filter(starts_it).collect()));
+    for selection in selections_with_except(&document.value) {
+        warn_of_except(remote.post("/api/repositories/match", selection).await);
+    }
     Ok(())
 }
 
