@@ -20,7 +20,8 @@ $$;
 create or replace function devart_private.error_without_prompt(p_status_code int, p_error text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select case when p_status_code in (400, 413, 422)
+    select case when p_status_code = 413 then 'The provider rejected the request as too large.'
+        when p_status_code in (400, 422)
         then 'The provider rejected the request as invalid.' else p_error end
 $$;
 

@@ -232,7 +232,12 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
 }
 
 fn over_quota(log: &Shared, request: &Value, input_tokens: u64) -> Option<Response> {
-    let fits = lock(log).quota.as_mut()?.admits(request, input_tokens);
+    let mut log = lock(log);
+    let quota = log.quota.as_mut()?;
+    if let Some(error) = quota.too_large(request, input_tokens) {
+        return Some((StatusCode::TOO_MANY_REQUESTS, Json(error)).into_response());
+    }
+    let fits = quota.admits(request, input_tokens);
     (!fits).then(|| failure(StatusCode::TOO_MANY_REQUESTS, &HeaderMap::new()))
 }
 

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 const WINDOW: Duration = Duration::from_secs(60);
 
@@ -12,6 +12,12 @@ pub struct Quota {
     requests: usize,
     tokens: u64,
     admitted: Vec<(Instant, u64)>,
+}
+
+fn tokens_of(request: &Value, input_tokens: u64) -> u64 {
+    let names = ["max_tokens", "max_completion_tokens", "max_output_tokens"];
+    let cap = names.into_iter().find_map(|it| request[it].as_u64());
+    input_tokens.saturating_add(cap.unwrap_or(0))
 }
 
 impl Quota {
@@ -23,11 +29,20 @@ impl Quota {
         }
     }
 
+    /// OpenAI's error for a request that would not fit into an unused minute.
+    pub fn too_large(&self, request: &Value, input_tokens: u64) -> Option<Value> {
+        let (limit, tokens) = (self.tokens, tokens_of(request, input_tokens));
+        let message = format!(
+            "Request too large for mock on tokens per min (TPM): Limit {limit}, Requested \
+             {tokens}. The input or output tokens must be reduced in order to run successfully."
+        );
+        let error = json!({"message": message, "type": "tokens", "code": "rate_limit_exceeded"});
+        (tokens > limit).then(|| json!({"error": error}))
+    }
+
     /// Counts the request if it fits.
     pub fn admits(&mut self, request: &Value, input_tokens: u64) -> bool {
-        let names = ["max_tokens", "max_completion_tokens", "max_output_tokens"];
-        let cap = names.into_iter().find_map(|it| request[it].as_u64());
-        let tokens = input_tokens.saturating_add(cap.unwrap_or(0));
+        let tokens = tokens_of(request, input_tokens);
         self.admitted.retain(|(at, _)| at.elapsed() < WINDOW);
         let fits =
             self.admitted.len() < self.requests && tokens <= self.tokens - self.tokens_used();

@@ -212,8 +212,8 @@ impl Attempt<'_> {
             cause.push_str("\nits last model call failed: ");
             cause.extend(error.chars().take(ERROR_BYTES));
         }
-        // The gateway or the provider does not know the model.
-        match call["status_code"] == 404 {
+        // With 404, the gateway or the provider does not know the model.
+        match call["status_code"] == 404 || outage::is_too_large(&self.task, &call) {
             true => Outcome::FailedPermanently(explained(&cause)),
             false => Outcome::Failed(explained(&cause)),
         }

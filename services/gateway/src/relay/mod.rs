@@ -274,7 +274,7 @@ impl Whole {
             };
             return (ending, self.into_response(), false);
         }
-        let failure = self.sanitized(held.request.route, provider);
+        let mut failure = self.sanitized(held.request.route, provider);
         let retry_after = failure.retry_after();
         let is_limited = failure.status == StatusCode::TOO_MANY_REQUESTS;
         let is_unusable = matches!(failure.status.as_u16(), 400 | 402 | 403 | 429)
@@ -282,18 +282,27 @@ impl Whole {
         // An expired thread is the request's fault: the client sends the whole conversation again.
         let is_expired = failure.status == StatusCode::NOT_FOUND
             && parsed["error"]["details"]["error_code"] == "thread_not_found";
+        // So is a request that alone exceeds a rate limit. Waiting does not make it fit.
+        let error = error_message(&failure.body);
+        let is_too_large = is_limited && error.starts_with("Request too large");
+        if is_too_large {
+            failure.headers.remove("retry-after");
+            let never = HeaderValue::from_static("false");
+            failure.headers.insert("x-should-retry", never);
+        }
         let ending = Ending {
             outcome: PROVIDER_ERROR,
             // Health, alerts and replay go by the recorded status.
             status_code: match (is_unusable, is_expired) {
                 (true, _) => Some(402),
                 (_, true) => Some(400),
+                _ if is_too_large => Some(413),
                 _ => status_code,
             },
-            error: Some(error_message(&failure.body)),
+            error: Some(error),
             response: Some(failure.body.clone()),
             // Waiting does not help an account without credit.
-            defer_seconds: (is_limited && !is_unusable)
+            defer_seconds: (is_limited && !is_unusable && !is_too_large)
                 .then(|| retry_after.unwrap_or(DEFAULT_DEFERRAL).as_secs_f64()),
             retry_after: retry_after.map(|it| it.as_secs_f64()),
             ..Ending::default()
