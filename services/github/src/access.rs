@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use http_body_util::BodyExt;
-use hyper::header::{IF_NONE_MATCH, LOCATION};
+use hyper::header::{ACCEPT, IF_NONE_MATCH, LOCATION};
 use hyper::http::request::Builder;
 use hyper::{HeaderMap, Method, StatusCode};
 use octocrab::{Octocrab, map_github_error};
@@ -43,6 +43,7 @@ struct Request<'a> {
     body: Option<&'a Value>,
     /// Makes the request conditional.
     etag: Option<&'a str>,
+    media_type: Option<&'a str>,
 }
 
 impl<'a> Request<'a> {
@@ -52,6 +53,7 @@ impl<'a> Request<'a> {
             path,
             body,
             etag: None,
+            media_type: None,
         }
     }
 }
@@ -109,6 +111,15 @@ impl Access {
     /// Sends a GET request and parses the response.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Refusal> {
         self.send(Method::GET, path, None).await?.json()
+    }
+
+    /// Like [`Self::get`], and each text also has its HTML.
+    pub async fn get_rendered(&self, path: &str) -> Result<Value, Refusal> {
+        let request = Request {
+            media_type: Some("application/vnd.github.full+json"),
+            ..Request::new(Method::GET, path, None)
+        };
+        self.send_as(|it| &it.general, &request).await?.json()
     }
 
     /// Returns `None` if the resource still has this ETag. That does not count against the hourly
@@ -244,6 +255,9 @@ impl Access {
         let mut builder = Builder::new().method(&request.method).uri(request.path);
         if let Some(etag) = request.etag {
             builder = builder.header(IF_NONE_MATCH, etag);
+        }
+        if let Some(media_type) = request.media_type {
+            builder = builder.header(ACCEPT, media_type);
         }
         let mut response = client
             .execute(client.build_request(builder, request.body)?)

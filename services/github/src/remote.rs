@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::access::Access;
+use crate::access::{Access, PAGE};
 use crate::github::Github;
 use crate::refusal::Refusal;
 use crate::repository::{Repository, encoded};
@@ -62,6 +62,29 @@ impl Remote<'_> {
         outcome
             .map(|()| all)
             .map_err(|it| it.needs(permission(path), "read"))
+    }
+
+    /// Reads an issue, or all pages of a list of comments or reviews, with `body_html`.
+    pub async fn rendered(&self, path: &str) -> Result<Vec<Value>, Refusal> {
+        let mut all = Vec::new();
+        for page in 1..=MOST_PAGES {
+            let query = match path.ends_with(|it: char| it.is_ascii_digit()) {
+                true => String::new(),
+                false => format!("?per_page={PAGE}&page={page}"),
+            };
+            match self
+                .access
+                .get_rendered(&(self.path(path) + &query))
+                .await?
+            {
+                Value::Array(items) => all.extend(items),
+                issue => all.push(issue),
+            }
+            if all.len() < page * PAGE {
+                break;
+            }
+        }
+        Ok(all)
     }
 
     pub async fn post<T: DeserializeOwned>(&self, path: &str, body: &Value) -> Result<T, Refusal> {

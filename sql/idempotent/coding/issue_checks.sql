@@ -43,33 +43,3 @@ set search_path = pg_catalog, pg_temp as $$
     where c.value ->> 'key' <> all (k.keys)
     having count(*) > 0
 $$;
-
-create or replace function devart_private.attach_log(p_task devart.tasks, p_log jsonb)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_content constant bytea := convert_to(p_log ->> 'content', 'UTF8');
-    v_upload_id constant uuid := devart_private.begin_upload(null, p_log ->> 'name', 'text/plain');
-begin
-    update devart_private.files f
-    set task_id = p_task.id, project_id = p_task.project_id, size = octet_length(v_content),
-        id = left(encode(sha256(uuid_send(f.id) || sha256(v_content)), 'hex'), 32)::uuid,
-        is_complete = true
-    where f.upload_id = v_upload_id;
-    insert into devart_private.file_parts (upload_id, start, content)
-    select v_upload_id, 0, v_content where v_content <> '';
-end
-$$;
-
--- Gives a new turn the logs of the turn before it, unless that one is done.
-create or replace function devart_private.inherit_logs(p_turn devart_private.issue_turns)
-returns void language sql
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.copy_file(f, p_turn.task_id)
-    from devart.tasks t join devart_private.files f on f.task_id = t.id and f.kind = 'input'
-    where t.status <> 'DONE' and t.id = (
-        select u.task_id from devart_private.issue_turns u
-        where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
-          and u.subject is not null
-        order by u.created_at desc limit 1)
-$$;

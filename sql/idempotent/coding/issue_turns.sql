@@ -73,7 +73,7 @@ set search_path = pg_catalog, pg_temp as $$
     where t.id = p_task_id and t.status <> all (devart_private.finished_statuses())
 $$;
 
--- Creates a turn. p_turn has its message and logs, and the columns of issue_turns for its event.
+-- Creates a turn. p_turn has its message, logs and pictures, and its columns of issue_turns.
 create or replace function devart_private.insert_issue_turn(p_turn jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -112,9 +112,9 @@ begin
     v_turn.event_at := coalesce(v_turn.event_at, now());
     v_turn.is_on_issue := v_turn.is_on_issue is true;
     insert into devart_private.issue_turns values (v_turn.*);
-    perform devart_private.attach_log(v_task, l)
-    from jsonb_array_elements(nullif(p_turn -> 'logs', 'null')) l;
-    perform devart_private.inherit_logs(v_turn) where v_turn.kind <> 'checks';
+    perform devart_private.attach_input(v_task, f)
+    from unnest('{logs,pictures}'::text[]) k, jsonb_array_elements(nullif(p_turn -> k, 'null')) f;
+    perform devart_private.inherit_inputs(v_turn);
     perform devart_private.copy_file(f, v_task.id) from (
         select distinct on (o.name) o.* from devart_private.assignments a
         join devart_private.files o on o.task_id = a.task_id and o.kind = 'input'
@@ -268,12 +268,15 @@ begin
             'sender', p_event -> 'login', 'event_at', p_event -> 'at', 'message', p_message,
             'is_on_issue', p_event ->> 'issue' is not null,
             'checked_commit', p_event -> 'head_sha', 'thread_id', p_event -> 'thread_id',
+            'pictures', p_event -> 'pictures',
+            'unfetched_attachments', p_event -> 'unfetched_attachments',
             'included', p_event -> 'included') || coalesce(v_checks, '{}')));
 end
 $$;
 
 -- For the bridge. event is the message from request_turn, to which it may add pull_state,
--- thread_id, included and checks (issue_checks.sql). problem says why no turn starts.
+-- thread_id, included, pictures, unfetched_attachments and checks (issue_checks.sql). problem says
+-- why no turn starts.
 create or replace function devart_private.start_issue_turn(
     event jsonb, title text, message text, problem text
 )

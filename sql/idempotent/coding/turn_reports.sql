@@ -74,6 +74,11 @@ declare
         when v_state = 'rejected' then 'The agent''s change was not approved.'
         else 'The work was cancelled.'
     end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
+        || coalesce((
+            select format(' devart could not fetch %s of the attachments, so describe in a comment '
+                'what the agent needs from them.', u.unfetched_attachments)
+            from devart_private.issue_turns u
+            where u.task_id = p_task.id and u.unfetched_attachments > 0), '')
         || case when v_issue.number is null then ''
             else coalesce(' Pull request: #' || v_issue.pull_number, '') end;
 begin

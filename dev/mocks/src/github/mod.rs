@@ -6,6 +6,7 @@
 
 mod actions;
 mod answers;
+mod attachments;
 mod bare;
 mod deliveries;
 mod git_data;
@@ -44,6 +45,7 @@ use rsa::rand_core::OsRng;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
+pub use self::attachments::Attachment;
 use self::world::{Asked, Reply, World};
 use super::server::{Answer, Server, lock, read_body, remember};
 
@@ -191,6 +193,11 @@ impl StandIn {
         Ok(json!({"commit": pushed["payload"]["after"]}))
     }
 
+    /// Uploads a file as a user does, and returns its address for a text.
+    pub fn attach(&self, attachment: Attachment) -> String {
+        lock(&self.book.world).attachments.add(attachment)
+    }
+
     /// Runs git in a hosted repository, and returns its trimmed output.
     pub fn git(&self, repository: &str, arguments: &[&str]) -> Result<String> {
         let output = self.git_with_input(repository, arguments, b"")?;
@@ -322,6 +329,11 @@ impl Book {
             let log = log.filter(|_| !request.headers().contains_key(AUTHORIZATION));
             return Ok(log.ok_or(hyper::StatusCode::FORBIDDEN).into_response());
         }
+        if let Some(name) = path.strip_prefix("/_pictures/") {
+            let has_token = request.headers().contains_key(AUTHORIZATION);
+            let attachments = &lock(&self.world).attachments;
+            return Ok(attachments.serve(name, request.uri().query(), has_token));
+        }
         if !path.contains(".git/") {
             return Ok(self.answer(request).await?.into_response());
         }
@@ -354,10 +366,15 @@ impl Book {
                 hosted.bare.git(&arguments).map_err(io::Error::other)?;
             }
         }
-        let reply = match &trouble {
+        let mut reply = match &trouble {
             Some(trouble) if !trouble.is_done() => None,
             _ => Some(self.do_it(&asked, &authorization)),
         };
+        let wants_html = text(&head.headers, "accept") == "application/vnd.github.full+json";
+        if let Some(reply) = reply.as_mut().filter(|_| wants_html) {
+            let world = lock(&self.world);
+            world.attachments.render(&mut reply.body, &asked.host);
+        }
         let reply = reply.map(|it| match asked.method == "GET" && it.status == 200 {
             true => it.unless_cached(&text(&head.headers, "if-none-match")),
             false => it,

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use url::form_urlencoded;
 
 use super::answers::answer;
+use super::attachments::Attachments;
 use super::deliveries::Deliveries;
 use super::grants::Grants;
 use super::hosted::Hosted;
@@ -47,6 +48,7 @@ pub struct World {
     pub old_names: BTreeMap<String, u32>,
     pub installations: Installations,
     pub grants: Grants,
+    pub attachments: Attachments,
     pub pulls: BTreeMap<String, Pull>,
     /// By repository.
     pub checks: BTreeMap<String, Vec<Check>>,

@@ -3,6 +3,7 @@
 mod checks;
 mod comments;
 mod line_comment;
+mod pictures;
 mod reviews;
 
 use std::collections::HashMap;
@@ -129,8 +130,12 @@ impl Stage for Turn {
                 .comment
                 .map(|it| format!("Comment by {login}:\n\n{}", it.visible())),
         );
+        let (text, sources) = (fit(parts), sources(work, event.issue.is_some(), open_pull));
+        let attached = pictures::attachments(remote, &text, &sources, work.attempt).await?;
+        message["pictures"] = json!(attached.pictures);
+        message["unfetched_attachments"] = json!(attached.unfetched);
         store
-            .start_turn(&message, title.as_deref(), Ok(&fit(parts)))
+            .start_turn(&message, title.as_deref(), Ok(&(text + &attached.notes)))
             .await
     }
 
@@ -169,6 +174,19 @@ impl Text {
     fn visible(&self) -> String {
         visible(self.body.as_deref().unwrap_or_default())
     }
+}
+
+/// The paths of the texts that a message can have.
+fn sources(work: &Work, is_on_issue: bool, pull: Option<i32>) -> Vec<String> {
+    let mut paths = Vec::new();
+    if let Some(number) = work.issue_number.filter(|_| is_on_issue) {
+        paths.extend(["", "/comments"].map(|it| format!("/issues/{number}{it}")));
+    }
+    if let Some(number) = pull {
+        paths.push(format!("/issues/{number}/comments"));
+        paths.extend(["reviews", "comments"].map(|it| format!("/pulls/{number}/{it}")));
+    }
+    paths
 }
 
 /// Joins the parts of a message.

@@ -7,6 +7,7 @@ mod crashes;
 mod environments;
 mod pacing;
 mod permissions;
+mod pictures;
 mod polling;
 mod proxy;
 mod pull_requests;
