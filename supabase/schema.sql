@@ -8346,6 +8346,20 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1104_campaigns.sql', '62b2e0022df1971f5a03cf5ddf8d7afd0acef69e4429a12d500310716424fbf8');
 commit;
 
+-- ---- sql/incremental/1110_turn_attachments.sql ----
+
+begin;
+-- The attachments of a turn's message.
+
+set local role devart_owner;
+
+alter table devart_private.issue_turns
+    -- How many of them the agent does not get.
+    add column unfetched_attachments int;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1110_turn_attachments.sql', 'd7a03499ee10a0187545ac561ba497811d8abf87f3e1b03fa4c04b87da184924');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -29252,7 +29266,8 @@ $$;
 create or replace function devart_private.error_without_prompt(p_status_code int, p_error text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select case when p_status_code in (400, 413, 422)
+    select case when p_status_code = 413 then 'The provider rejected the request as too large.'
+        when p_status_code in (400, 422)
         then 'The provider rejected the request as invalid.' else p_error end
 $$;
 
@@ -38537,7 +38552,9 @@ begin
         return (
             select format('%s (+%s -%s%s%s)', t.title, p.arguments -> 'added_lines',
                 p.arguments -> 'deleted_lines', ', verification '
-                    || nullif(p_approval.detail #>> '{proposal,verification}', 'not_verified'),
+                    || case when p_approval.detail #> '{proposal,is_flaky}' = 'true' then 'flaky'
+                        else nullif(
+                            p_approval.detail #>> '{proposal,verification}', 'not_verified') end,
                 ', goal ' || replace(p_approval.detail #>> '{proposal,goal}', '_', ' '))
             from devart_private.proposals p join devart.tasks t on t.id = p.task_id
             where p.id = (p_approval.detail ->> 'proposal_id')::uuid);
@@ -46414,9 +46431,9 @@ begin
     elsif p_name ~ '[[:cntrl:]]|(^|/)[.]{0,2}(/|$)' or strpos(p_name, chr(92)) > 0 then
         perform devart_private.refuse_argument('name',
             'must not contain a backslash, a control character, or an empty, "." or ".." part');
-    elsif v_kind = 'output' and p_name = 'proposal.progress'
+    elsif v_kind = 'output' and (p_name = 'proposal.progress' or p_name ^@ 'proposal.output-')
           and devart.my_task_id() is not null then
-        -- An agent's command could otherwise hide its repairs from the approver.
+        -- An agent's command could otherwise hide its repairs or a failure from the approver.
         perform devart_private.refuse_argument('name', 'is reserved for the runner');
     elsif v_kind = 'input' and strpos(p_name, '/') > 0 then
         perform devart_private.refuse_argument('name', 'of an input file must not contain a slash');
@@ -58933,36 +58950,6 @@ set search_path = pg_catalog, pg_temp as $$
     where c.value ->> 'key' <> all (k.keys)
     having count(*) > 0
 $$;
-
-create or replace function devart_private.attach_log(p_task devart.tasks, p_log jsonb)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_content constant bytea := convert_to(p_log ->> 'content', 'UTF8');
-    v_upload_id constant uuid := devart_private.begin_upload(null, p_log ->> 'name', 'text/plain');
-begin
-    update devart_private.files f
-    set task_id = p_task.id, project_id = p_task.project_id, size = octet_length(v_content),
-        id = left(encode(sha256(uuid_send(f.id) || sha256(v_content)), 'hex'), 32)::uuid,
-        is_complete = true
-    where f.upload_id = v_upload_id;
-    insert into devart_private.file_parts (upload_id, start, content)
-    select v_upload_id, 0, v_content where v_content <> '';
-end
-$$;
-
--- Gives a new turn the logs of the turn before it, unless that one is done.
-create or replace function devart_private.inherit_logs(p_turn devart_private.issue_turns)
-returns void language sql
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.copy_file(f, p_turn.task_id)
-    from devart.tasks t join devart_private.files f on f.task_id = t.id and f.kind = 'input'
-    where t.status <> 'DONE' and t.id = (
-        select u.task_id from devart_private.issue_turns u
-        where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
-          and u.subject is not null
-        order by u.created_at desc limit 1)
-$$;
 reset role;
 commit;
 
@@ -59451,7 +59438,7 @@ set search_path = pg_catalog, pg_temp as $$
     where t.id = p_task_id and t.status <> all (devart_private.finished_statuses())
 $$;
 
--- Creates a turn. p_turn has its message and logs, and the columns of issue_turns for its event.
+-- Creates a turn. p_turn has its message, logs and pictures, and its columns of issue_turns.
 create or replace function devart_private.insert_issue_turn(p_turn jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -59490,9 +59477,9 @@ begin
     v_turn.event_at := coalesce(v_turn.event_at, now());
     v_turn.is_on_issue := v_turn.is_on_issue is true;
     insert into devart_private.issue_turns values (v_turn.*);
-    perform devart_private.attach_log(v_task, l)
-    from jsonb_array_elements(nullif(p_turn -> 'logs', 'null')) l;
-    perform devart_private.inherit_logs(v_turn) where v_turn.kind <> 'checks';
+    perform devart_private.attach_input(v_task, f)
+    from unnest('{logs,pictures}'::text[]) k, jsonb_array_elements(nullif(p_turn -> k, 'null')) f;
+    perform devart_private.inherit_inputs(v_turn);
     perform devart_private.copy_file(f, v_task.id) from (
         select distinct on (o.name) o.* from devart_private.assignments a
         join devart_private.files o on o.task_id = a.task_id and o.kind = 'input'
@@ -59646,12 +59633,15 @@ begin
             'sender', p_event -> 'login', 'event_at', p_event -> 'at', 'message', p_message,
             'is_on_issue', p_event ->> 'issue' is not null,
             'checked_commit', p_event -> 'head_sha', 'thread_id', p_event -> 'thread_id',
+            'pictures', p_event -> 'pictures',
+            'unfetched_attachments', p_event -> 'unfetched_attachments',
             'included', p_event -> 'included') || coalesce(v_checks, '{}')));
 end
 $$;
 
 -- For the bridge. event is the message from request_turn, to which it may add pull_state,
--- thread_id, included and checks (issue_checks.sql). problem says why no turn starts.
+-- thread_id, included, pictures, unfetched_attachments and checks (issue_checks.sql). problem says
+-- why no turn starts.
 create or replace function devart_private.start_issue_turn(
     event jsonb, title text, message text, problem text
 )
@@ -59874,6 +59864,51 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/coding/turn_inputs.sql ----
+
+begin;
+-- The input files that the bridge gives a turn: the logs of failed checks, and pictures.
+
+drop function if exists devart_private.attach_log, devart_private.inherit_logs;
+
+-- p_file has a name, and either a text as content or bytes as base64.
+create or replace function devart_private.attach_input(p_task devart.tasks, p_file jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_content constant bytea := coalesce(
+        convert_to(p_file ->> 'content', 'UTF8'), decode(p_file ->> 'base64', 'base64'));
+    v_upload_id constant uuid := devart_private.begin_upload(
+        null, p_file ->> 'name', case when p_file ? 'content' then 'text/plain' end);
+begin
+    update devart_private.files f
+    set task_id = p_task.id, project_id = p_task.project_id, size = octet_length(v_content),
+        id = left(encode(sha256(uuid_send(f.id) || sha256(v_content)), 'hex'), 32)::uuid,
+        is_complete = true
+    where f.upload_id = v_upload_id;
+    insert into devart_private.file_parts (upload_id, start, content)
+    select v_upload_id, 0, v_content where v_content <> '';
+end
+$$;
+
+-- Gives a new turn the files of the turn before it. Its prompt repeats the earlier messages, so it
+-- needs their pictures. It needs the logs only if it continues that turn's work.
+create or replace function devart_private.inherit_inputs(p_turn devart_private.issue_turns)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.copy_file(f, p_turn.task_id)
+    from devart.tasks t join devart_private.files f on f.task_id = t.id and f.kind = 'input'
+    where (f.name ^@ 'picture-' or t.status <> 'DONE' and p_turn.kind <> 'checks')
+      and f.name not in (select h.name from devart_private.files h where h.task_id = p_turn.task_id)
+      and t.id = (
+        select u.task_id from devart_private.issue_turns u
+        where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
+          and u.subject is not null
+        order by u.created_at desc limit 1)
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/coding/turn_reports.sql ----
 
 begin;
@@ -59953,6 +59988,11 @@ declare
         when v_state = 'rejected' then 'The agent''s change was not approved.'
         else 'The work was cancelled.'
     end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
+        || coalesce((
+            select format(' devart could not fetch %s of the attachments, so describe in a comment '
+                'what the agent needs from them.', u.unfetched_attachments)
+            from devart_private.issue_turns u
+            where u.task_id = p_task.id and u.unfetched_attachments > 0), '')
         || case when v_issue.number is null then ''
             else coalesce(' Pull request: #' || v_issue.pull_number, '') end;
 begin
@@ -60176,8 +60216,8 @@ set search_path = pg_catalog, pg_temp as $$
         'Its title is: ' || coalesce(p.pull_request_title, p.title),
         e'Its commit message is:\n\n' || p.commit_message,
         e'Its text is:\n\n' || nullif(p.body, ''),
-        'These ignored files were left out of it, and the checkout does not have them. Make those '
-            || 'that it needs again, and use `git add --force`: '
+        'These files were left out of it, and the checkout does not have them. Make those that it '
+            || 'needs again, without a .git of their own, and use `git add --force`: '
             || nullif(left(array_to_string(p.left_out, ', '), 5000), ''))
     from devart_private.proposals p
     where p.id = (select devart_private.revised_proposal(p_turn.task_id))
@@ -60322,7 +60362,7 @@ begin
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
         'has_given_environment', v_turn.has_given_environment is true,
-        'accepts_verification', true, 'goal', v_goal,
+        'accepts_verification', true, 'verification_version', 2, 'goal', v_goal,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),
@@ -60721,7 +60761,8 @@ set search_path = pg_catalog, pg_temp as $$
             "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
             "problem": {"type": "string"},
             "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
-            "output": {"type": "string", "maxLength": 16384}}}'
+            "output": {"type": "string", "maxLength": 16384},
+            "output_file": {"type": "string", "pattern": "^proposal[.]output-[0-9a-z.-]{1,99}$"}}}'
 $$;
 
 -- Returns the record to store, without its null fields. Errors: 22023, 42501 a task token.
@@ -60745,6 +60786,7 @@ begin
     end if;
     v_schema['properties']['commands'] := v_runs;
     v_schema['properties']['parent_commands'] := v_runs;
+    v_schema['properties']['earlier_commands'] := v_runs;
     p_record := jsonb_strip_nulls(p_record);
     perform devart_private.check_proposed_json('verification', p_record, v_schema)
     where p_record <> '{"skipped": "no_sandbox"}';
@@ -60774,6 +60816,10 @@ set search_path = pg_catalog, pg_temp as $$
         -- The bridge stores the diff only after it has derived the same tree from the files.
         'is_tree_confirmed', p.diff is not null,
         'changes_only_title', p.files = '[]' and p.merge_commit is null,
+        'edited_paths', array(
+            select coalesce(f.previous_path, f.path)
+            from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
+            where f.status <> 'added'),
         'goal', (
             select jsonb_build_object('command', g -> 'goal', 'is_required', p.opens_pull_request)
             from devart_private.goal_of_issue(i.id) g where g is not null)))
@@ -60782,7 +60828,11 @@ set search_path = pg_catalog, pg_temp as $$
     where p.id = p_id
 $$;
 
-create or replace function devart_private.verification_runs(p_runs jsonb, p_has_output boolean)
+drop function if exists devart_private.verification_runs(jsonb, boolean);
+
+create or replace function devart_private.verification_runs(
+    p_runs jsonb, p_has_output boolean, p_has_goal boolean default false
+)
 returns jsonb language sql immutable strict
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(r.run || jsonb_build_object(
@@ -60790,7 +60840,7 @@ set search_path = pg_catalog, pg_temp as $$
         'output', case when p_has_output then coalesce(r.run ->> 'output', '') end
     ) order by r.place), '[]')
     from jsonb_array_elements(p_runs) with ordinality r (run, place)
-    where r.run ->> 'stage' <> 'goal'
+    where r.run ->> 'stage' <> 'goal' or p_has_goal
 $$;
 
 -- The core's GoalVerdict with the command and its run. The core has checked that it is the last.
@@ -60802,7 +60852,7 @@ set search_path = pg_catalog, pg_temp as $$
     select p_verdict || jsonb_build_object(
         'command', devart_private.goal_of_issue(u.issue_id) -> 'goal',
         'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
-        'seconds', r.run -> 'seconds', 'output',
+        'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
         case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
     from devart_private.issue_turns u, lateral (
         select case when p_verdict ->> 'status' <> 'not_run' then p_record #> '{commands,-1}' end
@@ -60816,7 +60866,7 @@ create or replace function devart_private.verification_of(
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
+    select w.verdict - 'is_required' - 'has_record' - 'is_verified' || jsonb_build_object(
         'goal', devart_private.goal_in_verification(
             p.task_id, w.verdict -> 'goal', v.record, p_has_output),
         'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
@@ -60826,6 +60876,9 @@ set search_path = pg_catalog, pg_temp as $$
             devart_private.verification_runs(coalesce(v.record -> 'commands', '[]'), p_has_output),
         'parent_commands',
             devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
+        'earlier_commands', case when w.verdict -> 'is_flaky' = 'true' then
+            devart_private.verification_runs(v.record -> 'earlier_commands', p_has_output, true)
+            end,
         'repairs', coalesce((v.record -> 'repairs')::int, 0),
         'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
     from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
@@ -60839,16 +60892,22 @@ create or replace function devart_private.verification_in_words(p_verification j
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
-        'Verification ', p_verification ->> 'status',
+        'Verification ', case when p_verification -> 'is_flaky' = 'true' then 'flaky'
+            else p_verification ->> 'status' end,
         ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
         case when (p_verification -> 'also_fails_without_change')::boolean
-            then ' It also fails without this change.' end,
+            then ' It also fails without this change, so devart cannot tell whether the change '
+                'broke more.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
         case when p_verification ->> 'commands_from' = 'assignment'
             then ' The requester chose these commands.' end))
         || case p_verification #>> '{goal,status}' when 'met' then ' The goal is met.'
             when 'failed' then ' The goal is not met.'
             when 'not_run' then ' The goal was not checked.' else '' end
+        || concat(case when p_verification -> 'is_flaky' = 'true'
+                then ' The same tree failed before, so the change may have added a race.' end,
+            ' Existing test files that it edits or deletes: '
+                || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
     where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
        or c.run ->> 'problem' is not null
@@ -61132,6 +61191,7 @@ begin
         perform devart_private.check_proposed_texts(title, pull_request_title, commit_message);
         v_new := devart_private.with_all_texts(v_new, replaces_body);
         perform devart_private.check_proposed_change(v_new);
+        v_new.left_out := devart_private.all_left_out(v_new);
         v_id := devart_private.store_proposal(v_new, lease_token);
     end if;
     return (
@@ -61167,6 +61227,21 @@ begin
     perform devart_private.check_proposed_json('left_out', to_jsonb(p_new.left_out),
         '{"maxItems": 100, "items": {"type": "string", "maxLength": 4096}}');
 end
+$$;
+
+-- Adds the paths that the revised proposal left out, unless this one has a new file there. Its turn
+-- starts without them, so its agent cannot list them.
+create or replace function devart_private.all_left_out(p_new devart_private.proposals)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_new.left_out || array(
+        select l from devart_private.proposals o, unnest(o.left_out) l
+        where o.id = (select devart_private.revised_proposal(p_new.task_id))
+          and l <> all (p_new.left_out) and not exists (
+              select from jsonb_to_recordset(p_new.files) f (path text)
+              where (f.path = l or right(l, 1) = '/' and f.path ^@ l)
+                and not o.files @> jsonb_build_array(jsonb_build_object('path', f.path)))
+    ))[:100]
 $$;
 
 -- Deletes the task's output file proposal.blobs, and returns its content. Null if there is none.
@@ -61259,7 +61334,7 @@ declare
 begin
     select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id,
         (p.arguments || jsonb_build_object('digest', p.digest,
-            'verified', devart_private.verdict_of_proposal(p.id) ->> 'status' = 'passed'))::text
+            'verified', devart_private.verdict_of_proposal(p.id) -> 'is_verified'))::text
     into v_call.task_id, v_call.agent_id, v_call.attempt, v_call.retry_count, v_call.project_id,
         v_call.arguments
     from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = p_id;
@@ -61286,7 +61361,7 @@ set search_path = pg_catalog, pg_temp as $$
     select (devart_private.rule_of_issue(i)).needs_approval is not false
         or p.edited_by is not null
         or (v -> 'is_required')::boolean and v ->> 'status' <> 'passed'
-        or devart_private.misses_goal(v)
+        or devart_private.misses_goal(v) or (v -> 'is_flaky')::boolean
         or devart_private.commands_from(p.task_id) is not distinct from 'assignment'
         or exists (
             select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
@@ -61306,6 +61381,7 @@ set search_path = pg_catalog, pg_temp as $$
         'repository', p.arguments -> 'repository',
         'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
         'verification_text', devart_private.verification_in_words(v), 'goal', v #> '{goal,status}',
+        'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
         'files', jsonb_array_length(p.diff),
         'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
         'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
@@ -61485,7 +61561,10 @@ $$;
 create or replace function devart_private.public_verification(p_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object('has_passed', v ->> 'status' = 'passed',
+    select jsonb_build_object(
+        'has_passed', v @> '{"status": "passed", "is_flaky": false}', 'is_flaky', v -> 'is_flaky',
+        'also_fails_without_change', v -> 'also_fails_without_change',
+        'edited_tests', v -> 'edited_tests',
         'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
             && @.exit_code == 0 && @.problem == null).name'),
         'failed', jsonb_path_query_array(
@@ -61512,7 +61591,7 @@ begin
             'verification', devart_private.public_verification(p.id),
             'goal', v #> '{goal,status}',
             'is_ready', (devart_private.rule_of_issue(i)).ready is true
-                and not devart_private.misses_goal(v),
+                and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false',
             'reviewer', (
                 select f.sender from devart_private.issue_turns f
                 where f.issue_id = i.id and f.is_on_issue and f.subject is not null
@@ -61714,6 +61793,26 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.proposals p where p.id = (select devart_private.revised_proposal(p_task_id))
 $$;
 
+-- The messages that a turn's proposal answers. Earlier turns may have failed, or have handed their
+-- change on before anyone could review it.
+create or replace function devart_private.requests_answered(p_task_id uuid)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select m from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+            coalesce((devart_private.whole_turn(t)).description::text, '') m
+        where u.issue_id = own.issue_id and u.subject is not null
+          and u.created_at <= own.created_at and u.created_at > (
+              select coalesce(max(e.created_at) filter (where s.status = 'DONE' or exists (
+                  select from devart_private.proposals p
+                  where p.task_id = e.task_id and p.approval_id is not null)), min(e.created_at))
+              from devart_private.issue_turns e join devart.tasks s on s.id = e.task_id
+              where e.issue_id = own.issue_id and e.subject is not null
+                and e.created_at < own.created_at)
+        order by u.created_at)
+    from devart_private.issue_turns own where own.task_id = p_task_id
+$$;
+
 -- A change is as private as a task's files, except that those who can approve it can read it.
 -- Errors: P0002, 42501.
 create or replace function devart.proposal(id uuid)
@@ -61734,6 +61833,7 @@ begin
                 select (devart_private.whole_turn(f)).description
                 from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
+            'requests', devart_private.requests_answered(t.id),
             'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,
             'approval_id', p.approval_id, 'opens_pull_request', p.opens_pull_request,
             'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
@@ -63328,11 +63428,13 @@ begin
     return (
         select jsonb_strip_nulls(jsonb_build_object(
             'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
+            'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
             'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
             'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
             'approval_id', case when p.state = 'pending' then p.approval_id end,
             'turn_id', case when p.state = 'pending' then p.task_id end,
-            'same_change', case when p.state = 'pending' and v ->> 'status' = 'passed'
+            'same_change', case when p.state = 'pending'
+                and v @> '{"status": "passed", "is_flaky": false}'
                 and p.merge_commit is null then devart_private.digest_of_changed_lines(p.diff) end))
         from devart_private.proposals p, devart_private.verification_of(p.id) v
         where p.id = v_id and p.diff is not null
@@ -63370,7 +63472,8 @@ begin
             when 'needed' then 'failed'
             else case when p_task.payload ? 'goal' then coalesce(v_turn.goal_on_base, 'not_run') end
             end,
-        'verification', null, 'files', null, 'additions', null, 'deletions', null,
+        'verification', null, 'is_flaky', false, 'edited_tests', 0,
+        'files', null, 'additions', null, 'deletions', null,
         'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
         'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,
         'approval_id', case when 'AWAITING_APPROVAL' in (p_task.status, v_turn.status) then (

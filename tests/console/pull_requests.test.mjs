@@ -209,7 +209,8 @@ test("a proposal is edited, returned with line comments, and approved once it is
   ]);
   await page.goto(`/inbox?item=${second}`);
   await file("cart.py").getByText("Changed since the last proposal").waitFor();
-  for (const text of ["Verification passed", "1 of 3 viewed"]) await page.getByText(text).waitFor();
+  for (const text of ["Verification passed", "1 of 3 viewed", "lib/util.py"]) await page.getByText(text).waitFor();
+  await button(/In answer to Almost/).waitFor();
   await line("line 8").click();
   await page.keyboard.type("Fine.");
   await button(/^Edit$/).click();

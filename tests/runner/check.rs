@@ -119,6 +119,25 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
 
 #[test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+fn only_verify_has_ci_unless_the_runner_or_setup_sets_it() -> Result<()> {
+    let home = home_with("true")?;
+    let unset = "test -z $CI";
+    for (setup, flags, expected) in [
+        (unset, &[][..], "true"),
+        ("true", &["--env=CI="], "''"),
+        ("export CI=false", &[], "false"),
+    ] {
+        let verify = json!({"a": format!("test \"${{CI-unset}}\" = {expected}")});
+        let file = json!({"setup": setup, "verify": verify});
+        assert_eq!(check(&home, &file, flags)?, "", "{file}");
+    }
+    let colored = json!({"verify": {"a": r"printf '\033[31mred\033[0m\n'; false"}});
+    assert!(check(&home, &colored, &[])?.contains("\nred"));
+    Ok(())
+}
+
+#[test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 fn toolchains_on_path_are_complete_and_their_credentials_are_hidden() -> Result<()> {
     let shown = "go/bin/go go/pkg/tool/link go/src/fmt jdk/bin/java jdk/lib/modules \
         jdk/conf/security/java.security cargo/bin/rustup .rustup/toolchains/stable \

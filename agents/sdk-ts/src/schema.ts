@@ -143,6 +143,7 @@ export interface components {
             /** @description Null until the bridge has fetched it. It is the same in every attempt. */
             commit?: string | null;
             environment?: components["schemas"]["RepositoryEnvironment"] | null;
+            generated_files?: components["schemas"]["GeneratedFiles"] | null;
             goal?: components["schemas"]["Goal"] | null;
             /** @description Whether `environment` comes from the assignment, because the repository has no file. */
             has_given_environment?: boolean;
@@ -180,6 +181,11 @@ export interface components {
              *     remote `/api/tasks/{id}/git/submodules/N`.
              */
             submodules?: components["schemas"]["Submodule"][];
+            /**
+             * Format: int32
+             * @description From 2, a verification can have `earlier_commands`, and a run can have `output_file`.
+             */
+            verification_version?: number;
         };
         /** @description A claimed task. */
         ClaimedTask: {
@@ -287,11 +293,26 @@ export interface components {
              */
             retryable?: boolean;
         };
+        /** @description A new folder whose path matches `folder` is left out if it has `file`. */
+        FolderMarker: {
+            file: string;
+            folder: string;
+        };
         /** @description The arguments of an OpenAI or Anthropic client whose calls belong to a task. */
         GatewayAccess: {
             /** @description Valid until the lease ends, and only at the gateway. */
             api_key: string;
             base_url: string;
+        };
+        /** @description The rules for the files that tools generate, which a proposal leaves out. */
+        GeneratedFiles: {
+            /** @description Patterns for the names of folders that are left out, unless the repository tracks one. */
+            folders: string[];
+            /** @description A setup's new files with these names are proposed if the agent changes or stages them. */
+            lock_files: string[];
+            markers: components["schemas"]["FolderMarker"][];
+            /** @description The names of folders whose lock files belong to dependencies. */
+            vendored: string[];
         };
         /** @description A command that passes when the work is done. */
         Goal: {
@@ -635,6 +656,8 @@ export interface components {
         NewVerification: {
             /** @description The checkout's scripts in order, and then its goal. The list may end after a failure. */
             commands?: components["schemas"]["VerificationRun"][] | null;
+            /** @description An earlier run on the same tree, if that failed and this one passed. */
+            earlier_commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description The same scripts without the change. */
             parent_commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description Up to 500 paths that the repairs changed. */
@@ -1242,6 +1265,8 @@ export interface components {
             name: string;
             /** @description Null for a caller who may not read prompts. */
             output?: string | null;
+            /** @description The name of the task's file with the whole output, if it failed and `output` is only the end. */
+            output_file?: string | null;
             /** @description Another cause of failure, such as a timeout. */
             problem?: string | null;
             /** Format: double */

@@ -23,6 +23,7 @@ async function repository(t) {
   await once(server, "listening");
   const apiUrl = `http://127.0.0.1:${server.address().port}`;
   const source = { branch: "devart/issue-1", prompt: "Fix it.", is_turn: true, can_propose: true, max_files: 9, max_bytes: 999 };
+  source.generated_files = JSON.parse(readFileSync(new URL("../../../services/repository_file/src/generated.json", import.meta.url)));
   const push = (script) => {
     source.commit = sh(origin, `${script}; git add -A; git commit -qm change; git update-server-info; git rev-parse HEAD`);
   };
@@ -152,6 +153,19 @@ for (const it of JSON.parse(readFileSync(new URL("../../../tests/runner/issues/c
     assert.deepEqual(await proposedAfter(repo, it.setup, it.agent), it.proposed);
   });
 }
+
+test("a nested repository is listed as left out", async (t) => {
+  const repo = await repository(t);
+  assert.deepEqual(await proposedAfter(repo, "true", "git init -q tool; echo mine >a"), ["a"]);
+  assert.deepEqual(repo.proposals[0].left_out, ["tool/"]);
+});
+
+test("an API without rules gets the same files as before", async (t) => {
+  const repo = await repository(t);
+  delete repo.source.generated_files;
+  const agent = "mkdir env x.egg-info; touch env/pyvenv.cfg x.egg-info/PKG-INFO; git add uv.lock";
+  assert.deepEqual(await proposedAfter(repo, "touch uv.lock .env", agent), ["uv.lock", "x.egg-info/PKG-INFO"]);
+});
 
 test("a checkout with a setup has the tags, the base branch and an unpublished change", async (t) => {
   const repo = await repository(t);

@@ -18,6 +18,7 @@ from stand_in import Request, StandIn, json_answer, stand_in
 from devart import AgentSDK, StepRefused, Task, TaskFailed, TaskWaits
 
 CASES = json.loads((Path(__file__).parents[3] / "tests/runner/issues/cases.json").read_text())
+RULES = Path(__file__).parents[3] / "services/repository_file/src/generated.json"
 
 
 def sh(folder: Path, script: str) -> str:
@@ -38,6 +39,7 @@ class Repository(StandIn):
         self.files: dict[str, bytes] = {}
         self.source: dict[str, Any] = {"branch": "devart/issue-1", "prompt": "Fix it."}
         self.source |= {"is_turn": True, "can_propose": True, "max_files": 9, "max_bytes": 999}
+        self.source["generated_files"] = json.loads(RULES.read_text())
 
     def push(self, script: str) -> None:
         commit = "git add -A; git commit -qm change; git update-server-info; git rev-parse HEAD"
@@ -207,6 +209,21 @@ def test_a_proposal_has_the_same_files_as_the_runners(repo: Repository, case: An
         (repo.origin / path).write_text(text)
     repo.push("true")
     assert repo.after_setup(case["setup"], case["agent"]) == case["proposed"]
+
+
+def test_a_nested_repository_is_listed_and_is_no_change_by_itself(repo: Repository) -> None:
+    assert repo.after_setup("true", "git init -q tool; echo mine >a") == ["a"]
+    assert repo.asked("proposal")[-1]["left_out"] == ["tool/"]
+    repo.files.clear()
+    task, folder = repo.edited("git init -q tool; touch tool/run")
+    with pytest.raises(TaskFailed, match="only tool/"):
+        repo.client.propose(task, folder)
+
+
+def test_an_api_without_rules_gets_the_same_files_as_before(repo: Repository) -> None:
+    del repo.source["generated_files"]
+    agent = "mkdir env x.egg-info; touch env/pyvenv.cfg x.egg-info/PKG-INFO; git add uv.lock"
+    assert repo.after_setup("touch uv.lock .env", agent) == ["uv.lock", "x.egg-info/PKG-INFO"]
 
 
 def test_an_unpublished_change_is_not_taken_for_the_setups(repo: Repository) -> None:

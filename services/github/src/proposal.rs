@@ -51,7 +51,14 @@ pub struct Proposal {
 /// The outcome of a verification, with the names of its commands.
 #[derive(Deserialize)]
 pub struct Verification {
+    /// False if it is flaky.
     pub has_passed: bool,
+    #[serde(default)]
+    pub is_flaky: bool,
+    #[serde(default)]
+    pub also_fails_without_change: bool,
+    #[serde(default)]
+    pub edited_tests: Vec<String>,
     pub passed: Vec<String>,
     pub failed: Vec<String>,
 }

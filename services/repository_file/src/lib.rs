@@ -1,6 +1,7 @@
 //! The file in which a repository says how to install its dependencies, start its services and
-//! verify a change.
+//! verify a change. Also the rules for the files that those scripts generate.
 
+pub mod generated;
 mod reader;
 #[cfg(test)]
 mod tests;

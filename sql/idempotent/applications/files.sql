@@ -76,9 +76,9 @@ begin
     elsif p_name ~ '[[:cntrl:]]|(^|/)[.]{0,2}(/|$)' or strpos(p_name, chr(92)) > 0 then
         perform devart_private.refuse_argument('name',
             'must not contain a backslash, a control character, or an empty, "." or ".." part');
-    elsif v_kind = 'output' and p_name = 'proposal.progress'
+    elsif v_kind = 'output' and (p_name = 'proposal.progress' or p_name ^@ 'proposal.output-')
           and devart.my_task_id() is not null then
-        -- An agent's command could otherwise hide its repairs from the approver.
+        -- An agent's command could otherwise hide its repairs or a failure from the approver.
         perform devart_private.refuse_argument('name', 'is reserved for the runner');
     elsif v_kind = 'input' and strpos(p_name, '/') > 0 then
         perform devart_private.refuse_argument('name', 'of an input file must not contain a slash');

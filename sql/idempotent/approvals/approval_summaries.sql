@@ -176,7 +176,9 @@ begin
         return (
             select format('%s (+%s -%s%s%s)', t.title, p.arguments -> 'added_lines',
                 p.arguments -> 'deleted_lines', ', verification '
-                    || nullif(p_approval.detail #>> '{proposal,verification}', 'not_verified'),
+                    || case when p_approval.detail #> '{proposal,is_flaky}' = 'true' then 'flaky'
+                        else nullif(
+                            p_approval.detail #>> '{proposal,verification}', 'not_verified') end,
                 ', goal ' || replace(p_approval.detail #>> '{proposal,goal}', '_', ' '))
             from devart_private.proposals p join devart.tasks t on t.id = p.task_id
             where p.id = (p_approval.detail ->> 'proposal_id')::uuid);

@@ -75,8 +75,8 @@ set search_path = pg_catalog, pg_temp as $$
         'Its title is: ' || coalesce(p.pull_request_title, p.title),
         e'Its commit message is:\n\n' || p.commit_message,
         e'Its text is:\n\n' || nullif(p.body, ''),
-        'These ignored files were left out of it, and the checkout does not have them. Make those '
-            || 'that it needs again, and use `git add --force`: '
+        'These files were left out of it, and the checkout does not have them. Make those that it '
+            || 'needs again, without a .git of their own, and use `git add --force`: '
             || nullif(left(array_to_string(p.left_out, ', '), 5000), ''))
     from devart_private.proposals p
     where p.id = (select devart_private.revised_proposal(p_turn.task_id))
@@ -221,7 +221,7 @@ begin
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
         'has_given_environment', v_turn.has_given_environment is true,
-        'accepts_verification', true, 'goal', v_goal,
+        'accepts_verification', true, 'verification_version', 2, 'goal', v_goal,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),

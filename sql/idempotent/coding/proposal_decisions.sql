@@ -28,7 +28,7 @@ declare
 begin
     select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id,
         (p.arguments || jsonb_build_object('digest', p.digest,
-            'verified', devart_private.verdict_of_proposal(p.id) ->> 'status' = 'passed'))::text
+            'verified', devart_private.verdict_of_proposal(p.id) -> 'is_verified'))::text
     into v_call.task_id, v_call.agent_id, v_call.attempt, v_call.retry_count, v_call.project_id,
         v_call.arguments
     from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = p_id;
@@ -55,7 +55,7 @@ set search_path = pg_catalog, pg_temp as $$
     select (devart_private.rule_of_issue(i)).needs_approval is not false
         or p.edited_by is not null
         or (v -> 'is_required')::boolean and v ->> 'status' <> 'passed'
-        or devart_private.misses_goal(v)
+        or devart_private.misses_goal(v) or (v -> 'is_flaky')::boolean
         or devart_private.commands_from(p.task_id) is not distinct from 'assignment'
         or exists (
             select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
@@ -75,6 +75,7 @@ set search_path = pg_catalog, pg_temp as $$
         'repository', p.arguments -> 'repository',
         'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
         'verification_text', devart_private.verification_in_words(v), 'goal', v #> '{goal,status}',
+        'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
         'files', jsonb_array_length(p.diff),
         'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
         'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),

@@ -87,6 +87,7 @@ begin
         perform devart_private.check_proposed_texts(title, pull_request_title, commit_message);
         v_new := devart_private.with_all_texts(v_new, replaces_body);
         perform devart_private.check_proposed_change(v_new);
+        v_new.left_out := devart_private.all_left_out(v_new);
         v_id := devart_private.store_proposal(v_new, lease_token);
     end if;
     return (
@@ -122,6 +123,21 @@ begin
     perform devart_private.check_proposed_json('left_out', to_jsonb(p_new.left_out),
         '{"maxItems": 100, "items": {"type": "string", "maxLength": 4096}}');
 end
+$$;
+
+-- Adds the paths that the revised proposal left out, unless this one has a new file there. Its turn
+-- starts without them, so its agent cannot list them.
+create or replace function devart_private.all_left_out(p_new devart_private.proposals)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_new.left_out || array(
+        select l from devart_private.proposals o, unnest(o.left_out) l
+        where o.id = (select devart_private.revised_proposal(p_new.task_id))
+          and l <> all (p_new.left_out) and not exists (
+              select from jsonb_to_recordset(p_new.files) f (path text)
+              where (f.path = l or right(l, 1) = '/' and f.path ^@ l)
+                and not o.files @> jsonb_build_array(jsonb_build_object('path', f.path)))
+    ))[:100]
 $$;
 
 -- Deletes the task's output file proposal.blobs, and returns its content. Null if there is none.

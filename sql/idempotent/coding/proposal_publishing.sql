@@ -16,7 +16,10 @@ $$;
 create or replace function devart_private.public_verification(p_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object('has_passed', v ->> 'status' = 'passed',
+    select jsonb_build_object(
+        'has_passed', v @> '{"status": "passed", "is_flaky": false}', 'is_flaky', v -> 'is_flaky',
+        'also_fails_without_change', v -> 'also_fails_without_change',
+        'edited_tests', v -> 'edited_tests',
         'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
             && @.exit_code == 0 && @.problem == null).name'),
         'failed', jsonb_path_query_array(
@@ -43,7 +46,7 @@ begin
             'verification', devart_private.public_verification(p.id),
             'goal', v #> '{goal,status}',
             'is_ready', (devart_private.rule_of_issue(i)).ready is true
-                and not devart_private.misses_goal(v),
+                and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false',
             'reviewer', (
                 select f.sender from devart_private.issue_turns f
                 where f.issue_id = i.id and f.is_on_issue and f.subject is not null

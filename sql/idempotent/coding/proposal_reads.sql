@@ -57,6 +57,26 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.proposals p where p.id = (select devart_private.revised_proposal(p_task_id))
 $$;
 
+-- The messages that a turn's proposal answers. Earlier turns may have failed, or have handed their
+-- change on before anyone could review it.
+create or replace function devart_private.requests_answered(p_task_id uuid)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select m from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+            coalesce((devart_private.whole_turn(t)).description::text, '') m
+        where u.issue_id = own.issue_id and u.subject is not null
+          and u.created_at <= own.created_at and u.created_at > (
+              select coalesce(max(e.created_at) filter (where s.status = 'DONE' or exists (
+                  select from devart_private.proposals p
+                  where p.task_id = e.task_id and p.approval_id is not null)), min(e.created_at))
+              from devart_private.issue_turns e join devart.tasks s on s.id = e.task_id
+              where e.issue_id = own.issue_id and e.subject is not null
+                and e.created_at < own.created_at)
+        order by u.created_at)
+    from devart_private.issue_turns own where own.task_id = p_task_id
+$$;
+
 -- A change is as private as a task's files, except that those who can approve it can read it.
 -- Errors: P0002, 42501.
 create or replace function devart.proposal(id uuid)
@@ -77,6 +97,7 @@ begin
                 select (devart_private.whole_turn(f)).description
                 from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
+            'requests', devart_private.requests_answered(t.id),
             'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,
             'approval_id', p.approval_id, 'opens_pull_request', p.opens_pull_request,
             'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),

@@ -24,7 +24,8 @@ set search_path = pg_catalog, pg_temp as $$
             "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
             "problem": {"type": "string"},
             "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
-            "output": {"type": "string", "maxLength": 16384}}}'
+            "output": {"type": "string", "maxLength": 16384},
+            "output_file": {"type": "string", "pattern": "^proposal[.]output-[0-9a-z.-]{1,99}$"}}}'
 $$;
 
 -- Returns the record to store, without its null fields. Errors: 22023, 42501 a task token.
@@ -48,6 +49,7 @@ begin
     end if;
     v_schema['properties']['commands'] := v_runs;
     v_schema['properties']['parent_commands'] := v_runs;
+    v_schema['properties']['earlier_commands'] := v_runs;
     p_record := jsonb_strip_nulls(p_record);
     perform devart_private.check_proposed_json('verification', p_record, v_schema)
     where p_record <> '{"skipped": "no_sandbox"}';
@@ -77,6 +79,10 @@ set search_path = pg_catalog, pg_temp as $$
         -- The bridge stores the diff only after it has derived the same tree from the files.
         'is_tree_confirmed', p.diff is not null,
         'changes_only_title', p.files = '[]' and p.merge_commit is null,
+        'edited_paths', array(
+            select coalesce(f.previous_path, f.path)
+            from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
+            where f.status <> 'added'),
         'goal', (
             select jsonb_build_object('command', g -> 'goal', 'is_required', p.opens_pull_request)
             from devart_private.goal_of_issue(i.id) g where g is not null)))
@@ -85,7 +91,11 @@ set search_path = pg_catalog, pg_temp as $$
     where p.id = p_id
 $$;
 
-create or replace function devart_private.verification_runs(p_runs jsonb, p_has_output boolean)
+drop function if exists devart_private.verification_runs(jsonb, boolean);
+
+create or replace function devart_private.verification_runs(
+    p_runs jsonb, p_has_output boolean, p_has_goal boolean default false
+)
 returns jsonb language sql immutable strict
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(r.run || jsonb_build_object(
@@ -93,7 +103,7 @@ set search_path = pg_catalog, pg_temp as $$
         'output', case when p_has_output then coalesce(r.run ->> 'output', '') end
     ) order by r.place), '[]')
     from jsonb_array_elements(p_runs) with ordinality r (run, place)
-    where r.run ->> 'stage' <> 'goal'
+    where r.run ->> 'stage' <> 'goal' or p_has_goal
 $$;
 
 -- The core's GoalVerdict with the command and its run. The core has checked that it is the last.
@@ -105,7 +115,7 @@ set search_path = pg_catalog, pg_temp as $$
     select p_verdict || jsonb_build_object(
         'command', devart_private.goal_of_issue(u.issue_id) -> 'goal',
         'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
-        'seconds', r.run -> 'seconds', 'output',
+        'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
         case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
     from devart_private.issue_turns u, lateral (
         select case when p_verdict ->> 'status' <> 'not_run' then p_record #> '{commands,-1}' end
@@ -119,7 +129,7 @@ create or replace function devart_private.verification_of(
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
+    select w.verdict - 'is_required' - 'has_record' - 'is_verified' || jsonb_build_object(
         'goal', devart_private.goal_in_verification(
             p.task_id, w.verdict -> 'goal', v.record, p_has_output),
         'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
@@ -129,6 +139,9 @@ set search_path = pg_catalog, pg_temp as $$
             devart_private.verification_runs(coalesce(v.record -> 'commands', '[]'), p_has_output),
         'parent_commands',
             devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
+        'earlier_commands', case when w.verdict -> 'is_flaky' = 'true' then
+            devart_private.verification_runs(v.record -> 'earlier_commands', p_has_output, true)
+            end,
         'repairs', coalesce((v.record -> 'repairs')::int, 0),
         'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
     from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
@@ -142,16 +155,22 @@ create or replace function devart_private.verification_in_words(p_verification j
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
-        'Verification ', p_verification ->> 'status',
+        'Verification ', case when p_verification -> 'is_flaky' = 'true' then 'flaky'
+            else p_verification ->> 'status' end,
         ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
         case when (p_verification -> 'also_fails_without_change')::boolean
-            then ' It also fails without this change.' end,
+            then ' It also fails without this change, so devart cannot tell whether the change '
+                'broke more.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
         case when p_verification ->> 'commands_from' = 'assignment'
             then ' The requester chose these commands.' end))
         || case p_verification #>> '{goal,status}' when 'met' then ' The goal is met.'
             when 'failed' then ' The goal is not met.'
             when 'not_run' then ' The goal was not checked.' else '' end
+        || concat(case when p_verification -> 'is_flaky' = 'true'
+                then ' The same tree failed before, so the change may have added a race.' end,
+            ' Existing test files that it edits or deletes: '
+                || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
     where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
        or c.run ->> 'problem' is not null

@@ -33,11 +33,13 @@ begin
     return (
         select jsonb_strip_nulls(jsonb_build_object(
             'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
+            'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
             'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
             'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
             'approval_id', case when p.state = 'pending' then p.approval_id end,
             'turn_id', case when p.state = 'pending' then p.task_id end,
-            'same_change', case when p.state = 'pending' and v ->> 'status' = 'passed'
+            'same_change', case when p.state = 'pending'
+                and v @> '{"status": "passed", "is_flaky": false}'
                 and p.merge_commit is null then devart_private.digest_of_changed_lines(p.diff) end))
         from devart_private.proposals p, devart_private.verification_of(p.id) v
         where p.id = v_id and p.diff is not null
@@ -75,7 +77,8 @@ begin
             when 'needed' then 'failed'
             else case when p_task.payload ? 'goal' then coalesce(v_turn.goal_on_base, 'not_run') end
             end,
-        'verification', null, 'files', null, 'additions', null, 'deletions', null,
+        'verification', null, 'is_flaky', false, 'edited_tests', 0,
+        'files', null, 'additions', null, 'deletions', null,
         'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
         'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,
         'approval_id', case when 'AWAITING_APPROVAL' in (p_task.status, v_turn.status) then (

@@ -286,7 +286,8 @@ async fn the_inbox_and_the_cli_show_a_failure_and_all_that_would_be_published() 
     let proposal = it.propose(task, fields).await?;
     let inbox = it.get("/api/inbox").await?;
     let row = &inbox["items"][0]["approval"]["detail"]["proposal"];
-    let text = "Verification failed: test. It also fails without this change. Repairs: 2.";
+    let text = "Verification failed: test. It also fails without this change, so devart cannot \
+                tell whether the change broke more. Repairs: 2.";
     assert_fields(
         row,
         json!({

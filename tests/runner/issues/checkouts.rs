@@ -51,6 +51,43 @@ async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn a_nested_repository_is_listed_as_left_out_until_it_is_made_without_one() -> Result<()> {
+    let team = Team::start().await?;
+    let script = "case $(cat) in
+        *'left out of it'*) mkdir -p tools/report; touch tools/report/run ;;
+        *) echo fixed >code; git init -q tools/report; touch tools/report/run; git clone -q . copy ;;
+        esac";
+    let _runner = team.run(&[], script)?;
+    team.label("It crashes.").await?;
+    let first = team.proposal(team.task(1).await).await?;
+    assert_eq!(first["left_out"], json!(["copy/", "tools/report/"]));
+    let approval = team.approval(team.task(1).await).await?;
+    team.as_user(&format!("revise {approval} Again")).await?;
+    let second = team.proposal(team.task(2).await).await?;
+    assert_eq!(second["left_out"], json!(["copy/"]));
+    assert_has(&second["requests"].to_string(), &["Again"]);
+    team.publish(team.task(2).await).await?;
+    let changed = team.git("diff --name-only main BRANCH")?;
+    assert_eq!(changed, "code\ntools/report/run");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_next_turn_has_the_fix_of_a_turn_that_also_edited_a_submodule() -> Result<()> {
+    let team = Team::start().await?;
+    add_submodule(&team)?;
+    let script = "grep -q 'Go on' || { echo fixed >code; touch library/new; }";
+    let _runner = team.run(&[], script)?;
+    team.label("It crashes.").await?;
+    team.reaches(team.task(1).await, "FAILED").await;
+    team.act(json!({"action": "comment", "number": 1, "body": "/devart Go on"}))
+        .await?;
+    team.publish(team.task(2).await).await?;
+    assert_eq!(team.git("show BRANCH:code")?, "fixed");
+    Ok(())
+}
+
 /// The SDKs pass the same table. Each command is killed, so its files must also have been saved.
 #[tokio::test]
 async fn the_shared_cases_are_proposed_after_a_restore() -> Result<()> {

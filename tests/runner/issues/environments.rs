@@ -79,6 +79,36 @@ async fn only_the_setup_of_a_clean_start_enters_the_cache() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn the_cache_stays_if_the_change_fails_setup_and_goes_if_it_is_at_fault() -> Result<()> {
+    let download = "[ -e ~/package ] || { echo downloading; touch ~/package; }; ! grep typo code";
+    let team = team_with(json!({"setup": download, "verify": {"tests": "true"}})).await?;
+    let script = "if grep -q Typo; then echo typo >>code; else echo fixed >code; fi";
+    let _runner = team.run(&[], script)?;
+    let downloads = async |id| {
+        let log = team.world.log(id).await?;
+        anyhow::Ok(log.iter().filter(|it| *it == "downloading").count())
+    };
+    team.label("Typo").await?;
+    let first = team.task(1).await;
+    let proposal = team.proposal(first).await?;
+    assert_eq!(proposal["verification"]["status"], "failed");
+    let approval = team.approval(first).await?;
+    team.as_user(&format!("revise {approval} Again")).await?;
+    let second = team.task(2).await;
+    team.approval(second).await?;
+    assert_eq!([downloads(first).await?, downloads(second).await?], [1, 0]);
+
+    let file = json!({"setup": "mkdir ~/only-once", "verify": {"tests": "true"}});
+    team.push("main", json!({".github/devart.yml": file.to_string()}))
+        .await?;
+    team.label("It crashes.").await?;
+    let proposal = team.proposal(team.task(3).await).await?;
+    assert_eq!(proposal["verification"]["status"], "passed");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_failed_setup_goes_to_the_agent_unless_the_start_is_clean() -> Result<()> {
     let team = team_with(json!({"setup": "export EARLY=yes; cat code; export LATE=yes"})).await?;
     let script =

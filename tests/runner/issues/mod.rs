@@ -7,6 +7,7 @@ mod merges;
 mod texts;
 mod to_a_merge;
 mod turns;
+mod verdicts;
 mod verification;
 
 use anyhow::{Context, Result};

@@ -108,6 +108,26 @@ async fn an_issue_is_merged_after_a_failed_check_a_thread_a_conflict_and_an_outa
 }
 
 #[tokio::test]
+async fn a_request_above_the_providers_whole_limit_fails_its_turn_and_no_other_call() -> Result<()>
+{
+    let team = Team::start().await?;
+    let db = &team.world.db.owner;
+    add_model(db, "smart", json!({})).await?;
+    team.world.provider.set_quota(100, 1);
+    let call = format!("--env=CALL={}chat('smart')", crate::runner::PRELUDE);
+    let _runner = team.run(&[&call], r#"python3 -c "$CALL""#)?;
+    team.label("It crashes.").await?;
+    let task = team.reaches(team.task(1).await, "FAILED").await;
+    assert_eq!(task.attempt, 1);
+    let error = task.last_error.unwrap_or_default();
+    assert_has(&error, &["Request too large", "Limit 1,"]);
+    let query = "select s.deferred_until is null and h.is_working is not false
+        from devart.service_registry s join devart.model_health h using (id)";
+    assert!(sqlx::query_scalar::<_, bool>(query).fetch_one(db).await?);
+    Ok(())
+}
+
+#[tokio::test]
 async fn after_an_outage_of_a_day_the_next_turn_has_the_work() -> Result<()> {
     let team = Team::start().await?;
     let db = &team.world.db.owner;

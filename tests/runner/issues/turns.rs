@@ -149,7 +149,7 @@ const REFUSED: [(&str, &str); 8] = [
     ("Branch", "on another branch"),
     ("Library", "in the submodule \"library\""),
     ("Nested", "submodule"),
-    ("Scratch", "cannot be proposed: error: 'scratch/'"),
+    ("Scratch", "has only the folder \"scratch/\""),
 ];
 
 #[tokio::test]

@@ -8,10 +8,10 @@ use super::{Team, assert_has};
 use crate::runner::workspace::{requeue, saves};
 
 /// Counts the command's runs in its session, as `$run`.
-const SESSION: &str =
+pub const SESSION: &str =
     r#"echo >>"$DEVART_STATE_DIR/session"; run=$(wc -l <"$DEVART_STATE_DIR/session")"#;
 
-async fn proposal(team: &Team, number: i32, issue: &str) -> Result<Value> {
+pub async fn proposal(team: &Team, number: i32, issue: &str) -> Result<Value> {
     team.label(issue).await?;
     team.proposal(team.task(number).await).await
 }
@@ -219,6 +219,9 @@ async fn a_failed_change_keeps_its_summary_its_replies_and_the_names_left_out() 
     assert_eq!(verdict(&second), json!(["failed", 0, [], true]));
     assert_eq!(second["reply"], "Unrelated.\n\n---\n\nBecause.");
     assert_eq!(second["files"], first["files"]);
+    assert_eq!(second["left_out"], first["left_out"]);
+    assert_eq!(first["requests"], json!([]));
+    assert_eq!(second["requests"], json!([second["message"]]));
     Ok(())
 }
 

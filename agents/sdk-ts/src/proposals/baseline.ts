@@ -1,13 +1,21 @@
 // The files of a checkout that are not the agent's work.
+import type { Api } from "../schema.js";
 import { fs } from "../workspace/node.js";
 import type { Git } from "./git.js";
 
-const GENERATED = ["node_modules", ".venv", "__pycache__", ".pytest_cache"];
-const LOCK_FILE = new RegExp(
-  String.raw`(^|/)(package-lock\.json|npm-shrinkwrap\.json|pnpm-lock\.yaml|bun\.lockb?|go(\.work)?\.sum` +
-    String.raw`|packages\.lock\.json|gradle\.lockfile|Package\.resolved` +
-    String.raw`|(yarn|deno|uv|poetry|pdm|pixi|Pipfile|Cargo|Gemfile|composer|mix|pubspec|flake)\.lock)$`,
-);
+type Rules = Api["GeneratedFiles"];
+
+// An API before 0.11.0 sends no rules. Do not add to these.
+const OLD_RULES: Rules = {
+  folders: ["node_modules", ".venv", "__pycache__", ".pytest_cache"],
+  markers: [{ folder: "*", file: "pyvenv.cfg" }],
+  lock_files: [
+    ...["package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "bun.lockb", "go.sum", "go.work.sum"],
+    ...["packages.lock.json", "gradle.lockfile", "Package.resolved"],
+    ..."bun yarn deno uv poetry pdm pixi Pipfile Cargo Gemfile composer mix pubspec flake".split(" ").map((it) => `${it}.lock`),
+  ],
+  vendored: [],
+};
 
 /** It stays in memory, where tools cannot change it. */
 export class Baseline {
@@ -16,18 +24,38 @@ export class Baseline {
   /** The setup's other changes, as `stagedChanges` lists them. */
   changes = new Map<string, string>();
 
+  /** `rules` are the checkout's, if the API sends them. */
+  constructor(private readonly rules?: Rules | null) {}
+
   /** Ignores the folders of dependencies and caches, unless the repository tracks them. */
   async ignoreGenerated(git: Git): Promise<void> {
-    for (const name of GENERATED) {
+    for (const name of (this.rules ?? OLD_RULES).folders) {
       if (!(await git.text("ls-files", `:(glob)**/${name}/**`))) this.#ignore(git, `${name}/\n`);
     }
   }
 
   /** Ignores each untracked file, except lock files and those of an earlier turn. */
   async ignoreNewFiles(git: Git, carried: Set<string>): Promise<void> {
-    this.#ignore(git, await environments(git));
-    const paths = await git.list("ls-files", "--others", "--exclude-standard", "-z");
-    this.#ignore(git, patternsOf(paths.filter((it) => !carried.has(it) && !LOCK_FILE.test(it))));
+    this.#ignore(git, await this.environments(git));
+    const { lock_files, vendored } = this.rules ?? OLD_RULES;
+    const locks = [...lock_files.map((it) => `:(glob)**/${it}`), ...vendored.map((it) => `:(exclude,glob)**/${it}/**`)];
+    const kept = new Set([...carried, ...(await untracked(git, ...locks))]);
+    this.#ignore(git, patternsOf((await untracked(git)).filter((it) => !kept.has(it))));
+  }
+
+  /** Returns patterns for the virtual environments and caches that the index does not have. */
+  async environments(git: Git): Promise<string> {
+    let patterns = "";
+    for (const { folder, file } of (this.rules ?? OLD_RULES).markers) {
+      const found = await git.list("ls-files", "--others", "-z", `${folder}/${file}`);
+      patterns += patternsOf(found.filter((it) => it.endsWith(file)).map((it) => it.slice(0, -file.length)));
+    }
+    return patterns;
+  }
+
+  /** Returns the new repositories, which git would refuse or take for submodules. */
+  async nested(git: Git): Promise<string[]> {
+    return this.rules ? (await untracked(git)).filter((it) => it.endsWith("/")) : [];
   }
 
   #ignore(git: Git, patterns: string): void {
@@ -44,10 +72,9 @@ export function exclude(directory: string, patterns: string): void {
   fs.writeFileSync(`${directory}/info/exclude`, `\n${patterns}`, { flag: "a" });
 }
 
-/** Returns patterns for the virtual environments that the index does not have. */
-export async function environments(git: Git): Promise<string> {
-  const files = await git.list("ls-files", "--others", "-z", "*/pyvenv.cfg");
-  return patternsOf(files.filter((it) => it.endsWith("/pyvenv.cfg")).map((it) => it.replace(/[^/]+$/, "")));
+/** Returns the new files that are not ignored. A nested repository is one, and ends with a slash. */
+function untracked(git: Git, ...pathspecs: string[]): Promise<string[]> {
+  return git.list("ls-files", "--others", "--exclude-standard", "-z", ...pathspecs);
 }
 
 /** Returns the old and new modes and blobs of each path that the index changes. */

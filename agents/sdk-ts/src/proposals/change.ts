@@ -3,7 +3,7 @@
 // borrows only the objects and the index.
 import { TaskFailed } from "../errors.js";
 import { crypto, fs } from "../workspace/node.js";
-import { type Baseline, environments, exclude, stagedChanges } from "./baseline.js";
+import { type Baseline, exclude, stagedChanges } from "./baseline.js";
 import type { Git } from "./git.js";
 
 const MAX_PATCH_BYTES = 25 * 2 ** 20;
@@ -28,8 +28,10 @@ async function borrowObjects(git: Git, commit: string): Promise<boolean> {
 }
 
 /** Returns the ignored files that the index has, as after `git add --force`. */
-export function forcedPaths(git: Git): Promise<Uint8Array> {
-  return git.run(["ls-files", "--cached", "--ignored", "--exclude-standard", "-z"]);
+export async function forcedPaths(git: Git): Promise<Uint8Array> {
+  const entries = await git.list("ls-files", "--stage", "-z");
+  const others = entries.filter((it) => it.startsWith(SUBMODULE)).map((it) => `:(exclude,literal)${it.slice(it.indexOf("\t") + 1)}`);
+  return git.run(["ls-files", "--cached", "--ignored", "--exclude-standard", "-z", ".", ...others]);
 }
 
 /** Copies these files to the index, even if they are ignored. */
@@ -69,8 +71,9 @@ export async function writeTree(git: Git, parent: string, baseline: Baseline): P
   }
   // `git add` would run `git status` in each submodule, with that submodule's configuration.
   await git.text("update-index", "--assume-unchanged", "--", ...submodules);
-  exclude(git.directory, `__pycache__/\n${await environments(git)}`);
-  await git.text("add", "--all");
+  exclude(git.directory, `__pycache__/\n${await baseline.environments(git)}`);
+  const nested = (await baseline.nested(git)).map((it) => `:(exclude,literal)${it}`);
+  await git.text("add", "--all", "--", ".", ...nested);
   await stage(git, forced);
   await keepUntouched(git, parent);
   await git.text("update-index", "--no-assume-unchanged", "--", ...submodules);

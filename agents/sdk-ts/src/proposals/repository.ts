@@ -54,7 +54,7 @@ export class Repository {
     if (known) return known.result;
     this.#checkInHandler("checkout");
     if (fs.readdirSync(root).length > 0) this.#refuse(`checkout() needs an empty folder, and ${root} has files`);
-    const { commit, branch, prompt, patch, is_turn, base_ref, base_commit } = await this.#source();
+    const { commit, branch, prompt, patch, is_turn, base_ref, base_commit, generated_files } = await this.#source();
     const git = new Git(this.lease, root, `${root}/.git`);
     // git refuses to fetch into the current branch, so that must not be the base branch.
     await git.text("init", "--quiet", "--template=", "--initial-branch=devart-unborn");
@@ -64,7 +64,7 @@ export class Repository {
     await git.fetch(commit, "refs/tags/*:refs/tags/*", ...base);
     await git.text("checkout", "--quiet", ...(branch ? ["-B", branch] : ["--detach"]), commit);
     const result: Checkout = { prompt: prompt ?? this.task.message, commit, conflicts: [] };
-    const baseline = new Baseline();
+    const baseline = new Baseline(generated_files);
     await baseline.ignoreGenerated(git);
     let carried = new Set<string>();
     if (patch) {
@@ -119,7 +119,9 @@ export class Repository {
     if (!is_turn) this.#refuse("a review cannot propose changes: only a turn of an issue can");
     await prepare(git, parent, baseline);
     const tree = await writeTree(git, parent, baseline);
+    const nested = (await baseline.nested(git)).slice(0, 100);
     if (!tree) {
+      if (nested[0]) throw new TaskFailed(`the change has only ${nested[0]}, which has its own .git: delete that to propose it`, { retryable: false });
       if (!can_propose || !title || !pull_request_title || title === pull_request_title) return undefined;
       return { parent, tree: (await git.text("rev-parse", `${parent}^{tree}`)).trim(), files: [] };
     }
@@ -135,7 +137,7 @@ export class Repository {
     }
     const files = await changedFiles(git, parent, tree, max_files);
     await this.task.writeFile("proposal.blobs", await readBlobs(git, files, max_bytes));
-    return { parent, tree, files };
+    return { parent, tree, files, ...(nested.length > 0 && { left_out: nested }) };
   }
 
   async #source(): Promise<Api["Checkout"] & { commit: string }> {

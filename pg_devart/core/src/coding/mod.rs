@@ -2,4 +2,5 @@
 
 pub mod assignment;
 pub mod goal;
+pub mod test_files;
 pub mod verification;

@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::goal::{self, Outcome};
+use super::test_files::is_test_file;
 
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -18,6 +19,9 @@ pub struct Facts {
     pub is_tree_confirmed: bool,
     pub changes_only_title: bool,
     pub goal: Option<Goal>,
+    /// The existing files that the change edits, renames or deletes.
+    #[serde(default)]
+    pub edited_paths: Vec<String>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -59,6 +63,8 @@ pub struct Record {
     pub commands: Vec<Run>,
     /// The same scripts without the change.
     pub parent_commands: Vec<Run>,
+    /// An earlier run on the same tree, which failed.
+    pub earlier_commands: Vec<Run>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -79,13 +85,19 @@ pub enum Status {
     NotVerified,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Verdict {
     pub status: Status,
     /// Why it is not verified.
     pub reason: Option<&'static str>,
     /// Whether every failed command also failed without the change. A missed goal rules that out.
     pub also_fails_without_change: bool,
+    /// Whether the tree has passed only after it had failed. The change may have added a race.
+    pub is_flaky: bool,
+    /// Whether it has passed, and is not flaky.
+    pub is_verified: bool,
+    /// The test files among `edited_paths`.
+    pub edited_tests: Vec<String>,
     /// Whether there is a `verify` command that the change should pass.
     pub is_required: bool,
     /// Whether the record counts. Without `verify`, it counts only for the goal.
@@ -112,6 +124,7 @@ pub enum GoalStatus {
 struct Ran<'a> {
     commands: &'a [Run],
     parent_commands: &'a [Run],
+    earlier_commands: &'a [Run],
     goal: Option<&'a Run>,
 }
 
@@ -154,6 +167,12 @@ impl Run {
     }
 }
 
+impl Ran<'_> {
+    fn is_second_try(&self) -> bool {
+        !self.earlier_commands.is_empty() && failed(self.commands).is_empty()
+    }
+}
+
 pub fn judge(facts: &Facts) -> Verdict {
     let environment = facts.environment.as_ref();
     let has_verify = environment.is_some_and(|it| !it.verify.is_empty());
@@ -161,10 +180,14 @@ pub fn judge(facts: &Facts) -> Verdict {
     let ran = valid_record(facts, expected);
     let goal = facts.goal.as_ref().map(|it| judge_goal(it, &ran));
     let missed = goal.filter(|it| it.is_required && it.status != GoalStatus::Met);
+    let edited_tests = facts.edited_paths.iter().filter(|it| is_test_file(it));
     let mut verdict = Verdict {
         status: Status::NotVerified,
         reason: None,
         also_fails_without_change: false,
+        is_flaky: missed.is_none() && ran.as_ref().is_ok_and(Ran::is_second_try),
+        is_verified: false,
+        edited_tests: edited_tests.cloned().collect(),
         is_required: has_verify,
         has_record: ran.is_ok() && (has_verify || goal.is_some()),
         goal,
@@ -183,6 +206,7 @@ pub fn judge(facts: &Facts) -> Verdict {
             }
         },
     }
+    verdict.is_verified = verdict.status == Status::Passed && !verdict.is_flaky;
     verdict
 }
 
@@ -237,6 +261,7 @@ fn valid_record<'a>(
         Ok(Ran {
             commands,
             parent_commands: &record.parent_commands,
+            earlier_commands: &record.earlier_commands,
             goal,
         })
     }
@@ -265,7 +290,8 @@ mod tests {
         let mut facts = json!({
             "environment": {"setup": "make deps", "services": null, "verify": verify},
             "source": "default_branch", "tree": "a", "is_tree_confirmed": true,
-            "changes_only_title": false, "record": {
+            "changes_only_title": false, "edited_paths": [], "record": {
+                "earlier_commands": [],
                 "tree": "a", "skipped": null, "parent_commands": [run("test", 1)],
                 "commands": [run("setup", 0), run("lint", 0), run("test", 0)]}});
         *facts.pointer_mut(pointer).expect("a member") = value;
@@ -318,6 +344,24 @@ mod tests {
             let found = (found.status, found.also_fails_without_change, found.reason);
             assert_eq!(found, (status, also_fails, None), "{pointer}");
         }
+    }
+
+    #[test]
+    fn a_pass_after_a_failure_of_the_same_tree_is_flaky_and_not_verified() {
+        let flags = |it: Verdict| (it.status, it.is_flaky, it.is_verified);
+        let earlier = |runs| flags(verdict("/record/earlier_commands", runs));
+        assert_eq!(earlier(json!([])), (Passed, false, true));
+        assert_eq!(earlier(json!([run("test", 1)])), (Passed, true, false));
+        let runs = [run("setup", 0), run("lint", 0), run("test", 1)];
+        let twice = json!({"tree": "a", "commands": runs, "earlier_commands": runs});
+        assert_eq!(flags(verdict("/record", twice)), (Failed, false, false));
+    }
+
+    #[test]
+    fn edited_tests_are_named_without_changing_the_status() {
+        let found = verdict("/edited_paths", json!(["cart.py", "tests/test_cart.py"]));
+        assert_eq!(found.edited_tests, ["tests/test_cart.py"]);
+        assert!(found.is_verified);
     }
 
     #[test]

@@ -8,6 +8,7 @@
 #[macro_use]
 pub mod output;
 
+pub mod colors;
 pub mod database;
 pub mod dotenv;
 pub mod env_dir;

@@ -55,6 +55,8 @@ pub struct Checkout {
     /// False if the server takes only the arguments of 0.9.0 for a proposal.
     #[serde(default)]
     pub accepts_verification: bool,
+    #[serde(default)]
+    pub verification_version: u32,
     pub goal: Option<Goal>,
 }
 
@@ -129,6 +131,19 @@ impl Checkout {
             environment: self.environment.clone(),
             ..Self::default()
         }
+    }
+
+    /// The base branch's head, for the scripts alone.
+    pub fn at_base(&self) -> Self {
+        Self {
+            commit: self.base_commit.as_ref().unwrap_or(&self.commit).clone(),
+            ..self.without_change()
+        }
+    }
+
+    /// Whether a verification can have `earlier_commands`, and a run `output_file`.
+    pub fn accepts_details(&self) -> bool {
+        self.verification_version >= 2
     }
 
     /// Whether it is the base branch's head. An older server does not say, and has no cache.

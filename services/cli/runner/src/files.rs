@@ -17,6 +17,8 @@ pub const MAX_BYTES: u64 = 25 << 20;
 const MAX_FILES: usize = 100;
 /// The output file from which a later attempt continues the verification of a change.
 pub const PROGRESS_FILE: &str = "proposal.progress";
+/// Begins the name of each output file that has the whole output of a script.
+pub const OUTPUT_PREFIX: &str = "proposal.output-";
 
 /// Downloads the input files, and returns their paths within `work`. They get a separate folder,
 /// because a coding agent could mistake a customer's file for its own settings.
@@ -102,7 +104,8 @@ fn collect(path: PathBuf, found: &mut Vec<PathBuf>) {
 async fn upload(api: &Api, lease: Lease, root: &Path, path: &Path) -> Result<()> {
     let name = path.strip_prefix(root)?.to_str();
     let name = name.context("its name is not UTF-8")?;
-    ensure!(name != PROGRESS_FILE, "the runner needs that name");
+    let is_reserved = name == PROGRESS_FILE || name.starts_with(OUTPUT_PREFIX);
+    ensure!(!is_reserved, "the runner needs that name");
     ensure!(!path.is_symlink(), "it is a link");
     let flags = (OFlag::O_NOFOLLOW | OFlag::O_NONBLOCK).bits();
     let file = File::options().read(true).custom_flags(flags).open(path)?;

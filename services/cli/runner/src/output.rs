@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use devart_common::colors::without_colors;
 use devart_common::{say, warn};
 use reqwest::Method;
 use serde_json::json;
@@ -26,7 +27,11 @@ const LOG_INTERVAL: Duration = Duration::from_millis(100);
 const QUEUED_BYTES: usize = 16 * 1024 * 1024;
 const BYTES_PER_QUEUED_LINE: usize = 64;
 const CUT_MARK: &str = "[earlier output was cut]\n";
-const RESULT_BYTES: usize = 128 * 1024;
+pub const RESULT_BYTES: usize = 128 * 1024;
+/// The same for a repository's script.
+pub const SCRIPT_BYTES: usize = 4 * 1024 * 1024;
+/// Begins the runner's own lines in a log.
+const NOTE_PREFIX: &str = "devart: ";
 pub const ERROR_BYTES: usize = 2000;
 /// How long to wait for the remaining output to be read and logged.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
@@ -55,7 +60,7 @@ impl Log {
             return send(api, lease, lines).await;
         }
         while let Some(line) = lines.recv().await {
-            say!("{}", without_tabs(&line));
+            say!("{}", without_tabs(&without_colors(&line)));
         }
     }
 }
@@ -75,7 +80,7 @@ impl Printed {
     /// Both, for an error message.
     pub fn ends(&self) -> String {
         let both = format!("{}\n{}", end_of(&self.result, ERROR_BYTES), self.errors);
-        both.trim().to_owned()
+        without_colors(both.trim())
     }
 }
 
@@ -87,13 +92,15 @@ pub struct Capture {
 }
 
 impl Capture {
+    /// Keeps the last `limit` bytes of standard output.
     pub fn start(
+        limit: usize,
         stdout: impl AsyncRead + Send + Unpin + 'static,
         stderr: impl AsyncRead + Send + Unpin + 'static,
         log: Log,
         secrets: Vec<String>,
     ) -> Self {
-        let tails = [RESULT_BYTES, ERROR_BYTES].map(Tail::new);
+        let tails = [limit, ERROR_BYTES].map(Tail::new);
         let (sender, lines) = mpsc::unbounded_channel();
         let mut copying = JoinSet::new();
         copying.spawn(read(
@@ -212,7 +219,11 @@ async fn read(
             Err(error) if error.error_len().is_none() => line.split_off(error.valid_up_to()),
             _ => Vec::new(),
         };
-        let text = readable(&std::mem::replace(&mut line, rest), &secrets);
+        let mut text = readable(&std::mem::replace(&mut line, rest), &secrets);
+        // Otherwise an agent could show "the verification passed" in its activity.
+        if text.starts_with(NOTE_PREFIX) {
+            text.insert(0, ' ');
+        }
         if queued < QUEUED_BYTES {
             queued += text.len() + BYTES_PER_QUEUED_LINE;
             // The log stops listening when it is full or the lease has ended.

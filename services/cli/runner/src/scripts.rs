@@ -1,5 +1,6 @@
 //! Runs the scripts of a repository's `.github/devart.yml` in its checkout, and a turn's goal.
 
+mod cache_trial;
 mod goal;
 mod record;
 mod strict;
@@ -36,6 +37,10 @@ const MAX_EXPORTS_BYTES: u64 = 2 << 20;
 /// The trace of the goal's commands, in the same directory.
 const TRACE: &str = ".devart-goal";
 const MAX_TRACE_BYTES: u64 = 16 << 20;
+
+/// For `verify` and the goal, unless a variable replaces it. Test runners then refuse focused tests,
+/// and write no snapshots. `setup` lacks it, because pnpm would refuse to update its lock file.
+const CI: [(&str, &str); 1] = [("CI", "true")];
 
 /// What follows `setup` and `services`.
 #[derive(Clone, Copy, PartialEq)]
@@ -113,7 +118,11 @@ impl<'a> Scripts<'a> {
             directory::empty(&home)?;
         }
         let mut error = self.run_setup(shell, script).await?;
-        if error.is_some() && matches!(restored, Some(Ok(true))) {
+        if let (Some(_), Some(cache), Some(Ok(true))) = (&error, &cache, restored)
+            && self
+                .may_blame_cache(shell, cache, script, &variables)
+                .await?
+        {
             shell
                 .log
                 .note("setup failed with the cache; trying again without it")
@@ -231,6 +240,7 @@ impl<'a> Scripts<'a> {
             .args(["-eo", "pipefail", "-c", goal::WRAPPER, "goal"])
             .arg(state.join(TRACE))
             .arg(code)
+            .envs(CI)
             .envs(&self.variables)
             .envs(goal.variables());
         let ended = shell.run_script(group, command).await?;
@@ -332,12 +342,13 @@ impl<'a> Scripts<'a> {
             .note(&format!("running {}", self.title(name)))
             .await;
         let bash = executable::find("bash")?;
+        let mut command = Command::new(&bash);
         let code = if name.starts_with("verify.") {
+            command.envs(CI);
             block_in_place(|| strict::with_checks(&bash, script))?
         } else {
             script.to_owned()
         };
-        let mut command = Command::new(bash);
         command
             .args(["-eo", "pipefail", "-c", WRAPPER, name])
             .arg(shell.directory.join("state").join(EXPORTS))
@@ -397,6 +408,10 @@ impl<'a> Scripts<'a> {
                 }
             };
             text += &indented(&goal.command);
+        }
+        let has_checks = !file.verify.is_empty() || self.repository.checkout.goal.is_some();
+        if has_checks && !self.variables.contains_key("CI") {
+            text += "\ndevart runs that with CI=true, so test with that variable too.\n";
         }
         for error in &self.failures {
             text += &format!(

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use crate::access::{Access, TMPDIR};
 use crate::obstacle::Interruption;
-use crate::output::{Capture, Log, Printed};
+use crate::output::{Capture, Log, Printed, RESULT_BYTES, SCRIPT_BYTES};
 use crate::process::Process;
 use crate::sandbox::Sandbox;
 use crate::workspace::Saver;
@@ -110,6 +110,7 @@ impl Shell<'_> {
         let started = process.start_script(self.placed(&mut command)).await;
         let output = started.with_context(|| starting(&command))?;
         let mut output = Capture::start(
+            SCRIPT_BYTES,
             output,
             tokio::io::empty(),
             self.log.clone(),
@@ -140,7 +141,13 @@ impl Shell<'_> {
         let process = &mut group.process;
         let started = process.start(self.placed(&mut command), input).await;
         let (stdout, stderr) = started.with_context(|| starting(&command))?;
-        let output = Capture::start(stdout, stderr, self.log.clone(), self.secrets.clone());
+        let output = Capture::start(
+            RESULT_BYTES,
+            stdout,
+            stderr,
+            self.log.clone(),
+            self.secrets.clone(),
+        );
         let processes = process.tree();
         let saving = async {
             match &mut saver {

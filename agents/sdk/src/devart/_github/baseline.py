@@ -3,18 +3,26 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from devart._github.git import Git
 
-_GENERATED = ("node_modules", ".venv", "__pycache__", ".pytest_cache")
-_LOCK_FILE = re.compile(
-    rb"(^|/)(package-lock\.json|npm-shrinkwrap\.json|pnpm-lock\.yaml|bun\.lockb?|go(\.work)?\.sum"
-    rb"|packages\.lock\.json|gradle\.lockfile|Package\.resolved"
-    rb"|(yarn|deno|uv|poetry|pdm|pixi|Pipfile|Cargo|Gemfile|composer|mix|pubspec|flake)\.lock)$"
-)
+# An API before 0.11.0 sends no rules. Do not add to these.
+_OLD_RULES: Mapping[str, Any] = {
+    "folders": ["node_modules", ".venv", "__pycache__", ".pytest_cache"],
+    "markers": [{"folder": "*", "file": "pyvenv.cfg"}],
+    "lock_files": [
+        *("package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "bun.lock", "bun.lockb"),
+        *("go.sum", "go.work.sum", "packages.lock.json", "gradle.lockfile", "Package.resolved"),
+        *("yarn.lock", "deno.lock", "uv.lock", "poetry.lock", "pdm.lock", "pixi.lock", "mix.lock"),
+        *("Pipfile.lock", "Cargo.lock", "Gemfile.lock", "composer.lock", "pubspec.lock"),
+        "flake.lock",
+    ],
+    "vendored": [],
+}
 
 
 @dataclass
@@ -22,24 +30,38 @@ class Baseline:
     """It stays in memory, where tools cannot change it.
 
     Attributes:
+        rules: the checkout's `generated_files`, if the API sends them.
         ignored: git's patterns for dependencies, caches and the new files of the setup.
         changes: the setup's other changes, as `staged_changes` lists them.
     """
 
+    rules: Mapping[str, Any] | None = None
     ignored: bytes = b""
     changes: dict[bytes, bytes] = field(default_factory=dict)
 
     def ignore_generated(self, git: Git) -> None:
         """Ignore the folders of dependencies and caches, unless the repository tracks them."""
-        names = [it for it in _GENERATED if not git("ls-files", f":(glob)**/{it}/**")]
+        folders = (self.rules or _OLD_RULES)["folders"]
+        names = [it for it in folders if not git("ls-files", f":(glob)**/{it}/**")]
         self._ignore(git, "".join(f"{it}/\n" for it in names).encode())
 
     def ignore_new_files(self, git: Git, carried: set[bytes]) -> None:
         """Ignore each untracked file, except lock files and those of an earlier turn."""
-        self._ignore(git, environments(git))
-        new = git("ls-files", "--others", "--exclude-standard", "-z").split(b"\0")[:-1]
-        paths = [it for it in new if it not in carried and not _LOCK_FILE.search(it)]
-        self._ignore(git, _patterns(paths))
+        self._ignore(git, self.environments(git))
+        rules = self.rules or _OLD_RULES
+        locks = [f":(glob)**/{it}" for it in rules["lock_files"]]
+        locks += [f":(exclude,glob)**/{it}/**" for it in rules["vendored"]]
+        kept = carried.union(untracked(git, *locks))
+        self._ignore(git, _patterns(it for it in untracked(git) if it not in kept))
+
+    def environments(self, git: Git) -> bytes:
+        """Return patterns for the virtual environments and caches that the index does not have."""
+        folders = []
+        for marker in (self.rules or _OLD_RULES)["markers"]:
+            file = marker["file"].encode()
+            found = git("ls-files", "--others", "-z", "{folder}/{file}".format_map(marker))
+            folders += [it.removesuffix(file) for it in found.split(b"\0") if it.endswith(file)]
+        return _patterns(folders)
 
     def _ignore(self, git: Git, patterns: bytes) -> None:
         self.ignored += patterns
@@ -55,10 +77,9 @@ def exclude(directory: Path, patterns: bytes) -> None:
         file.write(b"\n" + patterns)
 
 
-def environments(git: Git) -> bytes:
-    """Return patterns for the virtual environments that the index does not have."""
-    files = git("ls-files", "--others", "-z", "*/pyvenv.cfg").split(b"\0")
-    return _patterns(it.removesuffix(b"pyvenv.cfg") for it in files if it.endswith(b"/pyvenv.cfg"))
+def untracked(git: Git, *pathspecs: str) -> list[bytes]:
+    """Return the new files that are not ignored. A nested repository is one, and ends with `/`."""
+    return git("ls-files", "--others", "--exclude-standard", "-z", *pathspecs).split(b"\0")[:-1]
 
 
 def staged_changes(git: Git, parent: str) -> dict[bytes, bytes]:

@@ -14,7 +14,7 @@ from collections import Counter
 from typing import Any
 
 from devart._core.errors import TaskFailed
-from devart._github.baseline import Baseline, environments, exclude, staged_changes
+from devart._github.baseline import Baseline, exclude, staged_changes, untracked
 from devart._github.git import Git
 
 _MAX_PATCH_BYTES = 25 * 1024 * 1024
@@ -32,7 +32,9 @@ def borrow_objects(git: Git, commit: str) -> bool:
 
 def forced_paths(git: Git) -> bytes:
     """Return the ignored files that the index has, as after `git add --force`."""
-    return git("ls-files", "--cached", "--ignored", "--exclude-standard", "-z")
+    entries = git("ls-files", "--stage", "--cached", "--ignored", "--exclude-standard", "-z")
+    files = re.findall(rb"(\d+) \w+ \d\t([^\0]+\0)", entries)
+    return b"".join(path for mode, path in files if mode != _SUBMODULE.encode())
 
 
 def stage(git: Git, paths: bytes) -> None:
@@ -56,6 +58,7 @@ class Change:
         self._git = git
         self.parent = parent
         self.tree = _write_tree(git, parent, baseline)
+        self.nested = [it.decode(errors="replace") for it in _nested(git, baseline)]
         self.files: list[dict[str, Any]] = []
         listed = git("diff-tree", "-r", "-z", *self._range()).decode(errors="surrogateescape")
         fields = listed.split("\0")[:-1]
@@ -99,8 +102,9 @@ def _write_tree(git: Git, parent: str, baseline: Baseline) -> str:
             raise TaskFailed(f"a proposal cannot change the submodule {path}", retryable=False)
     # `git add` would run `git status` in each submodule, with that submodule's configuration.
     git("update-index", "--assume-unchanged", "--", *submodules)
-    exclude(git.directory, b"__pycache__/\n" + environments(git))
-    git("add", "--all")
+    exclude(git.directory, b"__pycache__/\n" + baseline.environments(git))
+    added = b".\0" + b"".join(b":(exclude,literal)%s\0" % it for it in _nested(git, baseline))
+    git("add", "--all", "--pathspec-from-file=-", "--pathspec-file-nul", stdin=added)
     stage(git, forced)
     _keep_untouched(git, parent)
     git("update-index", "--no-assume-unchanged", "--", *submodules)
@@ -112,6 +116,11 @@ def _write_tree(git: Git, parent: str, baseline: Baseline) -> str:
     ]
     git("update-index", "-z", "--index-info", stdin=b"".join(undone))
     return git("write-tree").decode().strip()
+
+
+def _nested(git: Git, baseline: Baseline) -> list[bytes]:
+    """Return the new repositories, which git would refuse or take for submodules."""
+    return [it for it in untracked(git) if it.endswith(b"/")] if baseline.rules else []
 
 
 def _keep_untouched(git: Git, parent: str) -> None:

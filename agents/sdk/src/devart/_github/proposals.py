@@ -88,6 +88,7 @@ class Proposals(Turns):
         self._fetch(task, git, *refs)
         git("checkout", "--quiet", *(["-B", branch] if branch else ["--detach"]), commit)
         result = Checkout(source["prompt"] or task.message, commit)
+        _baseline(task, root).rules = source.get("generated_files")
         _baseline(task, root).ignore_generated(git)
         carried: set[bytes] = set()
         if patch := source["patch"]:
@@ -162,7 +163,13 @@ class Proposals(Turns):
             raise _refusal(task, "a review cannot propose changes: only a turn of an issue can")
         with self._private_git(task, root, source["commit"]) as git:
             change = Change(git, source["commit"], _baseline(task, root))
-            request = {"parent": change.parent, "tree": change.tree, "files": change.files}
+            request: dict[str, Any] = {"parent": change.parent, "tree": change.tree}
+            request["files"] = change.files
+            if change.nested:
+                request["left_out"] = change.nested[:100]
+            if change.nested and not change.files:
+                cause = f"the change has only {change.nested[0]}, which has its own .git"
+                raise TaskFailed(f"{cause}: delete that to propose it", retryable=False)
             if not change.files:
                 is_new_title = title and source.get("pull_request_title") not in (None, title)
                 return request if is_new_title and source["can_propose"] else None

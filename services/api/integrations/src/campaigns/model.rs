@@ -47,6 +47,12 @@ pub struct CampaignAssignment {
     pub goal: Option<String>,
     /// `passed`, `failed` or `not_verified`, for its last proposal.
     pub verification: Option<String>,
+    /// Whether its tree passed only after it had failed.
+    #[serde(default)]
+    pub is_flaky: bool,
+    /// How many existing test files its change edits or deletes.
+    #[serde(default)]
+    pub edited_tests: i64,
     pub files: Option<i64>,
     pub additions: Option<i64>,
     pub deletions: Option<i64>,

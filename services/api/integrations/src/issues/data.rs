@@ -1,6 +1,7 @@
 //! Checkouts, proposals and the conversations of issues.
 
-use serde_json::Value;
+use devart_repository_file::generated::RULES;
+use serde_json::{Value, json};
 use sqlx::PgConnection;
 use sqlx::types::Json;
 use uuid::Uuid;
@@ -22,9 +23,11 @@ pub async fn checkout(
         .bind(request.runs_goals.unwrap_or_default())
         .fetch_one(db)
         .await?;
-    let found = found.unwrap_or_default();
+    let mut found = found.unwrap_or_default();
     if let Some(reason) = found["declined"].as_str() {
         return Ok(Err(reason.to_owned()));
+    } else if found.is_object() {
+        found["generated_files"] = json!(*RULES);
     }
     let checkout = serde_json::from_value(found).map_err(|it| sqlx::Error::Decode(it.into()))?;
     Ok(Ok(checkout))

@@ -61,6 +61,8 @@ pub struct VerifiedGoal {
     pub seconds: Option<f64>,
     /// Null for a caller who may not read prompts.
     pub output: Option<String>,
+    /// As for a script's run.
+    pub output_file: Option<String>,
 }
 
 impl Validate for GoalReport {}

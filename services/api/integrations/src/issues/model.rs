@@ -59,11 +59,34 @@ pub struct Checkout {
     /// Whether a proposal can have `verification`.
     #[serde(default)]
     pub accepts_verification: bool,
+    /// From 2, a verification can have `earlier_commands`, and a run can have `output_file`.
+    #[serde(default)]
+    pub verification_version: i32,
+    pub generated_files: Option<GeneratedFiles>,
     pub goal: Option<Goal>,
     /// The limit on a proposal's changed files.
     pub max_files: i64,
     /// The limit on their total size.
     pub max_bytes: i64,
+}
+
+/// The rules for the files that tools generate, which a proposal leaves out.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct GeneratedFiles {
+    /// Patterns for the names of folders that are left out, unless the repository tracks one.
+    pub folders: Vec<String>,
+    pub markers: Vec<FolderMarker>,
+    /// A setup's new files with these names are proposed if the agent changes or stages them.
+    pub lock_files: Vec<String>,
+    /// The names of folders whose lock files belong to dependencies.
+    pub vendored: Vec<String>,
+}
+
+/// A new folder whose path matches `folder` is left out if it has `file`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct FolderMarker {
+    pub folder: String,
+    pub file: String,
 }
 
 /// The scripts in `.github/devart.yml` at a turn's `base_commit`.
@@ -245,7 +268,8 @@ pub struct Proposal {
     /// The user who last edited the texts. The nil UUID stands for an operator.
     pub edited_by: Option<Uuid>,
     pub verification: Verification,
-    /// New files and folders of the agent that are not proposed.
+    /// New files and folders of the agent that are not proposed, also those of the proposals that
+    /// it revises.
     pub left_out: Vec<String>,
     /// The base's commit that it merges. `files` are then relative to that commit.
     pub merge_commit: Option<String>,
@@ -255,6 +279,10 @@ pub struct Proposal {
     pub changed_paths: Option<Vec<String>>,
     /// The message of its turn.
     pub message: Option<String>,
+    /// The messages that it answers: those of the turns since the last proposal that users could
+    /// review, oldest first. The first turn's is `issue_text` instead.
+    #[serde(default)]
+    pub requests: Vec<String>,
     /// The message of the first turn.
     pub issue_text: Option<String>,
     pub parent: String,

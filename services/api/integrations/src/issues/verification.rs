@@ -19,6 +19,8 @@ pub struct NewVerification {
     pub commands: Option<Vec<VerificationRun>>,
     /// The same scripts without the change.
     pub parent_commands: Option<Vec<VerificationRun>>,
+    /// An earlier run on the same tree, if that failed and this one passed.
+    pub earlier_commands: Option<Vec<VerificationRun>>,
     pub repairs: Option<i32>,
     /// Up to 500 paths that the repairs changed.
     pub repaired_paths: Option<Vec<String>>,
@@ -42,6 +44,8 @@ pub struct VerificationRun {
     /// Null for a caller who may not read prompts.
     #[schema(value_type = Option<String>, max_length = 16384)]
     pub output: Option<StorableText>,
+    /// The name of the task's file with the whole output, if it failed and `output` is only the end.
+    pub output_file: Option<String>,
 }
 
 /// `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree, and
@@ -58,7 +62,7 @@ pub enum VerificationStatus {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Verification {
     pub status: VerificationStatus,
-    /// Why it is not verified. The fields below are then empty, unless a goal was to run.
+    /// Why it is not verified. It then lists no runs, unless a goal was to run.
     pub reason: Option<String>,
     /// Null without a goal.
     pub goal: Option<VerifiedGoal>,
@@ -71,8 +75,18 @@ pub struct Verification {
     pub commands: Vec<VerificationRun>,
     /// The same scripts without the change. They run only after a failure.
     pub parent_commands: Option<Vec<VerificationRun>>,
-    /// Whether every failed command also failed without the change.
+    /// Whether every failed command also failed without the change. The change may still have
+    /// broken more.
     pub also_fails_without_change: bool,
+    /// Whether the tree passed only after it had failed. It then needs approval, and policies do not
+    /// count it as `verified`.
+    #[serde(default)]
+    pub is_flaky: bool,
+    /// The failed run of a flaky verification, including its goal.
+    pub earlier_commands: Option<Vec<VerificationRun>>,
+    /// The existing test files that the change edits, renames or deletes, as recognized by their paths.
+    #[serde(default)]
+    pub edited_tests: Vec<String>,
     /// How often the agent was asked to repair a failure.
     pub repairs: i32,
     /// The paths that those repairs changed.

@@ -1,6 +1,7 @@
 //! Prints a proposed change to a repository, for `devart inbox` and `devart task diff`.
 
 use anyhow::{Context, Result};
+use devart_common::colors::without_colors;
 use devart_common::output::{self, one_line};
 use devart_kit::invisible::is_invisible;
 use serde_json::Value;
@@ -73,7 +74,7 @@ pub(super) fn print(proposal: &Value) {
     let [own, all] =
         [proposal, issue].map(|it| decimal(&it["cost_usd"]).unwrap_or_default().normalize());
     say!("cost: ${own} for this turn, ${all} for all turns");
-    print_verification(&proposal["verification"]);
+    print_verification(&proposal["verification"], &plain(&proposal["task_id"]));
     print_text("error", &proposal["error"]);
     let request = if is_assigned {
         "the prompt"
@@ -81,8 +82,15 @@ pub(super) fn print(proposal: &Value) {
         "the issue"
     };
     print_text(request, &proposal["issue_text"]);
-    if proposal["message"] != proposal["issue_text"] {
-        print_text("this turn's message", &proposal["message"]);
+    match proposal["requests"].as_array() {
+        Some(requests) => requests
+            .iter()
+            .for_each(|it| print_text("in answer to", it)),
+        // A server of 0.10.0 sends only the last one.
+        None if proposal["message"] != proposal["issue_text"] => {
+            print_text("in answer to", &proposal["message"]);
+        }
+        None => (),
     }
     print_published_texts(proposal);
     if let Some(commit) = proposal["merge_commit"].as_str() {
@@ -130,33 +138,50 @@ fn print_published_texts(proposal: &Value) {
     }
 }
 
-fn print_verification(verification: &Value) {
+fn print_verification(verification: &Value, task_id: &str) {
     // A server of 0.9.0 sends none.
     let Some(status) = verification["status"].as_str() else {
         return;
     };
     let [reason, agent, tree] =
         ["reason", "agent", "tree"].map(|it| one_line(&plain(&verification[it])));
+    let is_flaky = verification["is_flaky"] == true;
     match status {
         "not_verified" => say!("\nNot verified. {reason}"),
+        _ if is_flaky => say!("\nVerification FLAKY, run by {agent} on the tree {tree}"),
         _ => say!("\nVerification {status}, run by {agent} on the tree {tree}"),
     }
     if verification["commands_from"] == "assignment" && !tree.is_empty() {
         say!("The requester chose these commands, because the repository has no devart.yml.");
     }
-    let runs = verification["commands"].as_array();
-    runs.into_iter().flatten().for_each(print_run);
+    let print_runs = |key: &str| {
+        let runs = verification[key].as_array().into_iter().flatten();
+        runs.for_each(|it| print_run(it, task_id));
+    };
+    print_runs("commands");
     if verification["also_fails_without_change"] == true {
-        say!("It also fails without this change.");
+        say!(
+            "It also fails without this change, so devart cannot tell whether the change broke more."
+        );
     }
-    print_goal(&verification["goal"]);
+    print_goal(&verification["goal"], task_id);
+    if is_flaky {
+        say!(
+            "The same tree failed before. A test may be flaky, or the change may have added a race:"
+        );
+        print_runs("earlier_commands");
+    }
+    print_paths(
+        "existing tests that the change edits or deletes",
+        &verification["edited_tests"],
+    );
     if verification["repairs"] != 0 {
         say!("repairs: {}", verification["repairs"]);
         print_paths("changed by repairs", &verification["repaired_paths"]);
     }
 }
 
-fn print_goal(goal: &Value) {
+fn print_goal(goal: &Value, task_id: &str) {
     match goal["status"].as_str() {
         None => return,
         Some("not_run") => {
@@ -171,11 +196,11 @@ fn print_goal(goal: &Value) {
     }
     let mut run = goal.clone();
     run["name"] = "goal".into();
-    print_run(&run);
+    print_run(&run, task_id);
 }
 
 /// Prints the output only of a command that failed.
-fn print_run(run: &Value) {
+fn print_run(run: &Value, task_id: &str) {
     let [name, command] = ["name", "command"].map(|it| one_line(&plain(&run[it])));
     let seconds = run["seconds"].as_f64().unwrap_or_default();
     let problem = match (run["problem"].as_str(), run["exit_code"].as_i64()) {
@@ -184,8 +209,14 @@ fn print_run(run: &Value) {
         (problem, _) => one_line(problem.unwrap_or("no exit code")),
     };
     say!("  {name} FAILED in {seconds:.1} s ({problem}): {command}");
-    for line in run["output"].as_str().unwrap_or_default().lines() {
+    for line in without_colors(run["output"].as_str().unwrap_or_default()).lines() {
         print_exactly(&format!("  > {line}"));
+    }
+    if let Some(name) = run["output_file"].as_str() {
+        say!(
+            "  The whole output: devart task download {task_id} {}",
+            one_line(name)
+        );
     }
 }
 

@@ -2,7 +2,7 @@
 
 pub(super) mod activity;
 pub(super) mod files;
-pub(super) mod logs;
+mod logs;
 mod question;
 mod record;
 mod workspace;

@@ -1,6 +1,7 @@
 //! The stages of a turn: check out, set up, run, verify, repair, and propose.
 
 mod draft;
+mod outputs;
 mod progress;
 mod proposal;
 mod verification;
@@ -16,6 +17,7 @@ use crate::shell::Shell;
 use crate::summary;
 use crate::workspace::Saved;
 use draft::Draft;
+use verification::Repair;
 
 struct Turn<'t, 's> {
     attempt: &'t Attempt<'t>,
@@ -42,9 +44,16 @@ pub(super) async fn run(
         Some(draft) => draft,
         None => turn.work().await?,
     };
-    let mut runs = turn.verify(&draft).await?;
-    while turn.repair(&mut draft, &runs).await? {
-        runs = turn.verify(&draft).await?;
+    let mut runs = turn.verify(&mut draft).await?;
+    loop {
+        match turn.repair(&mut draft, &runs).await? {
+            Repair::Changed => runs = turn.verify(&mut draft).await?,
+            Repair::Declined => {
+                runs = turn.verify_again(&mut draft).await?.unwrap_or(runs);
+                break;
+            }
+            Repair::None => break,
+        }
     }
     if turn.lacks_change(&draft) {
         return Ok(turn.end_without_change(draft.text.summary).await?);
@@ -89,7 +98,12 @@ impl<'t, 's> Turn<'t, 's> {
             Ok(summary) => summary,
             Err(outcome) => return Err(self.keep_unfinished(outcome).await),
         };
-        let draft = self.collect(summary).await?;
+        let draft = match self.collect(summary).await {
+            Err(refusal @ Outcome::FailedPermanently(_)) => {
+                return Err(self.keep_unfinished(refusal).await);
+            }
+            draft => draft?,
+        };
         self.store_patch(&draft.change).await?;
         if !self.repository.checkout.can_propose {
             self.attempt

@@ -23,15 +23,10 @@ left_out() {
 # may add source files to their folders, so only environments and caches are ignored as a whole.
 begin() {
     ignore() { tee -a "$GIT_DIR/info/exclude" >>.git/info/exclude; }
-    snapshot "$(carried)" --update >/dev/null
+    snapshot "$(carried)" >/dev/null
     environments | ignore
-    for name in Cargo.lock Gemfile.lock Package.resolved Pipfile.lock bun.lock bun.lockb \
-        composer.lock deno.lock flake.lock go.sum go.work.sum gradle.lockfile mix.lock \
-        npm-shrinkwrap.json package-lock.json packages.lock.json pdm.lock pixi.lock pnpm-lock.yaml \
-        poetry.lock pubspec.lock uv.lock yarn.lock; do
-        set -- "$@" ":(glob)**/$name"
-    done
-    git ls-files -z --others --exclude-standard -- "$@" ':(exclude,glob)**/vendor/**' |
+    # shellcheck disable=SC2086
+    git ls-files -z --others --exclude-standard -- $LOCK_FILES |
         git update-index -z --add --stdin
     git ls-files --others --exclude-standard --directory --no-empty-directory >"$GIT_DIR/made"
     untracked '' | ignore
@@ -83,15 +78,24 @@ reverted() {
     paths "$COMMIT" "$(carried)" | comm -23 - "$GIT_DIR/raw"
 }
 
+# Stages all files except new repositories, which git would refuse or take for submodules. It lists
+# those in the file nested.
+add_all() {
+    git ls-files -z --others --exclude-standard | grep -z '/$' >"$GIT_DIR/nested" || true
+    { printf '.\0' && sed -z 's/^/:(exclude,literal)/' "$GIT_DIR/nested"; } |
+        git add --all --pathspec-from-file=- --pathspec-file-nul
+}
+
 collect() {
     keep_objects_private
     carried=$(carried)
     read -r before <"$GIT_DIR/before"
     environments >>"$GIT_DIR/info/exclude"
-    snapshot "$before" --all >/dev/null
+    git read-tree "$before"
+    add_all
     # An ignored file counts after `git add --force`.
-    commands_git ls-files -z --cached --ignored --exclude-standard 2>/dev/null |
-        git update-index -z --add --remove --stdin
+    commands_git ls-files -z --stage --cached --ignored --exclude-standard 2>/dev/null |
+        grep -zv ^160000 | cut -zf2- | git update-index -z --add --remove --stdin
     # And it is deleted after `git rm --cached`.
     commands_git diff-index -z --cached --name-only --diff-filter=D "$(start)" -- 2>/dev/null |
         git check-ignore -z --no-index --stdin 2>/dev/null | git update-index -z --force-remove --stdin
@@ -102,7 +106,7 @@ collect() {
     describe "$tree"
     rm -f "$GIT_DIR/untouched" "$GIT_DIR/stranded"
     [ "$before" != "$after" ] || touch "$GIT_DIR/untouched"
-    left_out >"$GIT_DIR/left-out"
+    { tr '\n\0' '?\n' <"$GIT_DIR/nested" && left_out; } >"$GIT_DIR/left-out"
     reverted "$tree" >"$GIT_DIR/reverted"
     # The command may have amended devart's merge.
     commands_git log --reverse --no-merges ${MERGE:+--no-max-parents} --no-show-signature --no-notes \

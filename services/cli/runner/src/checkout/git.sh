@@ -1,6 +1,8 @@
 # shellcheck shell=sh disable=SC2030,SC2031
 # The runner's git commands, which changes.sh continues. The working directory is the command's.
 #
+# The shell has the option f, so the patterns in unquoted lists are not expanded.
+#
 # $GIT_DIR is the runner's own repository, so the command's .git cannot hide or alter a change. The
 # stages leave their results there. They use three trees:
 #   carried  $COMMIT with the unpublished change of an earlier turn, and merged with $MERGE
@@ -32,9 +34,9 @@ create_repository() {
     [ ! -e "$GIT_DIR/shallow" ] || cp "$GIT_DIR/shallow" .git/
 }
 
-# Prints the tree $1 as `git add $2` changes it. The index has no timestamps, so every file is read.
+# Prints the tree $1 with the changes to its files. The index has no timestamps, so each is read.
 snapshot() {
-    git read-tree "$1" && git add "$2" && git write-tree
+    git read-tree "$1" && git add --update && git write-tree
 }
 
 # Prints the tree $1 with the paths that changed from $2 to $3.
@@ -150,7 +152,7 @@ fetch() {
     commands_git update-ref HEAD "$COMMIT"
     commands_git config user.name "$(git config user.name)"
     commands_git config user.email "$(git config user.email)"
-    for name in "$OWN_FOLDER" node_modules .venv __pycache__ .pytest_cache '.aider.tags.cache*'; do
+    for name in "$OWN_FOLDER" $GENERATED_FOLDERS; do
         [ -n "$(git ls-files ":(glob)**/$name/**")" ] || echo "$name/"
     done | tee "$GIT_DIR/info/exclude" >.git/info/exclude
 }
@@ -191,8 +193,13 @@ untracked() {
 }
 
 environments() {
-    untracked 's|[^/]*$||' '*/pyvenv.cfg' '*/CACHEDIR.TAG' '*.egg-info/PKG-INFO'
-    untracked 's|conda-meta/history$||' '*/conda-meta/history'
+    edit=''
+    set --
+    for marker in $MARKERS; do
+        edit="$edit s|/${marker#*:}\$|/|;"
+        set -- "$@" "${marker%:*}/${marker#*:}"
+    done
+    untracked "$edit" "$@"
 }
 
 carried() { cat "$GIT_DIR/carried" 2>/dev/null || echo "$COMMIT"; }
@@ -203,7 +210,7 @@ start() { cat "$GIT_DIR/start" 2>/dev/null || echo "$COMMIT"; }
 # Applies the unpublished change of an earlier turn and the merge. Keeps the other changes of setup.
 carry() {
     [ -e "$GIT_DIR/carried" ] || return 0
-    before=$(snapshot "$COMMIT" --update)
+    before=$(snapshot "$COMMIT")
     before=$(overlay "$before" "$COMMIT" "$(carried)")
     git read-tree --reset -u "$before"
     commands_git read-tree --reset "$(carried)"
@@ -241,6 +248,6 @@ altered() {
 }
 
 inspect() {
-    tree=$(snapshot "$(carried)" --update)
+    tree=$(snapshot "$(carried)")
     altered "$tree"
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result};
+use devart_repository_file::generated::RULES;
 use devart_snapshot::Folder;
 use reqwest::Url;
 
@@ -173,7 +174,7 @@ impl<'a> Repository<'a> {
         let checkout = self.checkout;
         let mut command = Command::new("/bin/sh");
         command
-            .args(["-ec", SCRIPT, "checkout"])
+            .args(["-efc", SCRIPT, "checkout"])
             .args(arguments)
             .envs(environment::inherited())
             .env("GIT_DIR", &self.path)
@@ -185,7 +186,8 @@ impl<'a> Repository<'a> {
                 checkout.merge_commit.as_deref().unwrap_or_default(),
             )
             .env("MERGE_LABEL", MERGE_LABEL)
-            .env("OWN_FOLDER", OWN_FOLDER);
+            .env("OWN_FOLDER", OWN_FOLDER)
+            .envs(rules());
         if let (Some(name), Some(commit)) = (&checkout.base_ref, &checkout.base_commit) {
             command.envs([("BASE", name), ("BASE_COMMIT", commit)]);
         }
@@ -235,6 +237,20 @@ impl<'a> Repository<'a> {
         };
         Ok(String::from_utf8_lossy(&content).trim_end().to_owned())
     }
+}
+
+/// The rules for generated files, as lists of words.
+fn rules() -> [(&'static str, String); 3] {
+    let markers = RULES.markers.iter();
+    let markers = markers.map(|it| format!("{}:{}", it.folder, it.file));
+    let locks = RULES.lock_files.iter().map(|it| format!(":(glob)**/{it}"));
+    let vendored = RULES.vendored.iter();
+    let locks = locks.chain(vendored.map(|it| format!(":(exclude,glob)**/{it}/**")));
+    [
+        ("GENERATED_FOLDERS", RULES.folders.join(" ")),
+        ("MARKERS", Vec::from_iter(markers).join(" ")),
+        ("LOCK_FILES", Vec::from_iter(locks).join(" ")),
+    ]
 }
 
 impl Remote {

@@ -1,8 +1,10 @@
 //! The record of a script that has run, for the verification of a change.
 
+use devart_common::colors::without_colors;
 use serde::{Deserialize, Serialize};
 
 use super::indented;
+use crate::directory::OWN_FOLDER;
 use crate::output;
 use crate::shell::Ended;
 
@@ -10,7 +12,7 @@ use crate::shell::Ended;
 const ALL_OUTPUT_BYTES: usize = 160_000;
 const OUTPUT_BYTES: usize = 16_000;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Run {
     stage: String,
     name: String,
@@ -20,6 +22,19 @@ pub struct Run {
     pub problem: Option<String>,
     seconds: f64,
     output: String,
+    /// The task's file with the whole output.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub output_file: Option<String>,
+    /// Set if it has failed, and `output` is cut.
+    #[serde(skip)]
+    pub whole_output: Option<WholeOutput>,
+}
+
+#[derive(Clone)]
+pub struct WholeOutput {
+    /// Empty until it is stored.
+    pub name: String,
+    pub text: String,
 }
 
 impl Run {
@@ -31,7 +46,8 @@ impl Run {
             .unwrap_or((key.trim_start_matches('-'), key));
         let refusal = ended.refusal.as_deref().unwrap_or_default();
         let output = [&ended.printed.result, &ended.printed.errors, refusal].join("\n");
-        Self {
+        let text = without_colors(output.trim_matches('\n'));
+        let mut run = Self {
             stage: stage.to_owned(),
             name: name.to_owned(),
             command: command.to_owned(),
@@ -41,11 +57,15 @@ impl Run {
                 Err(timeout) => Some(timeout.clone()),
             },
             seconds: ended.duration.as_millis() as f64 / 1000.0,
-            output: output::end_of(
-                output.trim_matches('\n'),
-                OUTPUT_BYTES.min(ALL_OUTPUT_BYTES / count),
-            ),
+            output: output::end_of(&text, OUTPUT_BYTES.min(ALL_OUTPUT_BYTES / count)),
+            output_file: None,
+            whole_output: None,
+        };
+        if !run.has_passed() && run.output != text {
+            let name = String::new();
+            run.whole_output = Some(WholeOutput { name, text });
         }
+        run
     }
 
     /// The record of a goal that cannot be started.
@@ -58,6 +78,8 @@ impl Run {
             problem: Some(problem),
             seconds: 0.0,
             output: String::new(),
+            output_file: None,
+            whole_output: None,
         }
     }
 
@@ -110,6 +132,13 @@ impl Run {
             return format!("{name} passed.\n");
         }
         let cause = self.cause();
-        format!("{name} failed ({cause}):\n\n{}\n", indented(&self.output))
+        let report = format!("{name} failed ({cause}):\n\n{}\n", indented(&self.output));
+        match &self.whole_output {
+            Some(WholeOutput { name, .. }) => format!(
+                "{report}That is only the end. Search the whole output for the failure: \
+                 {OWN_FOLDER}/{name}\n\n"
+            ),
+            None => report,
+        }
     }
 }

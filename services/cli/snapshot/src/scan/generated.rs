@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use devart_repository_file::generated::RULES;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 
 use super::{DEFAULT_EXCLUDED, Node};
@@ -12,12 +13,16 @@ use crate::git;
 
 /// Smaller ignored files are saved, because they are often settings or notes.
 const MAX_IGNORED_BYTES: u64 = 5_000_000;
-/// These mark a virtual environment or a cache. The runner's `git.sh` has the same list.
-const MARKERS: [&str; 3] = ["pyvenv.cfg", "CACHEDIR.TAG", "conda-meta/history"];
 
 /// Each folder's ignore patterns, with the text that they were compiled from.
 #[derive(Default)]
 pub struct Generated(HashMap<PathBuf, (String, Gitignore)>);
+
+/// Whether it is a virtual environment or a cache. A package's metadata is small, and is saved.
+fn is_marked(folder: &Folder) -> bool {
+    let mut markers = RULES.markers.iter();
+    markers.any(|it| it.folder == "*" && folder.read(&it.file).is_ok())
+}
 
 impl Generated {
     /// The generated entries of a folder. It must have been called for the folder's parents.
@@ -37,7 +42,6 @@ impl Generated {
         for (name, child) in node.children.iter().filter(|it| !is_kept(it.0)) {
             let is_file = child.state.as_ref().is_some_and(|it| !it.is_dir());
             let inner = (!is_file).then(|| folder.child(name).ok()).flatten();
-            let is_marked = |inner: &Folder| MARKERS.iter().any(|it| inner.read(it).is_ok());
             if inner.as_ref().is_some_and(is_marked) {
                 found.insert(name.clone());
             } else if self.is_ignored(&path.join(name), inner.is_some()) {

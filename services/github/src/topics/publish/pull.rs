@@ -13,6 +13,7 @@ use crate::repository::encoded;
 /// Ends the line about verification, which each later commit replaces.
 const NOTE_MARKER: &str = "<!-- devart:verification -->";
 const LONGEST_NOTE: usize = 4000;
+const MOST_NAMES: usize = 20;
 const LONGEST_TITLE: usize = 256;
 
 #[derive(Deserialize)]
@@ -150,15 +151,32 @@ fn with_note(text: &str, proposal: &Proposal, commit: &str) -> String {
 fn verification_note(it: &Verification, commit: &str) -> String {
     let mut note = match it.has_passed {
         true => format!("devart verified commit {commit}."),
+        false if it.is_flaky => format!(
+            "**Commit {commit} failed devart's verification, and passed when it was run again.** \
+             A test may be flaky, or the change may have added a race."
+        ),
         false => format!("**Commit {commit} failed devart's verification.**"),
     };
-    for (outcome, names) in [("Failed", &it.failed), ("Passed", &it.passed)] {
+    if it.also_fails_without_change {
+        note += " It also fails without this change, so devart cannot tell whether the change \
+            broke more.";
+    }
+    for (outcome, names) in [
+        ("Failed", &it.failed),
+        ("Passed", &it.passed),
+        ("Existing tests that it edits or deletes", &it.edited_tests),
+    ] {
         let names: Vec<String> = names
             .iter()
             .map(|it| it.replace(['`', '\n', '\r'], " "))
             .collect();
-        if !names.is_empty() {
-            note += &format!(" {outcome}: `{}`.", names.join("`, `"));
+        let (shown, others) = names.split_at(names.len().min(MOST_NAMES));
+        if !shown.is_empty() {
+            note += &format!(" {outcome}: `{}`", shown.join("`, `"));
+            note += &match others.len() {
+                0 => ".".to_owned(),
+                count => format!(" and {count} more."),
+            };
         }
     }
     markdown::short(&note, LONGEST_NOTE)

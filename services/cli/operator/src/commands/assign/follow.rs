@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::api;
 use crate::commands::proposal;
-use crate::commands::task::{activity, logs};
+use crate::commands::task::activity;
 use crate::remote::{Refusal, Remote};
 use crate::table::{decimal, plain};
 
@@ -208,7 +208,6 @@ fn is_finished(task: &Value) -> bool {
 /// Prints a turn's model calls, and the runner's lines about the checkout and the verification.
 struct Reader {
     activity: Option<activity::Reader>,
-    log: logs::Reader,
     error: Value,
 }
 
@@ -217,7 +216,6 @@ impl Reader {
         let task_id = task_id.parse()?;
         Ok(Self {
             activity: Some(activity::Reader::without_prompt(task_id)),
-            log: logs::Reader::of_runner(task_id),
             error: Value::Null,
         })
     }
@@ -242,6 +240,6 @@ impl Reader {
                 Err(error) => return Err(error),
             }
         }
-        self.log.print_new(remote).await
+        Ok(())
     }
 }

@@ -1,11 +1,15 @@
-//! `devart task activity`: an agent's messages, commands and results.
+//! `devart task activity`: an agent's messages, commands and results, and the runner's own steps.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Args;
+use devart_common::colors::without_colors;
 use devart_common::output;
 use serde_json::Value;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
 use crate::ids::GivenId;
@@ -13,6 +17,8 @@ use crate::remote::Remote;
 use crate::table::{Format, plain};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Begins the runner's own lines in a log. It indents a command's line that begins like this.
+const NOTE_PREFIX: &str = "devart: ";
 
 /// The arguments of `devart task activity`.
 #[derive(Debug, Args)]
@@ -52,6 +58,10 @@ pub(crate) struct Reader {
     format: Format,
     query: String,
     printer: Printer,
+    /// The number of the last line that was read from the log.
+    seq: i64,
+    /// The runner's lines that are not printed yet.
+    notes: VecDeque<Value>,
 }
 
 impl Reader {
@@ -68,24 +78,57 @@ impl Reader {
             format,
             query: String::new(),
             printer: Printer::default(),
+            seq: 0,
+            notes: VecDeque::new(),
         }
     }
 
     /// Prints a page, and returns whether it had any calls.
     pub(crate) async fn print_next(&mut self, remote: &Remote) -> Result<bool> {
+        if !self.format.json {
+            self.read_notes(remote).await?;
+        }
         let path = format!("/api/tasks/{}/activity{}", self.task_id, self.query);
         let page = remote.poll(&path).await?;
         let calls = page["items"].as_array();
         let calls = calls.context("the activity has no items")?;
         for call in calls {
+            self.print_notes(|it| moment(&it["logged_at"]) <= moment(&call["created_at"]));
             match self.format.json {
                 true => say!("{}", output::json_text(&call.to_string())),
                 false => self.printer.print(call),
             }
             self.query = format!("?after={}", plain(&call["call_id"]));
         }
+        self.print_notes(|_| calls.is_empty());
         Ok(!calls.is_empty())
     }
+
+    async fn read_notes(&mut self, remote: &Remote) -> Result<()> {
+        loop {
+            let path = format!("/api/tasks/{}/logs?after={}", self.task_id, self.seq);
+            let page = remote.poll(&path).await?;
+            let lines = page["items"].as_array().context("the log has no items")?;
+            let Some(last) = lines.last() else {
+                return Ok(());
+            };
+            self.seq = last["seq"].as_i64().context("a log line has no seq")?;
+            let is_note = |it: &&Value| plain(&it["message"]).starts_with(NOTE_PREFIX);
+            self.notes.extend(lines.iter().filter(is_note).cloned());
+        }
+    }
+
+    fn print_notes(&mut self, is_due: impl Fn(&Value) -> bool) {
+        while let Some(note) = self.notes.pop_front_if(|it| is_due(it)) {
+            let (at, text) = (plain(&note["logged_at"]), plain(&note["message"]));
+            let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
+            print_block(at.get(11..19).unwrap_or_default(), first, rest);
+        }
+    }
+}
+
+fn moment(time: &Value) -> Option<OffsetDateTime> {
+    OffsetDateTime::parse(time.as_str()?, &Rfc3339).ok()
 }
 
 /// Numbers the commands, so that the results of parallel ones can be told apart.
@@ -123,7 +166,11 @@ impl Printer {
             if entry["truncated"] == true {
                 heading += &format!(", whole in `devart call show {}`", plain(&call["call_id"]));
             }
-            print_block(at, &heading, &plain(&entry["text"]));
+            let text = plain(&entry["text"]);
+            match entry["kind"] == "result" {
+                true => print_block(at, &heading, &without_colors(&text)),
+                false => print_block(at, &heading, &text),
+            }
         }
         let is_gap = call["is_recorded"] == false && call["error"].is_null();
         if let Some(error) = call["error"].as_str() {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Args;
+use devart_common::colors::without_colors;
 use devart_common::output;
 use serde_json::Value;
 use uuid::Uuid;
@@ -30,13 +31,11 @@ pub struct Logs {
 }
 
 /// Prints a log from where it last stopped.
-pub(crate) struct Reader {
+struct Reader {
     task_id: Uuid,
     format: Format,
     seq: i64,
     attempt: i64,
-    /// Only lines that begin with this are printed.
-    prefix: &'static str,
 }
 
 pub(super) async fn run(it: &Logs) -> Result<()> {
@@ -84,19 +83,10 @@ impl Reader {
             format,
             seq: 0,
             attempt: 1,
-            prefix: "",
         }
     }
 
-    /// Prints the runner's own lines, without the output of its commands.
-    pub(crate) fn of_runner(task_id: Uuid) -> Self {
-        Self {
-            prefix: "devart: ",
-            ..Self::new(task_id, Format { json: false })
-        }
-    }
-
-    pub(crate) async fn print_new(&mut self, remote: &Remote) -> Result<()> {
+    async fn print_new(&mut self, remote: &Remote) -> Result<()> {
         while self.print(&remote.poll(&self.path()).await?)? {}
         Ok(())
     }
@@ -111,7 +101,6 @@ impl Reader {
         for line in lines {
             self.seq = line["seq"].as_i64().context("a log line has no seq")?;
             match self.format.json {
-                _ if !plain(&line["message"]).starts_with(self.prefix) => (),
                 // The pretty form has line breaks only between its members.
                 true => say!(
                     "{}",
@@ -130,7 +119,7 @@ impl Reader {
             self.attempt = attempt;
         }
         let at = plain(&line["logged_at"]);
-        let message = plain(&line["message"]).replace('\t', "    ");
+        let message = without_colors(&plain(&line["message"])).replace('\t', "    ");
         let message: Vec<&str> = message.lines().collect();
         say!(
             "{} {:<7} {}",

@@ -48,6 +48,8 @@ struct Row {
     needs_attention: Option<String>,
     goal: Option<String>,
     verification: Option<String>,
+    is_flaky: bool,
+    edited_tests: usize,
     files: Option<usize>,
     additions: Option<usize>,
     deletions: Option<usize>,
@@ -83,11 +85,20 @@ impl Row {
                 || misses_goal && self.pull_request.is_null())
     }
 
+    fn verdict(&self) -> Option<String> {
+        let status = self.verification.as_deref()?;
+        let status = words(if self.is_flaky { "flaky" } else { status });
+        Some(match self.edited_tests {
+            0 => status,
+            _ => status + ", edits tests",
+        })
+    }
+
     fn cells(&self) -> Value {
         json!({
             "key": self.key, "repository": self.repository, "state": words(&self.state),
             "goal": self.goal.as_deref().map(words),
-            "verification": self.verification.as_deref().map(words), "size": size([self]),
+            "verification": self.verdict(), "size": size([self]),
             "cost_usd": decimal(&self.cost_usd).filter(|it| !it.is_zero()).map(|_| &self.cost_usd),
             "id": self.id, "pull_request": self.pull_request["url"],
         })

@@ -1,6 +1,6 @@
 //! Collects the change and the texts that the agent has left, and checks that they can be proposed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 
 use anyhow::Result;
@@ -42,6 +42,9 @@ pub struct Text {
 pub struct Repairs {
     pub count: u32,
     pub paths: BTreeSet<String>,
+    /// The failed verification of each tree, also from earlier attempts.
+    #[serde(default)]
+    pub failures: BTreeMap<String, Vec<Run>>,
     /// The verification of the commit without the change. A later attempt repeats it, because its
     /// runner may have a tool or a host that this one lacks.
     #[serde(skip)]
@@ -71,6 +74,14 @@ impl Turn<'_, '_> {
                 repairs: Repairs::default(),
             });
         }
+        let nested = self.repository.text("nested")?;
+        if let Some((path, _)) = nested.split_once('\0')
+            && !summary::has_reply(&text.summary)
+        {
+            return Err(self.refuse(&format!(
+                "it has only the folder {path:?}, whose own .git would make it a submodule"
+            )));
+        }
         Err(self.end_without_change(text.summary).await?)
     }
 
@@ -92,7 +103,7 @@ impl Turn<'_, '_> {
     pub(super) async fn read_change(&mut self) -> Result<Change, Outcome> {
         if let Err(error) = self.repository.run(self.shell, Stage::Collect).await {
             return Err(match error.downcast_ref() {
-                // Such as a nested repository without a commit, which a retry would create again.
+                // Such as an unreadable file, which a retry would create again.
                 Some(GitFailed(cause)) if cause.contains("adding files failed") => {
                     self.refuse(cause)
                 }

@@ -10,7 +10,7 @@ use crate::files::{self, MAX_BYTES, PROGRESS_FILE};
 
 impl Turn<'_, '_> {
     /// The file has a line of JSON and then the patch, so that the two always belong together. It
-    /// has no result for the change: each attempt runs the verification that it reports.
+    /// has no pass: each attempt runs the verification that it reports.
     pub(super) async fn store_progress(&self, draft: &Draft) -> Result<()> {
         if let Some(patch) = draft.change.patch.as_ref().filter(|_| self.verifies) {
             let mut content = serde_json::to_vec(&(&draft.text, &draft.repairs))?;
@@ -56,7 +56,7 @@ impl Turn<'_, '_> {
         self.store(PATCH_FILE, patch).await
     }
 
-    /// Stores the patch of a command that did not succeed, and returns the attempt's outcome.
+    /// Stores the patch of a command that failed or whose change is refused, and returns the attempt's outcome.
     pub(super) async fn keep_unfinished(&mut self, outcome: Outcome) -> Outcome {
         if matches!(outcome, Outcome::Interrupted(_)) || self.workspace.saver.is_none() {
             return outcome;

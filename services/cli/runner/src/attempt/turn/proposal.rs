@@ -54,6 +54,10 @@ impl Turn<'_, '_> {
                 "repairs": repairs.count,
                 "repaired_paths": Vec::from_iter(repairs.paths.iter().take(REPAIRED_PATHS)),
             });
+            let earlier = repairs.failures.get(&change.tree);
+            if let Some(earlier) = earlier.filter(|_| !self.has_failed(runs)) {
+                request["verification"]["earlier_commands"] = json!(earlier);
+            }
         } else if self.attempt.sandbox.is_none() {
             request["verification"] = json!({"skipped": "no_sandbox"});
         }

@@ -11,9 +11,19 @@ use crate::summary;
 
 const MAX_REPAIRS: u32 = 2;
 
+/// What has followed a verification.
+pub(super) enum Repair {
+    /// The draft has a new tree.
+    Changed,
+    /// The agent has read the failure, and changed nothing.
+    Declined,
+    /// None was needed or possible, or it has failed.
+    None,
+}
+
 impl Turn<'_, '_> {
     /// `draft` must be the change that was collected last. Without verification, nothing runs.
-    pub(super) async fn verify(&mut self, draft: &Draft) -> Result<Vec<Run>> {
+    pub(super) async fn verify(&mut self, draft: &mut Draft) -> Result<Vec<Run>> {
         if !self.verifies {
             return Ok(Vec::new());
         }
@@ -24,28 +34,47 @@ impl Turn<'_, '_> {
         let runs = self.run_afresh(Some(draft)).await?;
         if self.has_failed(&runs) {
             attempt.log("the verification failed").await;
+            if self.repository.checkout.accepts_details() {
+                draft.repairs.failures.insert(tree.clone(), runs.clone());
+                self.store_progress(draft).await?;
+            }
+        } else if draft.repairs.failures.contains_key(tree) {
+            attempt
+                .log("the verification is flaky: it passed on a tree on which it had failed")
+                .await;
         } else if runs.iter().any(Run::is_check) {
             attempt.log("the verification passed").await;
         }
         Ok(runs)
     }
 
+    /// A test may fail only sometimes. An older server could not mark the pass as flaky.
+    pub(super) async fn verify_again(&mut self, draft: &mut Draft) -> Result<Option<Vec<Run>>> {
+        if self.lacks_change(draft) || !self.repository.checkout.accepts_details() {
+            return Ok(None);
+        }
+        self.attempt
+            .log("the agent changed nothing, so the tree is tested once more")
+            .await;
+        self.verify(draft).await.map(Some)
+    }
+
     /// Once a pull request exists, the goal is only reported.
-    fn has_failed(&self, runs: &[Run]) -> bool {
+    pub(super) fn has_failed(&self, runs: &[Run]) -> bool {
         let checkout = self.repository.checkout;
         let has_verify = !checkout.file().verify.is_empty();
         let counts = |it: &Run| checkout.requires_goal() || has_verify && !it.is_goal();
         runs.iter().any(|it| !it.has_passed() && counts(it))
     }
 
-    /// Has the agent repair a failure. Returns whether the draft has a new tree to verify.
+    /// Has the agent repair a failure.
     pub(super) async fn repair(
         &mut self,
         draft: &mut Draft,
         runs: &[Run],
-    ) -> Result<bool, Outcome> {
+    ) -> Result<Repair, Outcome> {
         if !self.has_failed(runs) {
-            return Ok(false);
+            return Ok(Repair::None);
         }
         let has_failed_script = runs.iter().any(|it| !it.has_passed() && !it.is_goal());
         if draft.repairs.parent_runs.is_none() && has_failed_script {
@@ -57,12 +86,12 @@ impl Turn<'_, '_> {
         // A repair's message would replace the answer or the question that a user has yet to read.
         let only_replies = !draft.text.replaces_body && summary::has_reply(&draft.text.summary);
         if draft.repairs.count >= MAX_REPAIRS || only_replies {
-            return Ok(false);
+            return Ok(Repair::None);
         } else if !self.launcher.has_session() {
             self.attempt
                 .log("the command left no session, so it cannot repair its change")
                 .await;
-            return Ok(false);
+            return Ok(Repair::None);
         }
         draft.repairs.count += 1;
         self.attempt
@@ -76,7 +105,9 @@ impl Turn<'_, '_> {
             true => format!(include_str!("unmet_goal.txt"), report(runs)),
             false => prompt(draft, runs),
         };
-        match self.run_repair(&prompt).await {
+        let parent_runs = draft.repairs.parent_runs.iter().flatten();
+        let shown = Vec::from_iter(runs.iter().chain(parent_runs));
+        match self.run_repair(&prompt, &shown).await {
             Ok(repaired) => Ok(self.adopt(draft, repaired).await?),
             // After an outage of devart, the next attempt repeats the repair.
             Err(Outcome::Failed(error) | Outcome::FailedPermanently(error))
@@ -87,14 +118,15 @@ impl Turn<'_, '_> {
                         "the repair failed, so its edits are dropped: {error}"
                     ))
                     .await;
-                Ok(false)
+                Ok(Repair::None)
             }
             Err(outcome) => Err(outcome),
         }
     }
 
-    async fn run_repair(&mut self, prompt: &str) -> Result<Draft, Outcome> {
+    async fn run_repair(&mut self, prompt: &str, shown: &[&Run]) -> Result<Draft, Outcome> {
         let ready = self.set_up().await?;
+        self.give_outputs(shown).await;
         let summary = self.run_agent(ready, prompt).await?;
         let repaired = self.collect(summary).await?;
         self.check(&repaired.change)?;
@@ -102,7 +134,7 @@ impl Turn<'_, '_> {
     }
 
     /// Even a repair without a change has a new summary, which may explain the failure.
-    async fn adopt(&self, draft: &mut Draft, mut repaired: Draft) -> Result<bool> {
+    async fn adopt(&self, draft: &mut Draft, mut repaired: Draft) -> Result<Repair> {
         let has_changed = repaired.change.tree != draft.change.tree;
         draft
             .repairs
@@ -119,7 +151,10 @@ impl Turn<'_, '_> {
         (draft.change, draft.text) = (repaired.change, repaired.text);
         self.store_progress(draft).await?;
         self.store_patch(&draft.change).await?;
-        Ok(has_changed)
+        Ok(match has_changed {
+            true => Repair::Changed,
+            false => Repair::Declined,
+        })
     }
 
     /// Runs the scripts in a new directory, with the change or without it.
@@ -160,7 +195,10 @@ impl Turn<'_, '_> {
         let running =
             self.attempt
                 .run_scripts(shell, &self.launcher, &fresh, Start::Verification, checks);
-        Ok(running.await?.0)
+        let mut runs = running.await?.0;
+        let id = draft.map_or(&checkout.commit, |it| &it.change.tree);
+        self.store_outputs(id, &mut runs).await?;
+        Ok(runs)
     }
 }
 
@@ -172,7 +210,8 @@ fn prompt(draft: &Draft, runs: &[Run]) -> String {
     let left_out = match draft.text.left_out.join(", ") {
         paths if paths.is_empty() => paths,
         paths => format!(
-            "\nThese ignored files were left out. Use `git add --force` for those that belong to your change: {paths}\n"
+            "\nThese files were left out. If one belongs to your change, use `git add --force`, or \
+             delete the .git of a folder that has its own: {paths}\n"
         ),
     };
     let without_change = draft.repairs.parent_runs.as_deref();
