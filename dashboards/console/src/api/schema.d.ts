@@ -13216,6 +13216,11 @@ export interface components {
             cost_usd: components["schemas"]["Usd"];
             /** Format: int64 */
             deletions: number | null;
+            /**
+             * Format: int64
+             * @description How many existing test files its change edits or deletes.
+             */
+            edited_tests: number;
             /** @description Why it failed, or was cancelled or skipped. */
             error: string | null;
             /** Format: int64 */
@@ -13226,6 +13231,8 @@ export interface components {
             has_waiting_diff: boolean;
             /** Format: uuid */
             id: string;
+            /** @description Whether its tree passed only after it had failed. */
+            is_flaky: boolean;
             /** @description The key of its task template. */
             key: string;
             /** @description Why only a user can move it on, although it is open. */
@@ -13348,6 +13355,7 @@ export interface components {
             /** @description Null until the bridge has fetched it. It is the same in every attempt. */
             commit: string | null;
             environment: components["schemas"]["RepositoryEnvironment"] | null;
+            generated_files: components["schemas"]["GeneratedFiles"] | null;
             goal: components["schemas"]["Goal"] | null;
             /** @description Whether `environment` comes from the assignment, because the repository has no file. */
             has_given_environment: boolean;
@@ -13385,6 +13393,11 @@ export interface components {
              *     remote `/api/tasks/{id}/git/submodules/N`.
              */
             submodules: components["schemas"]["Submodule"][];
+            /**
+             * Format: int32
+             * @description From 2, a verification can have `earlier_commands`, and a run can have `output_file`.
+             */
+            verification_version: number;
         };
         /** @description The attempt that needs a checkout. */
         CheckoutRequest: {
@@ -13985,6 +13998,11 @@ export interface components {
             call_id: string;
             explanation: string;
         };
+        /** @description A new folder whose path matches `folder` is left out if it has `file`. */
+        FolderMarker: {
+            file: string;
+            folder: string;
+        };
         /**
          * @description A service's projected spend at the end of its current window, based on the same hours of the
          *     last seven days.
@@ -14165,6 +14183,16 @@ export interface components {
              *     search the web or call an MCP server. The default is `true`.
              */
             provider_fetch?: boolean | null;
+        };
+        /** @description The rules for the files that tools generate, which a proposal leaves out. */
+        GeneratedFiles: {
+            /** @description Patterns for the names of folders that are left out, unless the repository tracks one. */
+            folders: string[];
+            /** @description A setup's new files with these names are proposed if the agent changes or stages them. */
+            lock_files: string[];
+            markers: components["schemas"]["FolderMarker"][];
+            /** @description The names of folders whose lock files belong to dependencies. */
+            vendored: string[];
         };
         /** @description A rule that turns repository events into tasks or runs. */
         GithubRule: {
@@ -15712,6 +15740,8 @@ export interface components {
         NewVerification: {
             /** @description The checkout's scripts in order, and then its goal. The list may end after a failure. */
             commands?: components["schemas"]["VerificationRun"][] | null;
+            /** @description An earlier run on the same tree, if that failed and this one passed. */
+            earlier_commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description The same scripts without the change. */
             parent_commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description Up to 500 paths that the repairs changed. */
@@ -18010,7 +18040,10 @@ export interface components {
             issue: components["schemas"]["Issue"];
             /** @description The message of the first turn. */
             issue_text: string | null;
-            /** @description New files and folders of the agent that are not proposed. */
+            /**
+             * @description New files and folders of the agent that are not proposed, also those of the proposals that
+             *     it revises.
+             */
             left_out: string[];
             /** @description The base's commit that it merges. `files` are then relative to that commit. */
             merge_commit: string | null;
@@ -18027,6 +18060,11 @@ export interface components {
             pull_request_title: string | null;
             /** @description Posted where the request was made, unless it is the text of a new pull request. */
             reply: string | null;
+            /**
+             * @description The messages that it answers: those of the turns since the last proposal that users could
+             *     review, oldest first. The first turn's is `issue_text` instead.
+             */
+            requests: string[];
             state: components["schemas"]["ProposalState"];
             /** Format: uuid */
             task_id: string;
@@ -20230,7 +20268,10 @@ export interface components {
         Verification: {
             /** @description The name of the agent whose runner ran the commands. */
             agent: string | null;
-            /** @description Whether every failed command also failed without the change. */
+            /**
+             * @description Whether every failed command also failed without the change. The change may still have
+             *     broken more.
+             */
             also_fails_without_change: boolean;
             commands: components["schemas"]["VerificationRun"][];
             /**
@@ -20238,10 +20279,19 @@ export interface components {
              *     `assignment` chose. Null without any.
              */
             commands_from: string | null;
+            /** @description The failed run of a flaky verification, including its goal. */
+            earlier_commands: components["schemas"]["VerificationRun"][] | null;
+            /** @description The existing test files that the change edits, renames or deletes, as recognized by their paths. */
+            edited_tests: string[];
             goal: components["schemas"]["VerifiedGoal"] | null;
+            /**
+             * @description Whether the tree passed only after it had failed. It then needs approval, and policies do not
+             *     count it as `verified`.
+             */
+            is_flaky: boolean;
             /** @description The same scripts without the change. They run only after a failure. */
             parent_commands: components["schemas"]["VerificationRun"][] | null;
-            /** @description Why it is not verified. The fields below are then empty, unless a goal was to run. */
+            /** @description Why it is not verified. It then lists no runs, unless a goal was to run. */
             reason: string | null;
             /** @description The paths that those repairs changed. */
             repaired_paths: string[];
@@ -20263,6 +20313,8 @@ export interface components {
             name: string;
             /** @description Null for a caller who may not read prompts. */
             output?: string | null;
+            /** @description The name of the task's file with the whole output, if it failed and `output` is only the end. */
+            output_file?: string | null;
             /** @description Another cause of failure, such as a timeout. */
             problem?: string | null;
             /** Format: double */
@@ -20285,6 +20337,8 @@ export interface components {
             is_required: boolean;
             /** @description Null for a caller who may not read prompts. */
             output: string | null;
+            /** @description As for a script's run. */
+            output_file: string | null;
             /** @description Why it is broken, such as a timeout. */
             problem: string | null;
             /** Format: double */

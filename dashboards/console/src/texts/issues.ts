@@ -43,6 +43,7 @@ export const texts = {
 
   activity: {
     title: "Activity",
+    runner: "Runner",
     prompt: "Prompt",
     result: "Result",
     notYet: "Nothing yet. Each step appears when its model call ends, and Logs has the output of the setup.",

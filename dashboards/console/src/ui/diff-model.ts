@@ -26,10 +26,15 @@ export interface Entry {
 
 export function entriesOf(files: readonly DiffFile[], proposal?: Schemas["Proposal"]): Entry[] {
   const [revised, repaired] = [new Set(proposal?.changed_paths), new Set(proposal?.verification.repaired_paths)];
+  const tests = new Set(proposal?.verification.edited_tests);
   return files.map((file, at) => ({
     file,
     at,
-    flags: [...flagsOf(file), ...(repaired.has(file.path) ? [texts.flags.repaired] : [])],
+    flags: [
+      ...flagsOf(file),
+      ...(repaired.has(file.path) ? [texts.flags.repaired] : []),
+      ...(tests.has(file.previous_path ?? file.path) ? [texts.flags.test] : []),
+    ],
     isLock: LOCK_FILE.test(file.path),
     isRevised: revised.has(file.path),
     version: [proposal?.merge_commit ?? proposal?.parent, file.mode, file.blob ?? proposal?.id, file.previous_path, file.path].join(" "),

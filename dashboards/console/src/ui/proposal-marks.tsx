@@ -9,17 +9,23 @@ interface VerdictProps {
   status: string;
   /** Shorter words, below a column's heading. */
   label?: string | undefined;
+  isFlaky?: boolean | undefined;
 }
 
 /** The status of a proposal's verification. */
-export function Verdict({ status, label }: VerdictProps) {
-  const [tone, Icon] = looks[status === "passed" || status === "failed" ? status : "other"];
+export function Verdict({ status, label, isFlaky }: VerdictProps) {
+  const [tone, Icon] = looks[!isFlaky && (status === "passed" || status === "failed") ? status : "other"];
   return (
     <Badge tone={tone}>
       <Icon aria-hidden className="size-3" strokeWidth={3} />
-      {label ?? texts.verdicts[status] ?? texts.notVerified}
+      {isFlaky ? texts.flaky : (label ?? texts.verdicts[status] ?? texts.notVerified)}
     </Badge>
   );
+}
+
+/** Marks a change that edits or deletes existing tests. */
+export function EditsTests({ count }: { count: number | undefined }) {
+  return !!count && <Badge tone="amber">{texts.editsTests}</Badge>;
 }
 
 /** The status of a proposal's goal. */

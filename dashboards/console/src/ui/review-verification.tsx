@@ -1,46 +1,54 @@
+import { api } from "@/api/client";
 import type { Schemas } from "@/api/types";
+import { withoutColors } from "@/lib/colors";
 import { formatDuration } from "@/lib/format";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/proposals";
+import { useAction } from "./actions";
 import { Badge } from "./badge";
+import { Button } from "./button";
 import { ExactText } from "./exact-text";
 import { Mark } from "./mark";
-import { GoalVerdict, Verdict } from "./proposal-marks";
+import { EditsTests, GoalVerdict, Verdict } from "./proposal-marks";
 import { Fold, Paths } from "./review-parts";
 
 type Result = Schemas["Proposal"]["verification"];
 type Run = Result["commands"][number];
 
-const TERMINAL_COLOR = /\u001b\[[\d;]*m/g;
-
 const hasFailed = ({ exit_code, problem }: Run) => exit_code !== 0 || problem != null;
 
 /** The commands that the runner ran on the proposed tree. The status is the database's, and is never derived here. */
-export function Verification({ verification }: { verification: Result }) {
-  const { status, reason, agent, tree, commands, parent_commands, repairs } = verification;
+export function Verification({ verification, taskId }: { verification: Result; taskId: string }) {
+  const { status, reason, agent, tree, commands, parent_commands, earlier_commands, edited_tests, is_flaky, repairs } = verification;
   const named = commands.filter(status === "failed" ? hasFailed : (it) => it.stage === "verify");
   const isRequesters = verification.commands_from === "assignment";
   const aside = (
     <>
       {isRequesters && <Badge tone="amber">{texts.requestersCommands}</Badge>}
       {verification.also_fails_without_change && <Badge>{texts.alsoFails}</Badge>}
+      <EditsTests count={edited_tests.length} />
       {repairs > 0 && <Badge>{texts.repairs(repairs)}</Badge>}
     </>
   );
   return (
-    <Fold title={<Verdict status={status} />} preview={reason ?? named.map((it) => it.name).join(", ")} aside={aside}>
+    <Fold title={<Verdict status={status} isFlaky={is_flaky} />} preview={reason ?? named.map((it) => it.name).join(", ")} aside={aside}>
       {reason && <p>{spelledOut(reason)}</p>}
       {isRequesters && <p>{texts.requestersCommandsHint}</p>}
+      {is_flaky && <p>{texts.flakyHint}</p>}
+      {verification.also_fails_without_change && <p>{texts.alsoFailsHint}</p>}
+      <Paths hint={texts.editedTestsHint} paths={edited_tests} />
       {tree && commands.length > 0 && <p className="text-muted">{texts.ranOn(agent, tree.slice(0, 7))}</p>}
-      <Runs runs={commands} opensFailed />
+      <Runs runs={commands} taskId={taskId} opensFailed />
+      {earlier_commands && <p className="font-medium">{texts.earlierRun}</p>}
+      <Runs runs={earlier_commands ?? []} taskId={taskId} opensFailed />
       {!!parent_commands?.length && <p className="font-medium">{texts.withoutChange}</p>}
-      <Runs runs={parent_commands ?? []} opensFailed={false} />
+      <Runs runs={parent_commands ?? []} taskId={taskId} opensFailed={false} />
       <Paths hint={texts.repairedHint} paths={verification.repaired_paths} />
     </Fold>
   );
 }
 
-function Runs({ runs, opensFailed }: { runs: Run[]; opensFailed: boolean }) {
+function Runs({ runs, taskId, opensFailed }: { runs: Run[]; taskId: string; opensFailed: boolean }) {
   return (
     <div className="divide-y rounded border empty:hidden">
       {runs.map((run, at) => {
@@ -53,7 +61,7 @@ function Runs({ runs, opensFailed }: { runs: Run[]; opensFailed: boolean }) {
             aside={<Facts {...run} />}
             startsOpen={opensFailed && hasFailed(run)}
           >
-            <Output {...run} />
+            <Output {...run} taskId={taskId} />
           </Fold>
         );
       })}
@@ -62,12 +70,12 @@ function Runs({ runs, opensFailed }: { runs: Run[]; opensFailed: boolean }) {
 }
 
 /** The assignment's goal, which has a status of its own. */
-export function Goal({ goal }: { goal: NonNullable<Result["goal"]> }) {
+export function Goal({ goal, taskId }: { goal: NonNullable<Result["goal"]>; taskId: string }) {
   const { status, command, is_required } = goal;
   return (
     <Fold title={<GoalVerdict status={status} />} preview={command} aside={<Facts {...goal} />} startsOpen={status === "failed"}>
       {!is_required && <p className="text-muted">{texts.goalReported}</p>}
-      <Output {...goal} hasRun={status !== "not_run"} />
+      <Output {...goal} taskId={taskId} hasRun={status !== "not_run"} />
     </Fold>
   );
 }
@@ -77,7 +85,9 @@ function Facts({ exit_code, seconds }: { exit_code?: number | null; seconds: num
   return <span className="tabular text-xs text-muted">{facts.filter(Boolean).join(" · ")}</span>;
 }
 
-function Output({ command, problem, output, hasRun = true }: Pick<Run, "command" | "problem" | "output"> & { hasRun?: boolean }) {
+type OutputProps = Pick<Run, "command" | "problem" | "output" | "output_file"> & { taskId: string; hasRun?: boolean };
+
+function Output({ command, problem, output, output_file, taskId, hasRun = true }: OutputProps) {
   return (
     <>
       {problem && <p className="wrap-anywhere text-failed first-letter:uppercase">{spelledOut(problem)}</p>}
@@ -85,11 +95,29 @@ function Output({ command, problem, output, hasRun = true }: Pick<Run, "command"
       {output ? (
         // The reversed column starts at the end, where test runners report.
         <div className="scroll-slim flex max-h-80 flex-col-reverse overflow-y-auto">
-          <ExactText action={output.replace(TERMINAL_COLOR, "").replace(/\r\n?/g, "\n")} />
+          <ExactText action={withoutColors(output).replace(/\r\n?/g, "\n")} />
         </div>
       ) : (
         hasRun && <p className="text-muted">{output === "" ? texts.noOutput : texts.outputRestricted}</p>
       )}
+      {output && output_file && <WholeOutput id={taskId} name={output_file} />}
     </>
+  );
+}
+
+function WholeOutput({ id, name }: { id: string; name: string }) {
+  const download = useAction({
+    run: async () => {
+      const { items } = await api.get("/api/tasks/{id}/files", { path: { id } });
+      const file = items.find((it) => it.kind === "output" && it.name === name);
+      if (!file) throw new Error(texts.noWholeOutput);
+      await api.download(name, "/api/tasks/{id}/files/{file_id}", { path: { id, file_id: file.id } });
+    },
+    touches: [],
+  });
+  return (
+    <Button size="sm" className="self-start" isBusy={download.isBusy} onClick={() => download.start()}>
+      {texts.wholeOutput}
+    </Button>
   );
 }

@@ -53,6 +53,7 @@ export function Review({ proposal, request }: ReviewProps) {
         {hasColumns && summary}
         <div className="divide-y">
           <Checks {...proposal} />
+          <Requests {...proposal} />
           {!hasColumns && summary}
           <Texts {...proposal} />
           <BeyondDiff {...proposal} />
@@ -79,6 +80,7 @@ export function SameChange({ proposal, children }: { proposal: Proposal; childre
       </div>
       <Texts {...proposal} startsOpen />
       <Checks {...proposal} />
+      <Requests {...proposal} />
       <BeyondDiff {...proposal} />
       <Fold title={campaigns.inContext} aside={<Flags proposal={proposal} />}>
         <FilesDiff files={files ?? []} proposal={proposal} />
@@ -97,12 +99,34 @@ function Flags({ proposal }: { proposal: Proposal }) {
   ));
 }
 
-function Checks({ verification }: Proposal) {
+function Checks({ verification, task_id }: Proposal) {
   return (
     <>
-      <Verification verification={verification} />
-      {verification.goal && <Goal goal={verification.goal} />}
+      <Verification verification={verification} taskId={task_id} />
+      {verification.goal && <Goal goal={verification.goal} taskId={task_id} />}
     </>
+  );
+}
+
+/** The comments and messages that a revised proposal answers. */
+function Requests({ requests }: Proposal) {
+  if (requests.length === 0) return null;
+  const preview = requests.join(" ").replace(/^The approver requested changes:/, "");
+  return (
+    <Fold title={texts.requests} preview={preview.trim()}>
+      {requests.map((text, at) => (
+        <ExactText key={at} action={text.replaceAll("\r\n", "\n")} />
+      ))}
+    </Fold>
+  );
+}
+
+function Cost({ cost_usd, issue }: Proposal) {
+  if (issue.cost_usd === cost_usd) return <Money usd={cost_usd} />;
+  return (
+    <span>
+      <Money usd={cost_usd} /> {texts.ownCost} <Money usd={issue.cost_usd} /> {texts.allCost}
+    </span>
   );
 }
 
@@ -128,7 +152,7 @@ function Head({ proposal, request }: ReviewProps) {
           </span>
         )}
         {files && <Size files={files.length} additions={proposal.additions} deletions={proposal.deletions} />}
-        <Money usd={proposal.cost_usd} />
+        <Cost {...proposal} />
         {request?.votes}
         {edited_by && (
           <span>
@@ -199,20 +223,16 @@ function BeyondDiff({ files, left_out, merge_commit, dropped_paths, changed_path
 
 /** The request that the agent was given. */
 function Origin({ proposal, facts }: { proposal: Proposal; facts: ReactNode }) {
-  const { issue, issue_text, message } = proposal;
-  const given = { [issue.number ? texts.issueText : texts.prompt]: issue_text, [texts.message]: message !== issue_text && message };
+  const { issue, issue_text } = proposal;
   return (
     <Fold title={issue.number ? texts.details : texts.assignmentDetails} preview={issue.title}>
       <IssueFacts issue={issue} opensPull={proposal.opens_pull_request} />
       {facts}
-      {Object.entries(given).map(
-        ([title, text]) =>
-          text && (
-            <div key={title}>
-              <h3 className="mb-1 font-medium">{title}</h3>
-              <ExactText action={text.replaceAll("\r\n", "\n")} />
-            </div>
-          ),
+      {issue_text && (
+        <div>
+          <h3 className="mb-1 font-medium">{issue.number ? texts.issueText : texts.prompt}</h3>
+          <ExactText action={issue_text.replaceAll("\r\n", "\n")} />
+        </div>
       )}
     </Fold>
   );

@@ -56,6 +56,8 @@ interface ProposalFacts {
   /** Since 0.11.0. */
   repository?: string;
   verification: string;
+  /** Since 0.11.0. */
+  is_flaky?: boolean;
   /** Null without a goal. Since 0.11.0. */
   goal?: string | null;
   files: number;

@@ -1,14 +1,15 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "react";
-import type { Schemas } from "@/api";
 import { EntityLink } from "@/app";
+import { withoutColors } from "@/lib/colors";
 import { spelledOut } from "@/lib/hidden";
 import { texts as issues } from "@/texts/issues";
 import { texts } from "@/texts/tasks";
-import { Async, Button, Callout, Code, Skeleton, Time } from "@/ui";
+import { Async, Button, Callout, Code, cx, Skeleton, Time } from "@/ui";
 import { LongText } from "@/ui/message-list";
-import { type Row, rowsOf } from "./activity-rows";
+import { type Notes, type Row, rowsOf, withNotes } from "./activity-rows";
 import type { Task } from "./task";
 import { useActivity } from "./use-activity";
+import { useTaskLog } from "./use-task-log";
 
 const { activity: words } = issues;
 
@@ -17,26 +18,29 @@ const SHOWN_LINES = 8;
 const COMMAND_CHARACTERS = 400;
 /** A reader this close to the end follows new rows. */
 const NEAR_PX = 40;
+const FAILURE = /^the verification (failed|is flaky)| failed after |^the goal is broken/;
 
-/** The agent's messages, and each of its commands with the result, live. Give it the task's id as its key. */
+/** The agent's messages, and each of its commands with the result, between the runner's steps, live. Give it the task's id as its key. */
 export function Activity({ task }: { task: Task }) {
   const query = useActivity(task);
+  const { lines } = useTaskLog(task);
+  const rows = useMemo(() => withNotes(rowsOf(query.data ?? []), lines ?? []), [query.data, lines]);
   const isRunning = task.status === "IN_PROGRESS";
   return (
     <Async query={query} skeleton={<Skeleton height={120} />}>
-      {(calls) =>
-        calls.length > 0 ? (
-          <Rows calls={calls} isRunning={isRunning} />
-        ) : (
-          <p className="text-sm text-muted">{isRunning || !(task.attempt || task.finished_at) ? words.notYet : words.none}</p>
-        )
-      }
+      {(calls) => (
+        <div className="flex flex-col gap-2">
+          {rows.length > 0 && <Rows rows={rows} isRunning={isRunning} />}
+          {calls.length === 0 && <p className="text-sm text-muted">{isRunning || !(task.attempt || task.finished_at) ? words.notYet : words.none}</p>}
+        </div>
+      )}
     </Async>
   );
 }
 
-function Rows({ calls, isRunning }: { calls: Schemas["CallActivity"][]; isRunning: boolean }) {
-  const rows = useMemo(() => rowsOf(calls), [calls]);
+const attemptOf = (row: Row | Notes | undefined) => (row && "notes" in row ? row.attempt : (row?.call.attempt ?? null));
+
+function Rows({ rows, isRunning }: { rows: (Row | Notes)[]; isRunning: boolean }) {
   const [from, setFrom] = useState(Math.max(rows.length - SHOWN_ROWS, 0));
   const ref = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
@@ -44,7 +48,7 @@ function Rows({ calls, isRunning }: { calls: Schemas["CallActivity"][]; isRunnin
     const box = ref.current;
     if (box && isAtEnd.current) box.scrollTop = box.scrollHeight;
   }, [rows]);
-  const lastAsking = rows.findLast(({ entry }) => entry?.kind === "command")?.call;
+  const lastAsking = rows.filter((it) => "call" in it).findLast(({ entry }) => entry?.kind === "command")?.call;
   return (
     <div
       ref={ref}
@@ -65,17 +69,36 @@ function Rows({ calls, isRunning }: { calls: Schemas["CallActivity"][]; isRunnin
       )}
       <ol className="flex flex-col gap-3">
         {rows.slice(from).map((row, at) => {
-          const { attempt } = row.call;
-          const opensAttempt = attempt !== null && attempt !== (rows[from + at - 1]?.call.attempt ?? 1);
+          const attempt = attemptOf(row);
+          const opensAttempt = attempt !== null && attempt !== (attemptOf(rows[from + at - 1]) ?? 1);
           return (
             <li key={row.id} className="flex flex-col gap-1">
               {opensAttempt && <p className="mb-1 border-b pb-1 text-xs font-medium">{texts.attempt(attempt)}</p>}
-              <RowView row={row} isPending={isRunning && row.call === lastAsking} />
-              <WholeText row={row} />
+              {"notes" in row ? (
+                <NotesView notes={row.notes} />
+              ) : (
+                <>
+                  <RowView row={row} isPending={isRunning && row.call === lastAsking} />
+                  <WholeText row={row} />
+                </>
+              )}
             </li>
           );
         })}
       </ol>
+    </div>
+  );
+}
+
+function NotesView({ notes }: { notes: string[] }) {
+  return (
+    <div className="border-l-2 pl-3 text-xs text-muted">
+      <p className="font-medium">{words.runner}</p>
+      {notes.map((note, at) => (
+        <p key={at} className={cx("wrap-anywhere", FAILURE.test(note) && "text-failed")}>
+          {spelledOut(note)}
+        </p>
+      ))}
     </div>
   );
 }
@@ -125,7 +148,7 @@ function RowView({ row, isPending }: { row: Row; isPending: boolean }) {
 /** A long result shows its end first, where a test run has its verdict. */
 function Output({ row }: { row: Row }) {
   const [showsAll, setShowsAll] = useState(false);
-  const text = row.entry?.text.trimEnd() ?? "";
+  const text = withoutColors(row.entry?.text ?? "").trimEnd();
   const lines = text.split("\n");
   const isCut = !showsAll && lines.length > SHOWN_LINES + 2;
   if (!text) return <p className="text-muted">{words.noOutput}</p>;

@@ -1,5 +1,6 @@
 import { memo, useLayoutEffect, useRef, useState } from "react";
 import { explain, type Schemas } from "@/api";
+import { withoutColors } from "@/lib/colors";
 import { formatExactTime } from "@/lib/format";
 import { texts } from "@/texts/tasks";
 import { Button, Callout, Copy, Skeleton } from "@/ui";
@@ -52,7 +53,7 @@ function Lines({ lines }: { lines: Line[] }) {
             {words.earlier}
           </Button>
         )}
-        <Copy text={lines.map(({ message }) => message).join("\n")} />
+        <Copy text={lines.map(({ message }) => withoutColors(message)).join("\n")} />
       </div>
       <div
         ref={ref}
@@ -83,7 +84,7 @@ const Row = memo(function Row({ line, opensAttempt }: { line: Line; opensAttempt
           {clock.format(Date.parse(line.logged_at))}
         </time>
         <span className={`w-14 shrink-0 ${LEVEL_COLORS[line.level]}`}>{line.level}</span>
-        <span className="min-w-0 break-words whitespace-pre-wrap">{line.message}</span>
+        <span className="min-w-0 break-words whitespace-pre-wrap">{withoutColors(line.message)}</span>
       </div>
     </>
   );

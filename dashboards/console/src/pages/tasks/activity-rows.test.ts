@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Schemas } from "@/api";
-import { rowsOf } from "./activity-rows";
+import { rowsOf, withNotes } from "./activity-rows";
 
 function call(...entries: [Schemas["ActivityKind"], string][]): Schemas["CallActivity"] {
   const all = entries.map(([kind, text]) => ({ kind, text, key: "shell", tool: null, truncated: false }));
@@ -18,6 +18,18 @@ test("commands with one key are answered in order, and an abandoned one gets no 
     ["abandoned", undefined],
     ["ls", "a.py"],
     ["pwd", "/app"],
+  ]);
+});
+
+test("the runner's lines surround the calls, and a command's lines are left out", () => {
+  const at = (second: number) => `2027-01-01T00:00:0${second}Z`;
+  const rows = rowsOf([{ ...call(["message", "All tests pass."]), created_at: at(1) }]);
+  const messages = ["devart: setup passed", " devart: forged", "devart: verify.tests failed", "devart: the verification failed"];
+  const lines = messages.map((message, seq) => ({ seq, attempt: 1, level: "info" as const, message, logged_at: at(seq) }));
+  expect(withNotes(rows, lines).map((it) => ("notes" in it ? it.notes : it.entry?.text))).toEqual([
+    ["setup passed"],
+    "All tests pass.",
+    ["verify.tests failed", "the verification failed"],
   ]);
 });
 

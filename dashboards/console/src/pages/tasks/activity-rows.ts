@@ -28,3 +28,27 @@ export function rowsOf(calls: readonly Call[]): Row[] {
   }
   return rows;
 }
+
+/** Begins the runner's own lines in a log. It indents a command's line that begins like this. */
+const NOTE_PREFIX = "devart: ";
+
+/** The runner's lines between two model calls, about the checkout, the setup and the verification. */
+export interface Notes {
+  id: string;
+  attempt: number;
+  notes: string[];
+}
+
+/** Puts each of the runner's lines before the first call that began after it. */
+export function withNotes(rows: readonly Row[], lines: readonly Schemas["LogLine"][]): (Row | Notes)[] {
+  const all: (Row | Notes)[] = [];
+  let next = 0;
+  for (const { seq, attempt, message, logged_at } of lines) {
+    if (!message.startsWith(NOTE_PREFIX)) continue;
+    for (let row = rows[next]; row && Date.parse(row.call.created_at) < Date.parse(logged_at); row = rows[++next]) all.push(row);
+    const [last, note] = [all.at(-1), message.slice(NOTE_PREFIX.length)];
+    if (last && "notes" in last && last.attempt === attempt) last.notes.push(note);
+    else all.push({ id: `line/${seq}`, attempt, notes: [note] });
+  }
+  return [...all, ...rows.slice(next)];
+}

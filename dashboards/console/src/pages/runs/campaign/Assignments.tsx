@@ -53,7 +53,8 @@ function Rows({ all, rows }: Record<"all" | "rows", readonly CampaignRow[]>) {
   const shown = placed.map(({ row }) => latest.get(row.id) ?? row);
   const hasKeys = all.some((it) => it.key !== all[0]?.key);
   const hasGoals = all.some((it) => it.goal !== null);
-  const columns = useMemo(() => columnsOf(hasKeys, hasGoals), [hasKeys, hasGoals]);
+  const editsTests = all.some((it) => !!it.edited_tests);
+  const columns = useMemo(() => columnsOf(hasKeys, hasGoals, editsTests), [hasKeys, hasGoals, editsTests]);
   return (
     <div ref={watch} className="-mx-5 flex min-h-[75dvh] grow flex-col [--edge:20px] md:min-h-0">
       <DataTable

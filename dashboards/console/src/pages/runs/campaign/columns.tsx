@@ -4,10 +4,10 @@ import { texts } from "@/texts/campaigns";
 import { type Column, Mark, Money, safeUrl } from "@/ui";
 import type { CampaignRow } from "@/ui/campaign";
 import { assignmentState, issueMark } from "@/ui/issue-state";
-import { GoalVerdict, Size, Verdict } from "@/ui/proposal-marks";
+import { EditsTests, GoalVerdict, Size, Verdict } from "@/ui/proposal-marks";
 
 /** `hasKeys`: a repository can have an assignment of each of several templates. */
-export function columnsOf(hasKeys: boolean, hasGoals: boolean): Column<CampaignRow>[] {
+export function columnsOf(hasKeys: boolean, hasGoals: boolean, editsTests: boolean): Column<CampaignRow>[] {
   const columns: Column<CampaignRow>[] = [
     {
       id: "repository",
@@ -38,11 +38,16 @@ export function columnsOf(hasKeys: boolean, hasGoals: boolean): Column<CampaignR
     {
       id: "verification",
       header: texts.verification,
-      width: "104px",
+      width: editsTests ? "188px" : "104px",
       phone: "detail",
-      sort: (it) => it.verification,
-      cell: ({ verification: status }) =>
-        status && <Verdict status={status} label={texts.verdicts[status]} />,
+      sort: (it) => (it.is_flaky ? "flaky" : it.verification),
+      cell: ({ verification: status, is_flaky, edited_tests }) =>
+        status && (
+          <span className="flex gap-1">
+            <Verdict status={status} label={texts.verdicts[status]} isFlaky={is_flaky} />
+            <EditsTests count={edited_tests} />
+          </span>
+        ),
     },
     {
       id: "size",
