@@ -14,6 +14,14 @@ validation:
 not_in_nav: design/*.md
 nav:
   - README.md
+  - Work with a coding agent:
+      - guides/assignments.md
+      - guides/repositories.md
+      - guides/reviewing-proposals.md
+      - guides/pull-requests.md
+      - guides/agent-activity.md
+      - guides/issues.md
+      - guides/campaigns.md
   - Write an agent:
       - guides/first-agent.md
       - guides/python.md
@@ -60,13 +68,6 @@ nav:
       - guides/config.md
   - Connect other systems:
       - guides/github.md
-      - guides/assignments.md
-      - guides/campaigns.md
-      - guides/issues.md
-      - guides/pull-requests.md
-      - guides/repositories.md
-      - guides/reviewing-proposals.md
-      - guides/agent-activity.md
       - guides/slack.md
       - guides/telegram.md
       - guides/webhooks.md

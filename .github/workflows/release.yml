@@ -14,6 +14,17 @@ defaults:
     shell: bash
 
 jobs:
+  test:
+    runs-on: ubuntu-latest
+    container:
+      image: rust:1.95-bookworm
+      # bubblewrap makes namespaces.
+      options: --privileged
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - run: make test
+
   packages:
     runs-on: ubuntu-latest
     timeout-minutes: 180
@@ -132,7 +143,7 @@ jobs:
 
   publish:
     if: github.ref_type == 'tag'
-    needs: [packages, compose, kind]
+    needs: [test, packages, compose, kind]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     permissions:

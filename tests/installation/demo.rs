@@ -111,6 +111,7 @@ async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
         said.push_str(&told);
     }
     let on_github = clone.must("devart logs github-stand-in -n 1000")?;
+    assert_eq!(clone.must("devart logs github-mock -n 1000")?, on_github);
     ensure!(on_github.contains(" has a review:\n"), "{on_github}");
     work_goes_on(&clone).await?;
     // What people do with it, and then the same console with far more than they could look at.

@@ -86,7 +86,7 @@ pub async fn run(layout: &Layout) -> Result<()> {
 }
 
 /// Runs the demo at the end of `devart up`, unless the database has tasks already. The terminal gets
-/// one screen of it, the log `demo` all.
+/// a line for each scene, and the log `demo` every step.
 pub async fn first_start(layout: &Layout, database_url: &str) -> Result<()> {
     let mut connection = database::connect(database_url)
         .await
@@ -101,9 +101,9 @@ pub async fn first_start(layout: &Layout, database_url: &str) -> Result<()> {
         }
         return connection.close().await.context("closing the connection");
     }
-    say!("");
+    say!("\nThe console works already. A short demo now fills it:\n");
     if let Some(history) = history::make(&mut connection).await? {
-        say!("{history}\n");
+        say!("{history}");
     }
     connection.close().await.context("closing the connection")?;
     let log = layout.log_file("demo");
@@ -112,6 +112,16 @@ pub async fn first_start(layout: &Layout, database_url: &str) -> Result<()> {
     let outcome = run(layout).await;
     output::divert(None);
     outcome.with_context(|| format!("the demo failed; its steps are in {}", log.display()))?;
-    say!("\n`make demo` runs it again and prints every step.");
+    say!(
+        "
+Try this first:
+
+  1. Open {} and log in as above. The inbox has a coding agent's diff for you to review.
+  2. Write an agent of your own in ten minutes: docs/guides/first-agent.md
+  3. Or have a coding agent change your repository: docs/guides/assignments.md
+
+`make demo` runs the demo again and prints every step.",
+        Installation::open(layout)?.get("API_URL")?
+    );
     Ok(())
 }

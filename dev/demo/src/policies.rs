@@ -33,14 +33,14 @@ pub async fn run(admin: &Api, supervisor: &Api, agent: &mut ExampleAgent) -> Res
 
     let approval = support_task::pending_approval(supervisor, &task_id, agent).await?;
     expect_last_refund(agent, 20)?;
-    steps.headline("a refund of $20 runs, and one of $120 waits");
+    steps.say("a refund of $20 runs, and one of $120 waits");
     support_task::approve(supervisor, &approval, steps).await?;
 
     let task = support_task::done(admin, &task_id, agent).await?;
     expect_last_refund(agent, 120)?;
     let reply = text(&task, "result")?;
     ensure!(reply.contains(DENIAL), "the model saw no denial: {reply}");
-    steps.headline(&format!("another $70 is denied: {DENIAL}"));
+    steps.say(&format!("another $70 is denied: {DENIAL}"));
     Ok(())
 }
 

@@ -107,7 +107,7 @@ async fn apply_workflow(layout: &Layout, api: &Api, steps: &Steps) -> Result<()>
 
 /// Posts the pull request as GitHub would; gives the first task that it became.
 async fn deliver(cast: &Cast<'_>, delivery: &Delivery, secret: &str) -> Result<Value> {
-    cast.steps.headline(&format!(
+    cast.steps.say(&format!(
         "GitHub delivers pull_request.opened: {} (signed, delivery {})",
         delivery.subject, delivery.id
     ));
@@ -160,7 +160,7 @@ async fn killed_in_the_middle(cast: &Cast<'_>, run: &mut Run<'_>) -> Result<()> 
     let path = format!("/api/tasks/{task_id}/steps");
     let step = cast.admin.get(&path).await?["items"][0].take();
     ensure!(step["status"] == "DONE", "it has saved no step: {step}");
-    cast.steps.headline(&format!(
+    cast.steps.say(&format!(
         "kill -9: {} dies during the summary task, after paying {} USD for the step {}",
         agent.name, step["cost_usd"], step["key"]
     ));
@@ -189,8 +189,7 @@ async fn finish(cast: &Cast<'_>, run: &mut Run<'_>, process: &mut ExampleAgent) 
         .await?;
     let saved = process.said_of("not paid again");
     let saved = saved.context("the second attempt has paid again")?;
-    cast.steps
-        .headline(&format!("the second agent logs: {saved}"));
+    cast.steps.say(&format!("the second agent logs: {saved}"));
     let action = text(&asked, "action")?;
     cast.steps.say(&format!(
         "approval is requested to publish exactly this:\n{}",
@@ -199,7 +198,7 @@ async fn finish(cast: &Cast<'_>, run: &mut Run<'_>, process: &mut ExampleAgent) 
     let path = format!("/api/approvals/{}/decision", text(&asked, "id")?);
     let yes = json!({"decision": "approve"});
     let decided = cast.supervisor.post(&path, &yes).await?;
-    cast.steps.headline(&format!(
+    cast.steps.say(&format!(
         "a supervisor approves the review: it is {}",
         text(&decided, "status")?
     ));
@@ -207,7 +206,7 @@ async fn finish(cast: &Cast<'_>, run: &mut Run<'_>, process: &mut ExampleAgent) 
         Ok((run["status"] == "COMPLETED").then_some(()))
     })
     .await?;
-    cast.steps.headline("the run is COMPLETED");
+    cast.steps.say("the run is COMPLETED");
     match &cast.pull_request {
         Some(pull_request) => show(pull_request, &action, cast.steps).await,
         None => {

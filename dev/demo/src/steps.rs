@@ -10,7 +10,7 @@ pub struct Steps {
 }
 
 impl Steps {
-    /// Prints the title; time counts from here.
+    /// Prints the title, which is all that the first start shows. Time counts from here.
     pub fn begin(title: &str) -> Self {
         output::headline(title);
         say!("");
@@ -21,16 +21,7 @@ impl Steps {
 
     /// Prints a step.
     pub fn say(&self, text: &str) {
-        say!("{}", self.timed(text));
-    }
-
-    /// Prints a step that the first start shows too.
-    pub fn headline(&self, text: &str) {
-        output::headline(&self.timed(text));
-    }
-
-    fn timed(&self, text: &str) -> String {
-        format!("  {:>6.2} s  {text}", self.started.elapsed().as_secs_f64())
+        say!("  {:>6.2} s  {text}", self.started.elapsed().as_secs_f64());
     }
 }
 

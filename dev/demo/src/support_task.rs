@@ -27,7 +27,7 @@ pub async fn approve(api: &Api, approval: &Value, steps: &Steps) -> Result<()> {
     let path = format!("/api/approvals/{}/decision", text(approval, "id")?);
     api.post(&path, &json!({"decision": "approve"})).await?;
     let action = text(approval, "action")?;
-    steps.headline(&format!("a supervisor approves {action}"));
+    steps.say(&format!("a supervisor approves {action}"));
     Ok(())
 }
 

@@ -40,7 +40,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<Examp
     let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &[])?;
     let approval = pending_approval(supervisor, &task_id, &mut process).await?;
     process.stop().await;
-    steps.headline("a new system prompt is deployed while the email waits for approval");
+    steps.say("a new system prompt is deployed while the email waits for approval");
     let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &environment)?;
     approve(supervisor, &approval, steps).await?;
     wait_for(&mut process, async || {
@@ -49,7 +49,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<Examp
     .await?;
     let sent = process.said_of(SENT).context("the agent sent no email")?;
     process.kill().await?;
-    steps.headline(&format!("kill -9: the agent dies after it {sent}"));
+    steps.say(&format!("kill -9: the agent dies after it {sent}"));
     // This requeues the task without waiting for its lease to expire.
     let path = format!("/api/agents/{}/activation", agent.id);
     admin.put(&path, &json!({"active": false})).await?;
@@ -67,7 +67,7 @@ async fn finish(api: &Api, task_id: &str, agent: &mut ExampleAgent, steps: &Step
     let replayed = calls.iter().filter(|it| it["replayed"] == true).count();
     let paid = calls.len() - replayed;
     ensure!(paid == 3, "{paid} model calls were paid instead of 3");
-    steps.headline(&format!(
+    steps.say(&format!(
         "another agent finishes: no second email, {paid} model calls paid, {replayed} replayed"
     ));
     Ok(())

@@ -33,6 +33,14 @@ pub fn tail(layout: &Layout, name: &str, lines: usize) -> String {
 /// Prints the end of a log; with `follow`, also what is added, until interrupted or nobody reads.
 pub fn show(layout: &Layout, name: &str, lines: usize, follow: bool) -> Result<()> {
     let names = names(layout);
+    // The logs of the mocks keep their released names.
+    let alias = name
+        .strip_suffix("-mock")
+        .map(|it| format!("{it}-stand-in"));
+    let name = alias
+        .as_deref()
+        .filter(|it| names.iter().any(|known| known == it))
+        .unwrap_or(name);
     if !names.iter().any(|it| it == name) {
         bail!(
             "no log is named {name:?}. Available logs: {}",

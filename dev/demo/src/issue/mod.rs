@@ -81,7 +81,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     steps.say(&format!(
         "the agent has proposed a change: devart task diff {id}"
     ));
-    steps.say("approve it, and devart opens a pull request: devart logs github-stand-in");
+    steps.say("approve it, and devart opens a pull request: devart logs github-mock");
     say!("");
     campaign::print(database, run_id).await
 }

@@ -34,7 +34,8 @@ const POSTGRES_TIMEOUT: Duration = Duration::from_secs(120);
 const RABBITMQ_TIMEOUT: Duration = Duration::from_secs(120);
 const SERVICE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Runs every stage, then `demonstrate` with the database's URL, then prints addresses and login.
+/// Runs every stage, prints the addresses and the login, and calls `demonstrate` with the database's
+/// URL.
 pub async fn run(
     layout: &Layout,
     options: Options,
@@ -76,9 +77,8 @@ pub async fn run(
     for bridge in &BRIDGES {
         wait_for_service(layout, &ports, bridge.part).await?;
     }
-    let demonstrated = demonstrate(&database_url).await;
     summary::print(layout, &ports, &secrets);
-    demonstrated?;
+    demonstrate(&database_url).await?;
     servers.stay_if_in_front().await
 }
 

@@ -1,4 +1,4 @@
-//! What `devart up` ends with.
+//! What `devart up` prints once everything works.
 
 use std::path::Path;
 
