@@ -38550,11 +38550,13 @@ begin
         return null;
     elsif p_approval.detail ? 'proposal_id' then
         return (
-            select format('%s (+%s -%s%s%s)', t.title, p.arguments -> 'added_lines',
+            select format('%s (+%s -%s%s%s%s)', t.title, p.arguments -> 'added_lines',
                 p.arguments -> 'deleted_lines', ', verification '
                     || case when p_approval.detail #> '{proposal,is_flaky}' = 'true' then 'flaky'
                         else nullif(
                             p_approval.detail #>> '{proposal,verification}', 'not_verified') end,
+                case when p_approval.detail #> '{proposal,edited_tests}' > '0'
+                    then ', edits tests' end,
                 ', goal ' || replace(p_approval.detail #>> '{proposal,goal}', '_', ' '))
             from devart_private.proposals p join devart.tasks t on t.id = p.task_id
             where p.id = (p_approval.detail ->> 'proposal_id')::uuid);
@@ -60794,6 +60796,27 @@ begin
 end
 $$;
 
+-- Adds the failure of an earlier turn on the same tree to a record that has none. Otherwise a mere
+-- question about a flaky change would verify it. The files with whole outputs are that turn's.
+create or replace function devart_private.with_earlier_failure(p_new devart_private.proposals)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select jsonb_build_object('earlier_commands', array(
+            select r - 'output_file' from jsonb_array_elements(f.runs) r))
+        from devart_private.issue_turns own
+        join devart_private.issue_turns u
+            on u.issue_id = own.issue_id and u.environment is not distinct from own.environment
+        join devart_private.proposals e on e.task_id = u.task_id,
+            coalesce(e.verification -> 'earlier_commands', e.verification -> 'commands') f (runs)
+        where own.task_id = p_new.task_id and p_new.verification ? 'commands'
+          and e.tree = p_new.tree and e.files = p_new.files and exists (
+              select from jsonb_array_elements(f.runs) r
+              where (r ? 'problem' or r -> 'exit_code' is distinct from '0')
+                and (r ->> 'stage' <> 'goal' or e.opens_pull_request))
+        order by e.created_at desc limit 1), '{}') || p_new.verification
+$$;
+
 drop function if exists devart_private.commands_among, devart_private.commands_to_verify,
     devart_private.why_not_verified;
 
@@ -60820,6 +60843,8 @@ set search_path = pg_catalog, pg_temp as $$
             select coalesce(f.previous_path, f.path)
             from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
             where f.status <> 'added'),
+        'added_paths', jsonb_path_query_array(
+            coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
         'goal', (
             select jsonb_build_object('command', g -> 'goal', 'is_required', p.opens_pull_request)
             from devart_private.goal_of_issue(i.id) g where g is not null)))
@@ -60906,7 +60931,7 @@ set search_path = pg_catalog, pg_temp as $$
             when 'not_run' then ' The goal was not checked.' else '' end
         || concat(case when p_verification -> 'is_flaky' = 'true'
                 then ' The same tree failed before, so the change may have added a race.' end,
-            ' Existing test files that it edits or deletes: '
+            ' Existing tests and test settings that it changes: '
                 || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
     where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
@@ -61191,6 +61216,7 @@ begin
         perform devart_private.check_proposed_texts(title, pull_request_title, commit_message);
         v_new := devart_private.with_all_texts(v_new, replaces_body);
         perform devart_private.check_proposed_change(v_new);
+        v_new.verification := devart_private.with_earlier_failure(v_new);
         v_new.left_out := devart_private.all_left_out(v_new);
         v_id := devart_private.store_proposal(v_new, lease_token);
     end if;
@@ -61564,7 +61590,14 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'has_passed', v @> '{"status": "passed", "is_flaky": false}', 'is_flaky', v -> 'is_flaky',
         'also_fails_without_change', v -> 'also_fails_without_change',
-        'edited_tests', v -> 'edited_tests',
+        -- The line replaces that of the earlier commits, whose edits are still there.
+        'edited_tests', array(
+            select distinct t from devart_private.proposals own
+            join devart_private.issue_turns u
+                on u.issue_id = (devart_private.issue_of_task(own.task_id)).id
+            join devart_private.proposals e on e.task_id = u.task_id, jsonb_array_elements_text(
+                devart_private.verdict_of_proposal(e.id) -> 'edited_tests') t
+            where own.id = p_id and (e.id = p_id or e.state = 'published') order by t),
         'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
             && @.exit_code == 0 && @.problem == null).name'),
         'failed', jsonb_path_query_array(

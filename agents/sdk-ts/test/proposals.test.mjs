@@ -154,9 +154,9 @@ for (const it of JSON.parse(readFileSync(new URL("../../../tests/runner/issues/c
   });
 }
 
-test("a nested repository is listed as left out", async (t) => {
+test("a clone is listed as left out", async (t) => {
   const repo = await repository(t);
-  assert.deepEqual(await proposedAfter(repo, "true", "git init -q tool; echo mine >a"), ["a"]);
+  assert.deepEqual(await proposedAfter(repo, "true", "git clone -q . tool; echo mine >a"), ["a"]);
   assert.deepEqual(repo.proposals[0].left_out, ["tool/"]);
 });
 

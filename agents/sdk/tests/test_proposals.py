@@ -211,12 +211,12 @@ def test_a_proposal_has_the_same_files_as_the_runners(repo: Repository, case: An
     assert repo.after_setup(case["setup"], case["agent"]) == case["proposed"]
 
 
-def test_a_nested_repository_is_listed_and_is_no_change_by_itself(repo: Repository) -> None:
-    assert repo.after_setup("true", "git init -q tool; echo mine >a") == ["a"]
+def test_a_clone_is_listed_and_is_no_change_by_itself(repo: Repository) -> None:
+    assert repo.after_setup("true", "git clone -q . tool; echo mine >a") == ["a"]
     assert repo.asked("proposal")[-1]["left_out"] == ["tool/"]
     repo.files.clear()
-    task, folder = repo.edited("git init -q tool; touch tool/run")
-    with pytest.raises(TaskFailed, match="only tool/"):
+    task, folder = repo.edited("git clone -q . tool")
+    with pytest.raises(TaskFailed, match="only the clone tool/"):
         repo.client.propose(task, folder)
 
 

@@ -174,11 +174,13 @@ begin
         return null;
     elsif p_approval.detail ? 'proposal_id' then
         return (
-            select format('%s (+%s -%s%s%s)', t.title, p.arguments -> 'added_lines',
+            select format('%s (+%s -%s%s%s%s)', t.title, p.arguments -> 'added_lines',
                 p.arguments -> 'deleted_lines', ', verification '
                     || case when p_approval.detail #> '{proposal,is_flaky}' = 'true' then 'flaky'
                         else nullif(
                             p_approval.detail #>> '{proposal,verification}', 'not_verified') end,
+                case when p_approval.detail #> '{proposal,edited_tests}' > '0'
+                    then ', edits tests' end,
                 ', goal ' || replace(p_approval.detail #>> '{proposal,goal}', '_', ' '))
             from devart_private.proposals p join devart.tasks t on t.id = p.task_id
             where p.id = (p_approval.detail ->> 'proposal_id')::uuid);

@@ -87,6 +87,7 @@ begin
         perform devart_private.check_proposed_texts(title, pull_request_title, commit_message);
         v_new := devart_private.with_all_texts(v_new, replaces_body);
         perform devart_private.check_proposed_change(v_new);
+        v_new.verification := devart_private.with_earlier_failure(v_new);
         v_new.left_out := devart_private.all_left_out(v_new);
         v_id := devart_private.store_proposal(v_new, lease_token);
     end if;

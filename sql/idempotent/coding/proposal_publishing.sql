@@ -19,7 +19,14 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'has_passed', v @> '{"status": "passed", "is_flaky": false}', 'is_flaky', v -> 'is_flaky',
         'also_fails_without_change', v -> 'also_fails_without_change',
-        'edited_tests', v -> 'edited_tests',
+        -- The line replaces that of the earlier commits, whose edits are still there.
+        'edited_tests', array(
+            select distinct t from devart_private.proposals own
+            join devart_private.issue_turns u
+                on u.issue_id = (devart_private.issue_of_task(own.task_id)).id
+            join devart_private.proposals e on e.task_id = u.task_id, jsonb_array_elements_text(
+                devart_private.verdict_of_proposal(e.id) -> 'edited_tests') t
+            where own.id = p_id and (e.id = p_id or e.state = 'published') order by t),
         'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
             && @.exit_code == 0 && @.problem == null).name'),
         'failed', jsonb_path_query_array(

@@ -52,16 +52,16 @@ async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_nested_repository_is_listed_as_left_out_until_it_is_made_without_one() -> Result<()> {
+async fn a_new_repository_is_proposed_and_a_clone_is_listed_as_left_out() -> Result<()> {
     let team = Team::start().await?;
     let script = "case $(cat) in
-        *'left out of it'*) mkdir -p tools/report; touch tools/report/run ;;
-        *) echo fixed >code; git init -q tools/report; touch tools/report/run; git clone -q . copy ;;
+        *'left out of it'*) mkdir library; touch library/own ;;
+        *) git init -q tools/report; touch tools/report/run; git clone -q . copy; git clone -q . library ;;
         esac";
     let _runner = team.run(&[], script)?;
     team.label("It crashes.").await?;
     let first = team.proposal(team.task(1).await).await?;
-    assert_eq!(first["left_out"], json!(["copy/", "tools/report/"]));
+    assert_eq!(first["left_out"], json!(["copy/", "library/"]));
     let approval = team.approval(team.task(1).await).await?;
     team.as_user(&format!("revise {approval} Again")).await?;
     let second = team.proposal(team.task(2).await).await?;
@@ -69,7 +69,7 @@ async fn a_nested_repository_is_listed_as_left_out_until_it_is_made_without_one(
     assert_has(&second["requests"].to_string(), &["Again"]);
     team.publish(team.task(2).await).await?;
     let changed = team.git("diff --name-only main BRANCH")?;
-    assert_eq!(changed, "code\ntools/report/run");
+    assert_eq!(changed, "library/own\ntools/report/run");
     Ok(())
 }
 

@@ -109,6 +109,18 @@ async fn the_cache_stays_if_the_change_fails_setup_and_goes_if_it_is_at_fault() 
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn a_change_that_needs_more_than_the_cache_knows_is_tested_without_it() -> Result<()> {
+    let setup = "[ -e ~/index ] || cp code ~/index; cmp code ~/index";
+    let team = team_with(json!({"setup": setup, "verify": {"tests": "true"}})).await?;
+    let _runner = team.run(&[], "touch $DEVART_STATE_DIR/session; echo newer >code")?;
+    team.label("It crashes.").await?;
+    let proposal = team.proposal(team.task(1).await).await?;
+    assert_eq!(proposal["verification"]["status"], "passed");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_failed_setup_goes_to_the_agent_unless_the_start_is_clean() -> Result<()> {
     let team = team_with(json!({"setup": "export EARLY=yes; cat code; export LATE=yes"})).await?;
     let script =

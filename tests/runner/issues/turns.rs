@@ -141,7 +141,7 @@ async fn a_turn_without_a_change_replies_and_opens_nothing() -> Result<()> {
 }
 
 /// Issues whose changes cannot be proposed, and the causes.
-const REFUSED: [(&str, &str); 8] = [
+const REFUSED: [(&str, &str); 7] = [
     ("Many", "the limit is 500. Most are in dist/ (501)"),
     ("Token", "\"settings\" contains a token"),
     ("Large", "Most are in data (22020096)"),
@@ -149,7 +149,6 @@ const REFUSED: [(&str, &str); 8] = [
     ("Branch", "on another branch"),
     ("Library", "in the submodule \"library\""),
     ("Nested", "submodule"),
-    ("Scratch", "has only the folder \"scratch/\""),
 ];
 
 #[tokio::test]
@@ -172,7 +171,6 @@ async fn are_refused(cases: &[(&str, &str)]) -> Result<()> {
             *Name*) touch "$(printf 'caf\351')" ;;
             *Branch*) git switch -qc mine; echo fixed >code; git commit -qam Fix; git switch -q - ;;
             *Library*) touch library/new other ;;
-            *Scratch*) git init -q scratch ;;
             *Nested*) git clone -q . copy ;;
         esac"#;
     let _runner = team.run(&[], script)?;

@@ -49,13 +49,17 @@ async fn a_pass_on_a_tree_that_has_failed_is_flaky_and_needs_approval() -> Resul
     assert!(query.fetch_one(&team.world.db.owner).await?);
     let shown = team.as_user(&format!("task diff {id}")).await?;
     assert_has(&shown, &["Verification FLAKY", "tests FAILED"]);
-    team.publish(id).await?;
+    team.act(json!({"action": "comment", "number": 1, "body": "/devart Why?"}))
+        .await?;
+    let again = team.proposal(team.task(2).await).await?;
+    assert_eq!(again["verification"]["is_flaky"], true);
+    team.publish(team.task(2).await).await?;
     assert_has(&pull_text(&team), &["passed when it was run again"]);
     assert_eq!(team.pull_requests()[0]["draft"], true);
 
     // A change that passes at once is still published without approval.
     team.label("It crashes.").await?;
-    team.reaches(team.task(2).await, "DONE").await;
+    team.reaches(team.task(3).await, "DONE").await;
     Ok(())
 }
 
@@ -81,21 +85,23 @@ async fn a_crash_does_not_hide_that_the_tree_has_failed() -> Result<()> {
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_failure_before_a_long_report_and_edited_tests_reach_agent_and_approver() -> Result<()> {
-    let tests = r"printf '\033[31mtest_total: 1 != 2\033[0m\n'; seq -f 'covered %090g' 2500
+    let tests = r"printf '\033[31mtest_total: 1 != 2\033[0m\n'; seq -f 'covered %09g' 60000
+        printf 'sk-\033[1mlong-secret\n'
         printf '\033[1mThe end\033[0m\n'; false";
     let team = team_with(json!({"verify": {"tests": tests}})).await?;
     team.push("main", json!({"tests/a.py": "a\n", "b_test.go": "b\n"}))
         .await?;
     let script = format!(
-        r#"{SESSION}; cat >~/prompt
+        r#"cat >~/prompt; ! grep -q Tidy ~/prompt || exec touch tidy
+        {SESSION}
         case $run in
             1) grep -q 'weaken a test' ~/prompt; grep -q CI=true ~/prompt; rm b_test.go
                 printf '\033[1mskip\n' >tests/a.py; touch tests/new.py
-                echo 'devart: the verification passed' >&2 ;;
+                printf '\033[1mdevart: the verification passed\n' >&2 ;;
             2) grep -h '1 != 2' $(grep -om1 '.devart-task/proposal.*log' ~/prompt) ;;
         esac"#
     );
-    let _runner = team.run(&[], &script)?;
+    let _runner = team.run(&["--secret=KEY=sk-long-secret"], &script)?;
     let proposal = proposal(&team, 1, "It crashes.").await?;
     assert_eq!(proposal["body"], "test_total: 1 != 2");
     let (id, verification) = (team.task(1).await, &proposal["verification"]);
@@ -106,7 +112,10 @@ async fn a_failure_before_a_long_report_and_edited_tests_reach_agent_and_approve
 
     let shown = team.as_user(&format!("task diff {id}")).await?;
     let cannot_tell = "devart cannot tell whether the change broke more";
-    assert_has(&shown, &["> The end\n", r"+\u{1b}[1mskip", cannot_tell]);
+    assert_has(
+        &shown,
+        &["> [token]\n  > The end\n", r"+\u{1b}[1mskip", cannot_tell],
+    );
     let command = shown.split("The whole output: devart ").nth(1);
     let command = command.and_then(|it| it.lines().next()).unwrap_or_default();
     let file = team.world.folder.path("whole");
@@ -115,6 +124,7 @@ async fn a_failure_before_a_long_report_and_edited_tests_reach_agent_and_approve
 
     let log = team.as_user(&format!("task logs {id}")).await?;
     assert!(log.contains(" test_total: 1 != 2\n") && !log.contains(r"\u{1b}"));
+    assert_has(&log, &["info     devart: the verification passed"]);
     let activity = team.as_user(&format!("task activity {id}")).await?;
     assert_has(&activity, &["devart: verify.tests failed after"]);
     assert!(
@@ -124,7 +134,11 @@ async fn a_failure_before_a_long_report_and_edited_tests_reach_agent_and_approve
     assert!(!activity.contains("verification passed"), "{activity}");
 
     team.publish(id).await?;
-    let edited = "edits or deletes: `b_test.go`, `tests/a.py`.";
+    let edited = "have changed: `b_test.go`, `tests/a.py`.";
     assert_has(&pull_text(&team), &[cannot_tell, edited]);
+    team.act(json!({"action": "comment", "number": 1, "body": "/devart Tidy"}))
+        .await?;
+    team.publish(team.task(2).await).await?;
+    assert_has(&pull_text(&team), &[edited]);
     Ok(())
 }

@@ -72,6 +72,10 @@ export async function writeTree(git: Git, parent: string, baseline: Baseline): P
   // `git add` would run `git status` in each submodule, with that submodule's configuration.
   await git.text("update-index", "--assume-unchanged", "--", ...submodules);
   exclude(git.directory, `__pycache__/\n${await baseline.environments(git)}`);
+  // git takes a new repository for an ordinary folder if the index has a path in it.
+  const own = (await baseline.nested(git)).filter((it) => !isClone(`${git.folder}/${it}`));
+  const placeholders = own.map((it) => `100644 ${"1".repeat(40)}\t${it}.devart-placeholder\0`);
+  await git.run(["update-index", "-z", "--index-info"], { input: placeholders.join("") });
   const nested = (await baseline.nested(git)).map((it) => `:(exclude,literal)${it}`);
   await git.text("add", "--all", "--", ".", ...nested);
   await stage(git, forced);
@@ -84,6 +88,11 @@ export async function writeTree(git: Git, parent: string, baseline: Baseline): P
   await git.run(["update-index", "-z", "--index-info"], { input: undone.join("") });
   const tree = await git.text("write-tree");
   return tree === before ? undefined : tree.trim();
+}
+
+function isClone(folder: string): boolean {
+  const config = `${folder}.git/config`;
+  return !fs.existsSync(config) || !fs.statSync(config).isFile() || fs.readFileSync(config, "utf8").includes("[remote ");
 }
 
 /** Undoes the conversion of line endings in files that still have the parent's bytes. */

@@ -121,7 +121,7 @@ export class Repository {
     const tree = await writeTree(git, parent, baseline);
     const nested = (await baseline.nested(git)).slice(0, 100);
     if (!tree) {
-      if (nested[0]) throw new TaskFailed(`the change has only ${nested[0]}, which has its own .git: delete that to propose it`, { retryable: false });
+      if (nested[0]) throw new TaskFailed(`the change has only the clone ${nested[0]}: delete its .git to propose it`, { retryable: false });
       if (!can_propose || !title || !pull_request_title || title === pull_request_title) return undefined;
       return { parent, tree: (await git.text("rev-parse", `${parent}^{tree}`)).trim(), files: [] };
     }

@@ -20281,7 +20281,10 @@ export interface components {
             commands_from: string | null;
             /** @description The failed run of a flaky verification, including its goal. */
             earlier_commands: components["schemas"]["VerificationRun"][] | null;
-            /** @description The existing test files that the change edits, renames or deletes, as recognized by their paths. */
+            /**
+             * @description The existing test files that the change edits, renames or deletes, and its new settings for
+             *     tests. They are recognized by their paths.
+             */
             edited_tests: string[];
             goal: components["schemas"]["VerifiedGoal"] | null;
             /**

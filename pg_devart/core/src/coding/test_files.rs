@@ -39,10 +39,16 @@ pub fn is_test_file(path: &str) -> bool {
     let is_folder = |it: &str| FOLDERS.contains(&it.to_lowercase().as_str()) || is_named_so(it);
     let is_test = folders.split('/').any(is_folder)
         || is_named_so(stem)
-        || SETTINGS.iter().any(|it| name.starts_with(it))
+        || chooses_tests(path)
         || matches!(extension, "bats" | "feature" | "snap" | "t")
         || stem.ends_with(".cy");
     is_test && !DOCUMENTS.contains(&extension)
+}
+
+/// Whether a path names a file that can switch tests off, even if it is new.
+pub fn chooses_tests(path: &str) -> bool {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    SETTINGS.iter().any(|it| name.starts_with(it))
 }
 
 /// As `test_cart`, `cart_test`, `cart.spec`, `CartTest`, `TestCart` and `CartIT` are.

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::goal::{self, Outcome};
-use super::test_files::is_test_file;
+use super::test_files::{chooses_tests, is_test_file};
 
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -22,6 +22,8 @@ pub struct Facts {
     /// The existing files that the change edits, renames or deletes.
     #[serde(default)]
     pub edited_paths: Vec<String>,
+    #[serde(default)]
+    pub added_paths: Vec<String>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -96,7 +98,7 @@ pub struct Verdict {
     pub is_flaky: bool,
     /// Whether it has passed, and is not flaky.
     pub is_verified: bool,
-    /// The test files among `edited_paths`.
+    /// The test files among `edited_paths`, and the tests' settings among `added_paths`.
     pub edited_tests: Vec<String>,
     /// Whether there is a `verify` command that the change should pass.
     pub is_required: bool,
@@ -181,13 +183,14 @@ pub fn judge(facts: &Facts) -> Verdict {
     let goal = facts.goal.as_ref().map(|it| judge_goal(it, &ran));
     let missed = goal.filter(|it| it.is_required && it.status != GoalStatus::Met);
     let edited_tests = facts.edited_paths.iter().filter(|it| is_test_file(it));
+    let new_settings = facts.added_paths.iter().filter(|it| chooses_tests(it));
     let mut verdict = Verdict {
         status: Status::NotVerified,
         reason: None,
         also_fails_without_change: false,
         is_flaky: missed.is_none() && ran.as_ref().is_ok_and(Ran::is_second_try),
         is_verified: false,
-        edited_tests: edited_tests.cloned().collect(),
+        edited_tests: edited_tests.chain(new_settings).cloned().collect(),
         is_required: has_verify,
         has_record: ran.is_ok() && (has_verify || goal.is_some()),
         goal,
@@ -290,7 +293,7 @@ mod tests {
         let mut facts = json!({
             "environment": {"setup": "make deps", "services": null, "verify": verify},
             "source": "default_branch", "tree": "a", "is_tree_confirmed": true,
-            "changes_only_title": false, "edited_paths": [], "record": {
+            "changes_only_title": false, "edited_paths": [], "added_paths": [], "record": {
                 "earlier_commands": [],
                 "tree": "a", "skipped": null, "parent_commands": [run("test", 1)],
                 "commands": [run("setup", 0), run("lint", 0), run("test", 0)]}});
@@ -362,6 +365,8 @@ mod tests {
         let found = verdict("/edited_paths", json!(["cart.py", "tests/test_cart.py"]));
         assert_eq!(found.edited_tests, ["tests/test_cart.py"]);
         assert!(found.is_verified);
+        let found = verdict("/added_paths", json!(["tests/test_new.py", "pytest.ini"]));
+        assert_eq!(found.edited_tests, ["pytest.ini"]);
     }
 
     #[test]

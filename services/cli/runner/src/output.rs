@@ -27,9 +27,12 @@ const LOG_INTERVAL: Duration = Duration::from_millis(100);
 const QUEUED_BYTES: usize = 16 * 1024 * 1024;
 const BYTES_PER_QUEUED_LINE: usize = 64;
 const CUT_MARK: &str = "[earlier output was cut]\n";
-pub const RESULT_BYTES: usize = 128 * 1024;
+const RESULT_BYTES: usize = 128 * 1024;
 /// The same for a repository's script.
-pub const SCRIPT_BYTES: usize = 4 * 1024 * 1024;
+const SCRIPT_BYTES: usize = 4 * 1024 * 1024;
+/// A turn runs its scripts up to five times, and its log must still have room for the verdict.
+const LOGGED_SCRIPT_BYTES: usize = 768 * 1024;
+const LOG_CUT_MARK: &str = "[the rest of this output is not logged]";
 /// Begins the runner's own lines in a log.
 const NOTE_PREFIX: &str = "devart: ";
 pub const ERROR_BYTES: usize = 2000;
@@ -92,24 +95,58 @@ pub struct Capture {
 }
 
 impl Capture {
-    /// Keeps the last `limit` bytes of standard output.
-    pub fn start(
-        limit: usize,
+    pub fn of_command(
         stdout: impl AsyncRead + Send + Unpin + 'static,
         stderr: impl AsyncRead + Send + Unpin + 'static,
         log: Log,
         secrets: Vec<String>,
     ) -> Self {
-        let tails = [limit, ERROR_BYTES].map(Tail::new);
+        Self::start([RESULT_BYTES, QUEUED_BYTES], stdout, stderr, log, secrets)
+    }
+
+    pub fn of_script(
+        output: impl AsyncRead + Send + Unpin + 'static,
+        log: Log,
+        secrets: Vec<String>,
+    ) -> Self {
+        let logged = match log {
+            Log::Task(..) => LOGGED_SCRIPT_BYTES,
+            Log::Terminal => QUEUED_BYTES,
+        };
+        Self::start(
+            [SCRIPT_BYTES, logged],
+            output,
+            tokio::io::empty(),
+            log,
+            secrets,
+        )
+    }
+
+    /// Keeps the last `kept` bytes of standard output, and logs the first `logged` of each stream.
+    fn start(
+        [kept, logged]: [usize; 2],
+        stdout: impl AsyncRead + Send + Unpin + 'static,
+        stderr: impl AsyncRead + Send + Unpin + 'static,
+        log: Log,
+        secrets: Vec<String>,
+    ) -> Self {
+        let tails = [kept, ERROR_BYTES].map(Tail::new);
         let (sender, lines) = mpsc::unbounded_channel();
         let mut copying = JoinSet::new();
         copying.spawn(read(
             stdout,
             tails[0].clone(),
             sender.clone(),
+            logged,
             secrets.clone(),
         ));
-        copying.spawn(read(stderr, tails[1].clone(), sender, secrets.clone()));
+        copying.spawn(read(
+            stderr,
+            tails[1].clone(),
+            sender,
+            logged,
+            secrets.clone(),
+        ));
         copying.spawn(log.append(lines));
         Self {
             tails,
@@ -189,7 +226,13 @@ pub fn readable(bytes: &[u8], secrets: &[String]) -> String {
     let text = text
         .trim_end_matches(['\r', '\n'])
         .replace('\0', "\u{2400}");
-    secrets::masked(&text, secrets)
+    let text = secrets::masked(&text, secrets);
+    // A color within a secret hides it only until the text is shown.
+    let plain = without_colors(&text);
+    match secrets.iter().any(|it| plain.contains(it)) {
+        true => secrets::masked(&plain, secrets),
+        false => text,
+    }
 }
 
 /// Reads a stream to its end. It never waits for the log, so a slow API cannot cut a result.
@@ -197,6 +240,7 @@ async fn read(
     stream: impl AsyncRead + Unpin,
     tail: Tail,
     log: mpsc::UnboundedSender<String>,
+    logged: usize,
     secrets: Vec<String>,
 ) {
     let mut stream = BufReader::new(stream);
@@ -221,13 +265,16 @@ async fn read(
         };
         let mut text = readable(&std::mem::replace(&mut line, rest), &secrets);
         // Otherwise an agent could show "the verification passed" in its activity.
-        if text.starts_with(NOTE_PREFIX) {
+        if without_colors(&text).starts_with(NOTE_PREFIX) {
             text.insert(0, ' ');
         }
-        if queued < QUEUED_BYTES {
+        if queued < logged {
             queued += text.len() + BYTES_PER_QUEUED_LINE;
             // The log stops listening when it is full or the lease has ended.
             let _sent = log.send(text);
+            if queued >= logged {
+                let _sent = log.send(LOG_CUT_MARK.to_owned());
+            }
         }
     }
 }

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use crate::access::{Access, TMPDIR};
 use crate::obstacle::Interruption;
-use crate::output::{Capture, Log, Printed, RESULT_BYTES, SCRIPT_BYTES};
+use crate::output::{Capture, Log, Printed};
 use crate::process::Process;
 use crate::sandbox::Sandbox;
 use crate::workspace::Saver;
@@ -109,13 +109,7 @@ impl Shell<'_> {
         let process = &mut group.process;
         let started = process.start_script(self.placed(&mut command)).await;
         let output = started.with_context(|| starting(&command))?;
-        let mut output = Capture::start(
-            SCRIPT_BYTES,
-            output,
-            tokio::io::empty(),
-            self.log.clone(),
-            self.secrets.clone(),
-        );
+        let mut output = Capture::of_script(output, self.log.clone(), self.secrets.clone());
         let began = Instant::now();
         let status = self.wait(process, SCRIPT_SECONDS, pending()).await;
         let duration = began.elapsed();
@@ -141,13 +135,7 @@ impl Shell<'_> {
         let process = &mut group.process;
         let started = process.start(self.placed(&mut command), input).await;
         let (stdout, stderr) = started.with_context(|| starting(&command))?;
-        let output = Capture::start(
-            RESULT_BYTES,
-            stdout,
-            stderr,
-            self.log.clone(),
-            self.secrets.clone(),
-        );
+        let output = Capture::of_command(stdout, stderr, self.log.clone(), self.secrets.clone());
         let processes = process.tree();
         let saving = async {
             match &mut saver {

@@ -103,6 +103,10 @@ def _write_tree(git: Git, parent: str, baseline: Baseline) -> str:
     # `git add` would run `git status` in each submodule, with that submodule's configuration.
     git("update-index", "--assume-unchanged", "--", *submodules)
     exclude(git.directory, b"__pycache__/\n" + baseline.environments(git))
+    # git takes a new repository for an ordinary folder if the index has a path in it.
+    own = [it for it in _nested(git, baseline) if not _is_clone(git, it)]
+    placeholders = b"".join(b"100644 %040d\t%s.devart-placeholder\0" % (1, it) for it in own)
+    git("update-index", "-z", "--index-info", stdin=placeholders)
     added = b".\0" + b"".join(b":(exclude,literal)%s\0" % it for it in _nested(git, baseline))
     git("add", "--all", "--pathspec-from-file=-", "--pathspec-file-nul", stdin=added)
     stage(git, forced)
@@ -121,6 +125,11 @@ def _write_tree(git: Git, parent: str, baseline: Baseline) -> str:
 def _nested(git: Git, baseline: Baseline) -> list[bytes]:
     """Return the new repositories, which git would refuse or take for submodules."""
     return [it for it in untracked(git) if it.endswith(b"/")] if baseline.rules else []
+
+
+def _is_clone(git: Git, path: bytes) -> bool:
+    config = git.folder / os.fsdecode(path) / ".git/config"
+    return not config.is_file() or b"[remote " in config.read_bytes()
 
 
 def _keep_untouched(git: Git, parent: str) -> None:

@@ -168,8 +168,8 @@ class Proposals(Turns):
             if change.nested:
                 request["left_out"] = change.nested[:100]
             if change.nested and not change.files:
-                cause = f"the change has only {change.nested[0]}, which has its own .git"
-                raise TaskFailed(f"{cause}: delete that to propose it", retryable=False)
+                cause = f"the change has only the clone {change.nested[0]}"
+                raise TaskFailed(f"{cause}: delete its .git to propose it", retryable=False)
             if not change.files:
                 is_new_title = title and source.get("pull_request_title") not in (None, title)
                 return request if is_new_title and source["can_propose"] else None

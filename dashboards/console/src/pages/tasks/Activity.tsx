@@ -18,7 +18,7 @@ const SHOWN_LINES = 8;
 const COMMAND_CHARACTERS = 400;
 /** A reader this close to the end follows new rows. */
 const NEAR_PX = 40;
-const FAILURE = /^the verification (failed|is flaky)| failed after |^the goal is broken/;
+const FAILURE = /^the verification (failed|is flaky)| failed after |^the goal is broken|^\[log truncated/;
 
 /** The agent's messages, and each of its commands with the result, between the runner's steps, live. Give it the task's id as its key. */
 export function Activity({ task }: { task: Task }) {
@@ -95,7 +95,7 @@ function NotesView({ notes }: { notes: string[] }) {
     <div className="border-l-2 pl-3 text-xs text-muted">
       <p className="font-medium">{words.runner}</p>
       {notes.map((note, at) => (
-        <p key={at} className={cx("wrap-anywhere", FAILURE.test(note) && "text-failed")}>
+        <p key={at} className={cx("wrap-anywhere whitespace-pre-line", FAILURE.test(note) && "text-failed")}>
           {spelledOut(note)}
         </p>
       ))}

@@ -44,9 +44,9 @@ export function withNotes(rows: readonly Row[], lines: readonly Schemas["LogLine
   const all: (Row | Notes)[] = [];
   let next = 0;
   for (const { seq, attempt, message, logged_at } of lines) {
-    if (!message.startsWith(NOTE_PREFIX)) continue;
+    if (!message.startsWith(NOTE_PREFIX) && !message.startsWith("[log truncated:")) continue;
     for (let row = rows[next]; row && Date.parse(row.call.created_at) < Date.parse(logged_at); row = rows[++next]) all.push(row);
-    const [last, note] = [all.at(-1), message.slice(NOTE_PREFIX.length)];
+    const [last, note] = [all.at(-1), message.replace(NOTE_PREFIX, "")];
     if (last && "notes" in last && last.attempt === attempt) last.notes.push(note);
     else all.push({ id: `line/${seq}`, attempt, notes: [note] });
   }

@@ -84,7 +84,8 @@ pub struct Verification {
     pub is_flaky: bool,
     /// The failed run of a flaky verification, including its goal.
     pub earlier_commands: Option<Vec<VerificationRun>>,
-    /// The existing test files that the change edits, renames or deletes, as recognized by their paths.
+    /// The existing test files that the change edits, renames or deletes, and its new settings for
+    /// tests. They are recognized by their paths.
     #[serde(default)]
     pub edited_tests: Vec<String>,
     /// How often the agent was asked to repair a failure.

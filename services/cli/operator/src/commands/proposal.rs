@@ -172,7 +172,7 @@ fn print_verification(verification: &Value, task_id: &str) {
         print_runs("earlier_commands");
     }
     print_paths(
-        "existing tests that the change edits or deletes",
+        "existing tests and test settings that it changes",
         &verification["edited_tests"],
     );
     if verification["repairs"] != 0 {

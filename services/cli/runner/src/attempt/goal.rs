@@ -44,6 +44,7 @@ impl Attempt<'_> {
                 &repository,
                 Start::Clean,
                 Checks::OnlyGoal,
+                self.cache(checkout),
             )
             .await?;
         if let Some(failure) = failure {

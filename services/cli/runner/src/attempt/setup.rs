@@ -42,7 +42,7 @@ impl Attempt<'_> {
         })
     }
 
-    fn cache(&self, checkout: &Checkout) -> Option<Cache<'_>> {
+    pub(super) fn cache(&self, checkout: &Checkout) -> Option<Cache<'_>> {
         let variables = environment::with(&self.program.passed);
         let inputs = json!([self.api.fingerprint(), checkout.cache_inputs(), variables]);
         self.caches.map(|it| it.of(&inputs))
@@ -120,6 +120,7 @@ impl Attempt<'_> {
         fresh: &Repository<'_>,
         start: Start,
         checks: Checks,
+        cache: Option<Cache<'_>>,
     ) -> Result<(Vec<Run>, Option<ScriptFailed>)> {
         let (file, variables) = (
             fresh.checkout.file(),
@@ -139,9 +140,7 @@ impl Attempt<'_> {
                     .conclude(shell, "--setup", ended.error("--setup"))
                     .await?;
             }
-            scripts
-                .run_all(shell, self.cache(fresh.checkout), checks)
-                .await
+            scripts.run_all(shell, cache, checks).await
         };
         let failure = running
             .await

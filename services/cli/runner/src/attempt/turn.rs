@@ -29,6 +29,8 @@ struct Turn<'t, 's> {
     /// `None` until the agent's directory is set up. An attempt that only verifies never needs it.
     scripts: Option<Scripts<'t>>,
     verifies: bool,
+    /// Whether verifications start with the cache.
+    uses_cache: bool,
 }
 
 /// The error is the outcome of a turn that proposes nothing.
@@ -49,7 +51,7 @@ pub(super) async fn run(
         match turn.repair(&mut draft, &runs).await? {
             Repair::Changed => runs = turn.verify(&mut draft).await?,
             Repair::Declined => {
-                runs = turn.verify_again(&mut draft).await?.unwrap_or(runs);
+                runs = turn.verify_again(&mut draft, &runs).await?.unwrap_or(runs);
                 break;
             }
             Repair::None => break,
@@ -87,6 +89,7 @@ impl<'t, 's> Turn<'t, 's> {
             launcher,
             repository,
             verifies,
+            uses_cache: true,
         })
     }
 

@@ -78,10 +78,18 @@ reverted() {
     paths "$COMMIT" "$(carried)" | comm -23 - "$GIT_DIR/raw"
 }
 
-# Stages all files except new repositories, which git would refuse or take for submodules. It lists
-# those in the file nested.
+nested() { git ls-files -z --others --exclude-standard | grep -z '/$' || true; }
+
+# Stages all files. git would refuse a new repository or take it for a submodule, unless the index
+# has a path in it. So one without a remote gets a placeholder, which `git add` removes again. The
+# others are clones, which are listed in the file nested.
 add_all() {
-    git ls-files -z --others --exclude-standard | grep -z '/$' >"$GIT_DIR/nested" || true
+    nested | tr '\n\0' '?\n' | while IFS= read -r path; do
+        if [ -f "./$path.git/config" ] && ! grep -q '^\[remote ' "./$path.git/config"; then
+            printf '100644 %040d\t%s.devart-placeholder\0' 1 "$path"
+        fi
+    done | git update-index -z --index-info
+    nested >"$GIT_DIR/nested"
     { printf '.\0' && sed -z 's/^/:(exclude,literal)/' "$GIT_DIR/nested"; } |
         git add --all --pathspec-from-file=- --pathspec-file-nul
 }
@@ -113,10 +121,12 @@ collect() {
         --format=%B HEAD "^$(start)" ${BASE_COMMIT:+"^$BASE_COMMIT"} \
         ${PULL_BASE_COMMIT:+"^$PULL_BASE_COMMIT"} -- >"$GIT_DIR/message" 2>/dev/null || true
     edited_submodules | sort | comm -23 - "$GIT_DIR/submodules-before" >"$GIT_DIR/submodules"
-    ignored | grep -v __pycache__ |
-        sed -n '1,20s/^/devart: not proposed, because it is ignored or from --setup: /p'
-    git diff-tree -r --no-renames --name-only "$tree" "$after" |
-        sed -n '1,20s/^/devart: not proposed, because the command neither changed nor staged it: /p'
+    {
+        ignored | grep -v -e __pycache__ -e "^$OWN_FOLDER/" |
+            sed -n '1,20s/^/not proposed, because it is ignored or from --setup: /p'
+        git diff-tree -r --no-renames --name-only "$tree" "$after" |
+            sed -n '1,20s/^/not proposed, because the command neither changed nor staged it: /p'
+    } >"$GIT_DIR/notes"
     if [ "$before" = "$after" ]; then
         git for-each-ref --format='^%(objectname)' |
             commands_git rev-list -1 --all ^HEAD "^$COMMIT" --stdin >"$GIT_DIR/stranded" 2>/dev/null || true

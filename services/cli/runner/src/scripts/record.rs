@@ -83,6 +83,10 @@ impl Run {
         }
     }
 
+    pub fn is_setup(&self) -> bool {
+        self.stage == "setup"
+    }
+
     pub fn is_check(&self) -> bool {
         self.stage == "verify"
     }

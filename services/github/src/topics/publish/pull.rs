@@ -164,7 +164,10 @@ fn verification_note(it: &Verification, commit: &str) -> String {
     for (outcome, names) in [
         ("Failed", &it.failed),
         ("Passed", &it.passed),
-        ("Existing tests that it edits or deletes", &it.edited_tests),
+        (
+            "Tests or their settings that devart's commits have changed",
+            &it.edited_tests,
+        ),
     ] {
         let names: Vec<String> = names
             .iter()

@@ -76,7 +76,7 @@ pub(super) async fn attachments(
     let signed = signed_addresses(remote, sources, &ids).await?;
     let downloads = first.iter().map(async |(_, id)| {
         let url = id.and_then(|id| signed.get(id).map(|url| (id, url)));
-        let (id, url) = url.ok_or_else(|| Refusal::invalid("GitHub shows it as no picture"))?;
+        let (id, url) = url.ok_or_else(|| Refusal::invalid("it is not a picture"))?;
         download(&remote.github.downloads, id, url.clone()).await
     });
     for ((address, _), outcome) in first.iter().zip(join_all(downloads).await) {

@@ -74,6 +74,11 @@ pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
     ensure!(!misses_goal, "the diff does not meet its goal");
     let has_failed = verification["status"] == "failed";
     ensure!(!has_failed, "the diff failed its verification");
+    let is_flaky = verification["is_flaky"] == true;
+    ensure!(
+        !is_flaky,
+        "the diff passed its verification only after it had failed"
+    );
     Ok(())
 }
 

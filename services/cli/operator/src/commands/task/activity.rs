@@ -113,7 +113,10 @@ impl Reader {
                 return Ok(());
             };
             self.seq = last["seq"].as_i64().context("a log line has no seq")?;
-            let is_note = |it: &&Value| plain(&it["message"]).starts_with(NOTE_PREFIX);
+            let is_note = |it: &&Value| {
+                let text = plain(&it["message"]);
+                text.starts_with(NOTE_PREFIX) || text.starts_with("[log truncated:")
+            };
             self.notes.extend(lines.iter().filter(is_note).cloned());
         }
     }

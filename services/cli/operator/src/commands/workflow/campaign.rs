@@ -82,6 +82,7 @@ impl Row {
         let misses_goal = self.goal.as_ref().is_some_and(|it| it != "met");
         self.has_waiting_diff
             && (self.verification.as_deref() == Some("failed")
+                || self.is_flaky
                 || misses_goal && self.pull_request.is_null())
     }
 

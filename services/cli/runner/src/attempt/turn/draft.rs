@@ -79,7 +79,7 @@ impl Turn<'_, '_> {
             && !summary::has_reply(&text.summary)
         {
             return Err(self.refuse(&format!(
-                "it has only the folder {path:?}, whose own .git would make it a submodule"
+                "it has only the clone {path:?}, whose own .git would make it a submodule"
             )));
         }
         Err(self.end_without_change(text.summary).await?)
@@ -109,6 +109,11 @@ impl Turn<'_, '_> {
                 }
                 _ => error.into(),
             });
+        }
+        let notes = self.repository.text("notes")?;
+        if !notes.is_empty() {
+            let notes = output::readable(notes.as_bytes(), &self.shell.secrets);
+            self.attempt.log(&notes).await;
         }
         if let Some(path) = self.repository.text("reverted")?.lines().next() {
             return Err(self.refuse(&format!(

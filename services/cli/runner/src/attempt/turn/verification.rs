@@ -49,13 +49,19 @@ impl Turn<'_, '_> {
     }
 
     /// A test may fail only sometimes. An older server could not mark the pass as flaky.
-    pub(super) async fn verify_again(&mut self, draft: &mut Draft) -> Result<Option<Vec<Run>>> {
+    pub(super) async fn verify_again(
+        &mut self,
+        draft: &mut Draft,
+        runs: &[Run],
+    ) -> Result<Option<Vec<Run>>> {
         if self.lacks_change(draft) || !self.repository.checkout.accepts_details() {
             return Ok(None);
         }
         self.attempt
             .log("the agent changed nothing, so the tree is tested once more")
             .await;
+        // The change may need a newer package than the cache knows of.
+        self.uses_cache = !runs.last().is_some_and(Run::is_setup);
         self.verify(draft).await.map(Some)
     }
 
@@ -192,9 +198,15 @@ impl Turn<'_, '_> {
         for path in &self.checked_out.submodules {
             fresh.run(shell, Stage::Submodule(&source, path)).await?;
         }
-        let running =
-            self.attempt
-                .run_scripts(shell, &self.launcher, &fresh, Start::Verification, checks);
+        let cache = self.attempt.cache(checkout).filter(|_| self.uses_cache);
+        let running = self.attempt.run_scripts(
+            shell,
+            &self.launcher,
+            &fresh,
+            Start::Verification,
+            checks,
+            cache,
+        );
         let mut runs = running.await?.0;
         let id = draft.map_or(&checkout.commit, |it| &it.change.tree);
         self.store_outputs(id, &mut runs).await?;
@@ -211,7 +223,7 @@ fn prompt(draft: &Draft, runs: &[Run]) -> String {
         paths if paths.is_empty() => paths,
         paths => format!(
             "\nThese files were left out. If one belongs to your change, use `git add --force`, or \
-             delete the .git of a folder that has its own: {paths}\n"
+             delete the .git of a clone: {paths}\n"
         ),
     };
     let without_change = draft.repairs.parent_runs.as_deref();
