@@ -122,6 +122,16 @@ async fn the_image_tool_costs_the_tokens_of_its_model() -> Result<()> {
         .await?
         .expect(429);
     let low = json!({"tools": [{"type": "image_generation", "quality": "low"}]});
+    let high = json!({"type": "image_generation", "quality": "max"});
+    let raised = with(
+        low.clone(),
+        json!({"input": super::provider_fetch::adding(high)}),
+    );
+    world
+        .client
+        .post(RESPONSES, with(poor.clone(), raised))
+        .await?
+        .expect(429);
     for cheaper in [low, json!({"tool_choice": "none"})] {
         world
             .client

@@ -1,6 +1,7 @@
 //! Advisors and server-side fallbacks are checked, held for and priced.
 
 use super::billing::cost;
+use super::provider_fetch::adding;
 use super::*;
 use crate::support::budget::usd;
 use crate::support::gateway::create_key;
@@ -104,5 +105,49 @@ async fn a_named_model_needs_permission_and_money() -> Result<()> {
         "{}",
         answer.text
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_tool_that_a_conversation_adds_needs_permission_for_its_models() -> Result<()> {
+    let world = World::start().await?;
+    let admin = world.db.person("admin").await?;
+    let key = create_key(
+        &world.db,
+        admin,
+        "'app', true, models => '{smart,gpt-image*}'",
+    )
+    .await?;
+    let limited = world.gateway.http.with_token(&key);
+    let image = |members| with(json!({"type": "image_generation"}), members);
+    let addition = json!({"type": "tool_addition", "tool": {
+        "type": "tool_definition", "definition": advised()["tools"][0],
+    }});
+    let compaction = json!({"type": "compaction", "content": "", "tool_changes": [addition]});
+    for (route, members) in [
+        (
+            RESPONSES,
+            json!({"input": adding(image(json!({"model": "other"})))}),
+        ),
+        (
+            RESPONSES,
+            json!({"tools": [image(json!({"svg": {"model": "other"}}))]}),
+        ),
+        (
+            MESSAGES,
+            json!({"messages": [{"role": "assistant", "content": [compaction]}]}),
+        ),
+    ] {
+        let answer = limited
+            .post(route, with(request(route, "Hi"), members))
+            .await?;
+        assert_eq!(answer.header("x-devart-error"), "model_not_allowed");
+    }
+    assert!(world.provider.latest().is_none());
+    let function = json!({"type": "function", "name": "car", "parameters": {"model": "other"}});
+    for tool in [function, image(json!({"model": "gpt-image-1"}))] {
+        let body = with(request(RESPONSES, "Hi"), json!({"input": adding(tool)}));
+        limited.post(RESPONSES, body).await?.expect(200);
+    }
     Ok(())
 }

@@ -73,6 +73,12 @@ async fn a_stored_object_is_refused_to_other_projects_and_users() -> Result<()> 
                 RESPONSES,
                 json!({"tools": [{"type": "code_interpreter", "container": container}]}),
             ),
+            (
+                RESPONSES,
+                json!({"input": super::provider_fetch::adding(
+                    json!({"type": "shell", "environment": {"container_id": container}})
+                )}),
+            ),
             (MESSAGES, json!({"container": container})),
         ] {
             let body = with(request(route, "Hi"), members);

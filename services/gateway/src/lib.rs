@@ -52,6 +52,7 @@ mod unmetered;
 mod unsent;
 mod usage;
 mod vectors;
+mod walk;
 mod wire;
 
 use std::sync::Arc;

@@ -1,22 +1,23 @@
 //! Refuses requests that make a provider reach other hosts, if the task's token forbids that.
-//!
-//! The body is read in one pass that skips over text. A parsed tree would be slower, and would hide
-//! repeated members, of which a provider may read either.
 
 use axum::http::StatusCode;
 
 use crate::credential::{Credential, Secret};
 use crate::error::GatewayError;
 use crate::request::ModelRequest;
+use crate::walk::{Place, normalized, walk};
 
 /// The types of tools, without a date, that run in the client or have no network. Providers keep
 /// adding tools, so all others are refused. `local` is the environment of a `shell`.
-const OFFLINE_TOOLS: [&str; 22] = [
+const OFFLINE_TOOLS: [&str; 27] = [
     "advisor",
     "apply_patch",
     "bash",
+    "browser_toolset",
+    "clock",
     "code_execution",
     "computer",
+    "computer_toolset",
     "computer_use_preview",
     "custom",
     "file_search",
@@ -34,6 +35,8 @@ const OFFLINE_TOOLS: [&str; 22] = [
     "tool_search",
     "tool_search_tool_bm25",
     "tool_search_tool_regex",
+    "video_read",
+    "wait",
 ];
 
 pub fn check(caller: &Credential, request: &ModelRequest) -> Result<(), GatewayError> {
@@ -54,138 +57,20 @@ pub fn check(caller: &Credential, request: &ModelRequest) -> Result<(), GatewayE
     ))
 }
 
-/// The meaning of a value to the provider. The items of a list have the place of the list.
-#[derive(Clone, Copy, PartialEq)]
-enum Place {
-    Request,
-    Model,
-    Content,
-    /// A file, inline or by URL.
-    File,
-    Tool,
-    ToolType,
-    /// A tool whose kind is the name of its member.
-    GeminiTool,
-    /// Schemas, tool arguments and settings, on which the provider does not act.
-    Data,
-    Forbidden,
-}
-
-impl Place {
-    /// The place of the member with this [`normalized`] name.
-    fn of_member(self, name: &str, is_gemini: bool) -> Self {
-        match (self, name) {
-            (Self::Request, "tools") if is_gemini => Self::GeminiTool,
-            (Self::Request, _) => Self::in_request(name),
-            (Self::File, "data") => Self::File,
-            (Self::Content | Self::File, _) => Self::in_content(name),
-            (Self::Tool, "type") => Self::ToolType,
-            (Self::Tool, "tools" | "definition" | "environment") => Self::Tool,
-            (Self::Tool, "inputimagemask") => Self::Content,
-            // Proxies accept Gemini's tools in other formats.
-            (Self::Tool, "urlcontext" | "enterprisewebsearch") => Self::Forbidden,
-            (Self::Tool, _) if name.starts_with("google") => Self::Forbidden,
-            (
-                Self::GeminiTool,
-                "functiondeclarations" | "codeexecution" | "computeruse" | "filesearch",
-            ) => Self::Data,
-            (Self::GeminiTool, _) => Self::Forbidden,
-            _ => Self::Data,
-        }
-    }
-
-    fn in_request(name: &str) -> Self {
-        match name {
-            "generatecontentrequest" | "requests" | "extrabody" | "google" => Self::Request,
-            "model" | "models" => Self::Model,
-            "messages" | "input" | "items" | "contents" | "content" => Self::Content,
-            "system" | "systeminstruction" | "instructions" => Self::Content,
-            "tools" => Self::Tool,
-            "mcpservers" | "websearchoptions" => Self::Forbidden,
-            // The search options of OpenRouter, xAI, Azure and Qwen.
-            "plugins" | "searchparameters" | "datasources" | "enablesearch" => Self::Forbidden,
-            // These are stored at the provider, with tools that the gateway cannot see.
-            "prompt" | "preset" | "cachedcontent" => Self::Forbidden,
-            _ => Self::Data,
-        }
-    }
-
-    fn in_content(name: &str) -> Self {
-        match name {
-            "input" | "args" | "arguments" | "action" | "response" => Self::Data,
-            "citations" | "annotations" => Self::Data,
-            // A conversation can add tools as it goes.
-            "tools" | "tool" => Self::Tool,
-            "filedata" | "inputaudio" | "image" | "video" => Self::File,
-            _ if name.ends_with("url") || name.ends_with("uri") => Self::File,
-            _ => Self::Content,
-        }
-    }
-}
-
 /// The first member or tool type that asks for a fetch. `json` must be valid.
 fn find(json: &str, is_gemini: bool) -> Option<&str> {
-    // The places of the open objects, and the place and name of the next value.
-    let (mut open, mut place, mut name) = (Vec::new(), Place::Request, "");
-    let mut rest = json;
-    loop {
-        rest = &rest[memchr::memchr3(b'{', b'}', b'"', rest.as_bytes())?..];
-        if !rest.starts_with('"') {
-            match rest.starts_with('{') {
-                true => open.push(place),
-                false => place = open.pop()?,
-            }
-            rest = &rest[1..];
-            continue;
-        }
-        let (quoted, after) = rest.split_at(string_length(rest.as_bytes())?);
-        let text = &quoted[1..quoted.len() - 1];
-        rest = after.trim_ascii_start();
-        if let Some(value) = rest.strip_prefix(':') {
-            name = text;
-            place = match *open.last()? {
-                Place::Data => Place::Data,
-                object => object.of_member(&normalized(quoted), is_gemini),
-            };
-            if place == Place::Forbidden && !is_off(value) {
-                return Some(name);
-            }
-            continue;
-        }
-        match place {
-            Place::File if !is_inline(text) => return Some(name),
-            Place::ToolType if !is_offline_tool(text) => return Some(text),
-            // OpenRouter searches the web for a model with this suffix.
-            Place::Model if normalized(quoted).contains(":online") => return Some(":online"),
-            _ => (),
-        }
-    }
-}
-
-/// The length of the string at the start of `json`, with its quotes.
-fn string_length(json: &[u8]) -> Option<usize> {
-    let backslashes = |at: usize| {
-        json[..at]
-            .iter()
-            .rev()
-            .take_while(|it| **it == b'\\')
-            .count()
-    };
-    let mut quotes = memchr::memchr_iter(b'"', json).skip(1);
-    Some(quotes.find(|at| backslashes(*at) & 1 == 0)? + 1)
-}
-
-/// Decodes a name. Gemini reads both `fileUri` and `file_uri`, and some servers ignore case.
-fn normalized(quoted: &str) -> String {
-    let mut name: String = serde_json::from_str(quoted).unwrap_or_default();
-    name.retain(|it| it != '_');
-    name.make_ascii_lowercase();
-    name
+    walk(json, is_gemini).find_map(|it| match it.place {
+        Place::Fetch if !is_off(it.json) => Some(it.name),
+        Place::File if !is_inline(it.text()) => Some(it.name),
+        Place::ToolType | Place::ReferencedType if !is_offline_tool(it.text()) => Some(it.text()),
+        // OpenRouter searches the web for a model with this suffix.
+        Place::Model if normalized(it.json).contains(":online") => Some(":online"),
+        _ => None,
+    })
 }
 
 /// Whether the JSON starts with a value that turns an option off.
 fn is_off(json: &str) -> bool {
-    let json = json.trim_ascii_start();
     ["null", "false", "[]"]
         .iter()
         .any(|it| json.starts_with(it))
@@ -234,6 +119,19 @@ mod tests {
             - {"tools":[{"type":"bash_20250124"},{"type":"tool_search_tool_bm25"}]}
             - {"tools":[{"name":"web_search","input_schema":{"type":"object","url":"a.invalid"}}]}
             - {"tools":[{"type":"shell","environment":{"type":"local"}}]}
+        "#;
+        assert_causes(cases, false);
+    }
+
+    #[test]
+    fn a_configuration_update_is_judged_by_the_tools_that_it_adds() {
+        let cases = r#"
+            mcp {"input":[{"tools":{"add":[{"definition":{"type":"mcp"}}]}}]}
+            mcp {"input":[{"tools":{"replace":[{"reference":{"type":"mcp"}}]}}]}
+            mcp {"items":[{"tools":{"remove":[],"new":[{"type":"mcp"}]}}]}
+            mcp {"input":[{"tools":{"type":"mcp"}}]}
+            - {"input":[{"tools":{"remove":[{"type":"mcp"}]}}]}
+            - {"input":[{"tools":{"add":[{"definition":{"type":"function","parameters":{"type":"object"}}}]}}]}
         "#;
         assert_causes(cases, false);
     }

@@ -8,6 +8,7 @@ use uuid::Uuid;
 use crate::conversation::digest;
 use crate::request::ModelRequest;
 use crate::usage::items;
+use crate::walk::Place;
 
 /// An input item, without its content.
 #[derive(Deserialize)]
@@ -43,9 +44,7 @@ pub fn in_request(request: &ModelRequest) -> Vec<Uuid> {
     let mut ids = vec![id(&request.previous_response())];
     ids.extend(["conversation", "container"].map(|name| id(&request.value(name))));
     if request.route.is_responses() {
-        for tool in request.tools() {
-            ids.extend([id(&tool.container), id(&tool.environment["container_id"])]);
-        }
+        ids.extend(request.find(Place::Container).map(|it| id(&it.value())));
         for item in request.messages() {
             if let Some(item) = crate::request::read::<Item>(item.get()) {
                 ids.extend([

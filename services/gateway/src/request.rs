@@ -16,6 +16,7 @@ use crate::digest::{self, Sha256};
 use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::turn::Turn;
+use crate::walk::{Found, Place, walk};
 use crate::{estimate, gemini, usage, wire};
 
 /// A call is refused if it cannot afford this many output tokens.
@@ -32,15 +33,6 @@ pub struct Identity {
     /// Equal for requests that are equal as JSON, apart from [`NOT_IDENTIFYING`].
     pub digest: Uuid,
     pub turn: Turn,
-}
-
-/// The members of a tool that refer to something at the provider.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub struct Tool {
-    pub model: Value,
-    pub container: Value,
-    pub environment: Value,
 }
 
 /// A parsed request.
@@ -181,16 +173,9 @@ impl ModelRequest {
         self.route == Endpoint::Messages && self.has("thread")
     }
 
-    pub fn tools(&self) -> Vec<Tool> {
-        let tools = self
-            .member::<Vec<&RawValue>>("tools", "a list")
-            .ok()
-            .flatten();
-        tools
-            .iter()
-            .flatten()
-            .filter_map(|it| read(it.get()))
-            .collect()
+    /// Its strings in this place, including those of tools that the conversation adds.
+    pub fn find(&self, place: Place) -> impl Iterator<Item = Found<'_>> {
+        walk(&self.body, self.route.is_gemini()).filter(move |it| it.place == place)
     }
 
     /// The body as the client sent it.

@@ -3,9 +3,10 @@
 use serde_json::Value;
 
 use crate::endpoint::Endpoint;
+use crate::estimate;
 use crate::request::ModelRequest;
 use crate::usage::{INPUT, OUTPUT, OtherModel, Usage, count, items};
-use crate::{estimate, wire};
+use crate::walk::Place;
 
 /// The model of a tool that names none.
 const DEFAULT_MODEL: &str = "gpt-image-2.6-sunburst";
@@ -79,18 +80,14 @@ fn tool_in(tools: &Value) -> Option<Value> {
         .cloned()
 }
 
-/// The tool in a request. A conversation can add tools as it goes.
+/// The tool in a request. The conversation's last definition replaces the others.
 fn offered(request: &ModelRequest) -> Option<Value> {
-    const TYPE: &str = "\"image_generation\"";
-    if request.route != Endpoint::Responses || !request.contains(TYPE) {
+    if request.route != Endpoint::Responses || !request.contains("\"image_generation\"") {
         return None;
     }
-    tool_in(&request.value("tools")).or_else(|| {
-        let messages = request.messages().into_iter().rev();
-        messages
-            .filter(|it| it.get().contains(TYPE))
-            .find_map(|it| tool_in(&wire::parse(it.get())["tools"]))
-    })
+    let types = request.find(Place::ToolType);
+    let tools = types.filter(|it| it.text() == "image_generation");
+    Some(tools.max_by_key(|it| it.depth > 2)?.object())
 }
 
 fn text_tokens(reported: &Value) -> Usage {
