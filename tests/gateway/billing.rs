@@ -297,3 +297,51 @@ async fn providers_get_catalog_prices_under_their_usual_names() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_write_to_the_12_hour_cache_is_held_and_charged_at_its_own_price() -> Result<()> {
+    let world = World::strict().await?;
+    world
+        .sql(
+            "select devart.add_model('gpt-6.2-sol', budget_usd => 100),
+                    devart.add_model('gpt-6.1-*', 'openai', budget_usd => 100)",
+        )
+        .await?;
+    let caching = |model: &str, ttl: &str| json!({"model": model, "max_output_tokens": 16, "prompt_cache_options": {"ttl": ttl}});
+    // The input costs $2 per million, and $4 above 272,000 tokens.
+    for (model, long, short, expected) in [
+        ("gpt-6.2-sol", 100_000, 0, "0.50"),
+        ("gpt-6.2-sol", 60_000, 40_000, "0.40"),
+        ("gpt-6.2-sol", 300_000, 0, "3"),
+        ("gpt-6.1-sol", 100_000, 0, "0.50"),
+    ] {
+        let details = json!({
+            "cache_write_tokens": long + short,
+            "cache_write_tokens_details": {"ttl_12h_tokens": long, "ttl_30m_tokens": short},
+        });
+        let usage = json!({"input_tokens": long + short, "input_tokens_details": details});
+        let response = json!({"usage": usage}).to_string();
+        let charged = cost(&world, RESPONSES, caching(model, "12h"), response).await?;
+        assert_eq!(charged, usd(expected), "{model} {long}");
+        assert_eq!(world.last_call().await["partly_priced"], false);
+    }
+
+    let text = format!("mock:cache-write=90000 {}", "abc".repeat(100_000));
+    for model in ["gpt-6.2-sol", "gpt-6.1-sol"] {
+        for (ttl, unit, least) in [
+            ("12h", "cache_write_12h_token", "0.50"),
+            ("30m", "cache_write_token", "0.25"),
+        ] {
+            let body = with(request(RESPONSES, &text), caching(model, ttl));
+            world.client.post(RESPONSES, body).await?.expect(200);
+            assert!(world.last_call().await["usage"][unit].as_u64() > Some(70_000));
+            let held: Decimal =
+                sqlx::query_scalar("select amount_usd from devart.holds order by id desc limit 1")
+                    .fetch_one(&world.db.owner)
+                    .await?;
+            let range = usd(least)..usd(least) + usd("0.01");
+            assert!(range.contains(&held), "{model} {ttl}: {held}");
+        }
+    }
+    Ok(())
+}

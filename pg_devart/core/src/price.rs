@@ -59,9 +59,20 @@ pub const OUTPUT: &str = "output_token";
 const CACHED_INPUT: &str = "cached_input_token";
 const CACHE_WRITE: &str = "cache_write_token";
 const CACHE_WRITE_1H: &str = "cache_write_1h_token";
+const CACHE_WRITE_12H: &str = "cache_write_12h_token";
+
+/// OpenAI bills a write to its 12-hour cache at 2.5 times the input, and genai-prices does not list
+/// that. `devart_private.token_price` has the same factor.
+const CACHE_WRITE_12H_FACTOR: Decimal = Decimal::from_parts(25, 0, 0, false, 1);
 
 /// The units that add up to a call's total input.
-const INPUTS: [&str; 4] = [INPUT, CACHED_INPUT, CACHE_WRITE, CACHE_WRITE_1H];
+const INPUTS: [&str; 5] = [
+    INPUT,
+    CACHED_INPUT,
+    CACHE_WRITE,
+    CACHE_WRITE_1H,
+    CACHE_WRITE_12H,
+];
 
 /// The total of a call's audio. A price for it takes the place of the prices of its parts.
 const AUDIO: &str = "audio_token";
@@ -136,6 +147,16 @@ impl Price {
             Some(above) if above.of_total_input && total_input > above.units => above.usd,
             Some(above) if !above.of_total_input && quantity > above.units => above.usd,
             _ => self.usd,
+        }
+    }
+
+    fn times(self, factor: Decimal) -> Self {
+        Price {
+            usd: self.usd.saturating_mul(factor),
+            above: self.above.map(|above| Threshold {
+                usd: above.usd.saturating_mul(factor),
+                ..above
+            }),
         }
     }
 
@@ -279,7 +300,14 @@ impl Prices {
 
     /// Whether the unit has a price.
     pub fn has(&self, unit: &str) -> bool {
-        self.0.contains_key(unit)
+        self.of(unit).is_some()
+    }
+
+    fn of(&self, unit: &str) -> Option<Price> {
+        match self.0.get(unit) {
+            None if unit == CACHE_WRITE_12H => Some(self.of(INPUT)?.times(CACHE_WRITE_12H_FACTOR)),
+            price => price.copied(),
+        }
     }
 
     /// Returns the billable part of a provider's usage, and the unpriced units that may make the
@@ -332,10 +360,9 @@ impl Prices {
             .iter()
             .try_fold(Decimal::ZERO, |sum, (unit, quantity)| {
                 let price = self
-                    .0
-                    .get(unit)
+                    .of(unit)
                     .ok_or_else(|| PriceError::UnknownUnit(unit.clone()))?;
-                let usd = usd_of(*price, *quantity);
+                let usd = usd_of(price, *quantity);
                 let part = product(usd, *quantity).ok_or(PriceError::TooMuch)?;
                 sum.checked_add(part).ok_or(PriceError::TooMuch)
             })
@@ -343,12 +370,11 @@ impl Prices {
 
     /// Whether all units of the usage are free, however many are used.
     pub fn is_free(&self, usage: &Usage) -> bool {
-        let price_of = |unit| self.0.get(unit).copied();
         let is_free = |price: Price| price.dearest().is_zero();
         usage
             .0
             .keys()
-            .all(|unit| price_of(unit).is_some_and(is_free))
+            .all(|unit| self.of(unit).is_some_and(is_free))
     }
 
     /// Returns the usage that `remaining_usd` buys. With `usage`, scales that mix to whole units.
@@ -683,6 +709,19 @@ mod tests {
         assert_eq!(prices.cost(&usage(91)), Ok((40 + 182 + 3000).into()));
         let more = prices.cost_of_more(&usage(91), &Usage::of([(OUTPUT, 1)]));
         assert_eq!(more, Ok(15.into()));
+    }
+
+    #[test]
+    fn a_12_hour_cache_write_follows_the_input_price_unless_it_has_its_own() {
+        let input = json!({"usd": 2, "above_units": 100, "usd_above": 4, "total_input": true});
+        let cost = |prices, tokens| {
+            let prices = Prices::from_json(&prices).expect("prices");
+            prices.cost(&Usage::of([(CACHE_WRITE_12H, tokens)]))
+        };
+        assert_eq!(cost(json!({INPUT: input}), 100), Ok(500.into()));
+        assert_eq!(cost(json!({INPUT: input}), 101), Ok(1010.into()));
+        assert_eq!(cost(json!({INPUT: 2, CACHE_WRITE_12H: 3}), 1), Ok(3.into()));
+        assert!(cost(json!({OUTPUT: 2}), 1).is_err());
     }
 
     #[test]

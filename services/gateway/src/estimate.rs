@@ -130,7 +130,13 @@ fn pdf_pages(pdf: &[u8]) -> usize {
 /// The unit in which the input is reserved. A request that asks for caching may write all of its
 /// input to the cache.
 pub fn input_unit(body: &str) -> &'static str {
-    match body.contains("\"cache_control\"") {
+    let marks = [
+        "\"cache_control\"",
+        "\"prompt_cache_options\"",
+        "\"prompt_cache_breakpoint\"",
+    ];
+    match marks.iter().any(|it| body.contains(it)) {
+        true if body.contains("\"12h\"") => "cache_write_12h_token",
         true if body.contains("\"1h\"") => "cache_write_1h_token",
         true => "cache_write_token",
         false => "input_token",

@@ -138,7 +138,10 @@ impl Usage {
             .min(input - cached);
         self.add(INPUT, input - cached - cache_write);
         self.add("cached_input_token", cached);
-        self.add("cache_write_token", cache_write);
+        let for_12_hours =
+            count(&read["cache_write_tokens_details"]["ttl_12h_tokens"]).min(cache_write);
+        self.add("cache_write_token", cache_write - for_12_hours);
+        self.add("cache_write_12h_token", for_12_hours);
         // Some providers count reasoning only in the total.
         let rest = count(&usage["total_tokens"]).saturating_sub(input);
         self.add(OUTPUT, output.max(rest));

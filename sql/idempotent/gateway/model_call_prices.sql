@@ -86,12 +86,14 @@ begin
 end
 $$;
 
--- The price of one token in a call with p_input input tokens.
+-- The price of one token in a call with p_input input tokens. The factor for the 12-hour cache is
+-- that of pg_devart/core/src/price.rs.
 create or replace function devart_private.token_price(p_prices jsonb, p_unit text, p_input bigint)
 returns numeric language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select (case when p_input > (p.price -> 'above_units')::numeric then p.price -> 'usd_above'
         else coalesce(p.price -> 'usd', p.price) end)::numeric
+        * case when p_unit = 'cache_write_12h_token' and not p_prices ? p_unit then 2.5 else 1 end
     from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
 $$;
 
@@ -163,7 +165,8 @@ begin
         v_input := coalesce(ceil(v_input_usd / nullif(
             devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0)), v_input);
         -- Fewer tokens are needed if scaling has made the input long enough for a higher price.
-        v_threshold := v_of_service -> p_input_unit ->> 'above_units';
+        v_threshold := coalesce(v_of_service -> p_input_unit, v_of_service -> 'input_token')
+            ->> 'above_units';
         if p_input_tokens <= v_threshold and v_input > v_threshold then
             v_input := greatest(floor(v_threshold) + 1, ceil(v_input_usd / nullif(
                 devart_private.token_price(v_of_service, p_input_unit, v_input), 0)));

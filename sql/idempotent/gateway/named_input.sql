@@ -14,7 +14,7 @@ begin
                 select coalesce(sum(u.value::numeric) filter (
                     where u.key = 'output_token' or n.has_input and u.key in (
                         'input_token', 'cached_input_token', 'cache_write_token',
-                        'cache_write_1h_token')), 0)
+                        'cache_write_1h_token', 'cache_write_12h_token')), 0)
                 from jsonb_each(c.usage) u having c.id is not null) as tokens
             from (
                 select p_named ->> 'response', true where p_named ->> 'response' is not null

@@ -20,7 +20,7 @@ begin
              where c.agent_id = p_call.agent_id and c.id < p_call.id order by c.id desc limit 1000)
         ) e, lateral (
             select sum(u.value::numeric) as input from jsonb_each(e.usage) u
-            where u.key in ('input_token', 'cached_input_token', 'cache_write_token')) t,
+            where u.key in ('input_token', 'cached_input_token') or u.key ^@ 'cache_write_') t,
             ceil((p_usage -> 'input_token')::numeric * least(t.input / e.input_estimate, 1))
                 as n (input),
             floor(coalesce((e.usage -> 'cached_input_token')::numeric, 0)
@@ -42,7 +42,7 @@ begin
             'cached_input_token', c.usage -> 'cached_input_token',
             'input_token', (p_usage -> 'input_token')::numeric + (
                 select sum(u.value::numeric) from jsonb_each(c.usage) u
-                where u.key in ('input_token', 'cache_write_token', 'output_token'))))
+                where u.key in ('input_token', 'output_token') or u.key ^@ 'cache_write_')))
         from devart_private.provider_objects o join devart.model_calls c on c.id = o.call_id
         where o.digest = p_response limit 1), '{}');
 end

@@ -14,12 +14,12 @@ create or replace function devart_private.usage_attributes(p_call devart.model_c
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
-        'gen_ai.usage.input_tokens', sum(u.value::numeric) filter (where u.key in (
-            'input_token', 'cached_input_token', 'cache_write_token', 'cache_write_1h_token')),
+        'gen_ai.usage.input_tokens', sum(u.value::numeric) filter (
+            where u.key in ('input_token', 'cached_input_token') or u.key ^@ 'cache_write_'),
         'gen_ai.usage.output_tokens', p_call.usage -> 'output_token',
         'gen_ai.usage.cache_read.input_tokens', p_call.usage -> 'cached_input_token',
         'gen_ai.usage.cache_creation.input_tokens', sum(u.value::numeric) filter (
-            where u.key in ('cache_write_token', 'cache_write_1h_token')),
+            where u.key ^@ 'cache_write_'),
         'gen_ai.usage.reasoning.output_tokens', p_call.reasoning_tokens,
         'gen_ai.usage.cost', p_call.cost_usd + 0.0, 'devart.usage.estimated', p_call.estimated)
     from jsonb_each_text(p_call.usage) u

@@ -35,6 +35,7 @@ export const texts = {
     cached_input_token: "cached input",
     cache_write_token: "cache write",
     cache_write_1h_token: "cache write (1 h)",
+    cache_write_12h_token: "cache write (12 h)",
     output_token: "output",
   } as Record<string, string>,
   reasoning: (tokens: number) => `(${formatCount(tokens)} of the output for reasoning)`,

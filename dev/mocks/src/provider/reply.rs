@@ -198,7 +198,11 @@ impl Reply {
         let input = self.input_tokens;
         let cached = self.script.cached.min(input);
         let written = self.script.cache_write.min(input - cached);
-        let details = json!({"cached_tokens": cached, "cache_write_tokens": written});
+        let mut details = json!({"cached_tokens": cached, "cache_write_tokens": written});
+        if self.script.caches_for_12_hours {
+            details["cache_write_tokens_details"] =
+                json!({"ttl_30m_tokens": 0, "ttl_12h_tokens": written});
+        }
         match self.format {
             _ if self.script.omits_usage => Value::Null,
             Format::Chat => json!({

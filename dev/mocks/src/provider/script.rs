@@ -38,6 +38,8 @@ pub struct Script {
     /// `mock:cached=N`, `mock:cache-write=N`: so many of the input tokens.
     pub cached: u64,
     pub cache_write: u64,
+    /// Whether the request asks OpenAI to cache for 12 hours.
+    pub caches_for_12_hours: bool,
     /// `mock:searches=N`: uses of a server-side tool.
     pub searches: u64,
 }
@@ -77,6 +79,7 @@ impl Script {
             omits_usage: text.contains("mock:no-usage"),
             cached: number("cached").unwrap_or(0),
             cache_write: number("cache-write").unwrap_or(0),
+            caches_for_12_hours: request["prompt_cache_options"]["ttl"] == "12h",
             searches: number("searches").unwrap_or(0).min(100),
         }
     }
