@@ -123,7 +123,8 @@ fn permission(path: &str) -> &'static str {
         ["issues", ..] => "Issues",
         ["pulls", ..] => "Pull requests",
         ["commits", _, "status", ..] => "Commit statuses",
-        ["commits", ..] => "Checks",
+        ["commits" | "check-runs", ..] => "Checks",
+        ["actions", ..] => "Actions",
         _ => "Metadata",
     }
 }

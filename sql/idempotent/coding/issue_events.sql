@@ -120,9 +120,15 @@ begin
                 'id', p_payload #> '{review,id}', 'body', p_payload #> '{review,body}',
                 'state', p_payload #> '{review,state}'))
         when v_event in ('check_suite.completed', 'check_run.completed')
-            and p_payload #>> array[p_event, 'conclusion'] in ('failure', 'timed_out')
+            and (p_payload #>> array[p_event, 'conclusion'] in ('failure', 'timed_out')
+                -- Actions cancels a job that exceeds its time. The bridge finds out why it ended.
+                or p_payload #>> array[p_event, 'conclusion'] = 'cancelled'
+                    and p_payload #>> array[p_event, 'app', 'slug'] = 'github-actions')
             or v_event = 'status' and p_payload ->> 'state' in ('failure', 'error')
-        then jsonb_build_object('kind', 'checks', 'id', v_head, 'head_sha', v_head)
+        then jsonb_build_object(
+            'kind', 'checks', 'id', v_head, 'head_sha', v_head,
+            'check_run_id', devart_private.github_integer(p_payload #> '{check_run,id}', 18),
+            'check_suite_id', devart_private.github_integer(p_payload #> '{check_suite,id}', 18))
     end;
 end
 $$;

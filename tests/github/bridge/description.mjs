@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 
 const ASKED =
-  /^\/(app|app\/hook\/(config|deliveries)|installation\/repositories|user(?=$)|user\/repos|repos\/\{owner\}\/\{repo\}($|\/(actions\/jobs|check-runs|collaborators|commits|compare|git|installation|issues|pulls|rules|rulesets|statuses)))(\/|$)/;
+  /^\/(app|app\/hook\/(config|deliveries)|installation\/repositories|user(?=$)|user\/repos|repos\/\{owner\}\/\{repo\}($|\/(actions\/(jobs|runs(?=$))|check-runs|collaborators|commits|compare|git|installation|issues|pulls|rules|rulesets|statuses)))(\/|$)/;
 
 const [, , from, to] = process.argv;
 const { components, paths, "x-webhooks": _webhooks, ...rest } = JSON.parse(readFileSync(from, "utf8"));

@@ -249,6 +249,12 @@ async fn the_requests_and_responses_of_work_on_an_issue_are_described() -> Resul
     work.settle().await;
     assert_eq!(work.requests("/replies"), 1);
     work.act("status", json!({"branch": turn.branch}))?;
+    let annotation = "The job has exceeded the maximum execution time of 5m0s";
+    let hang = json!({
+        "branch": turn.branch, "name": "slow", "log": "{}", "conclusion": "cancelled",
+        "annotation": annotation,
+    });
+    work.act("check", hang)?;
     work.begin("check", json!({"branch": turn.branch, "log": "{}"}))
         .await?;
     let mut requests = work.github.received();

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::answers::{answer, now, user};
 use super::bare::NO_OBJECT;
-use super::hosted::Hosted;
+use super::hosted::{Hosted, Job};
 use super::world::World;
 
 type Webhook = (&'static str, Value);
@@ -260,6 +260,8 @@ impl Action<'_> {
         ))
     }
 
+    /// Ends a job of the `workflow` with this id. Each `event` starts a run with its own suite.
+    /// `annotation` is a message, such as the reason for a cancellation. `webhook` can be `check_run`.
     fn check(&self, hosted: &mut Hosted) -> Result<Webhook> {
         let (branch, name) = (self.text("branch", "main"), self.text("name", "test"));
         let head = hosted
@@ -271,11 +273,31 @@ impl Action<'_> {
             "conclusion": self.text("conclusion", "failure"),
             "app": {"id": 15368, "slug": "github-actions"},
         });
-        let run = answer("check_run", &hosted.name, known.clone());
-        hosted
-            .jobs
-            .retain(|(it, _)| it["name"] != name || it["head_sha"] != head);
-        hosted.jobs.push((run, self.text("log", "").to_owned()));
+        let suite = self.check_suite(hosted, branch, &head);
+        let message = self.fields.get("annotation").into_iter();
+        let annotations: Vec<_> = message
+            .map(|it| answer("annotation", &hosted.name, json!({"message": it})))
+            .collect();
+        let mut check_run = answer("check_run", &hosted.name, known.clone());
+        check_run["check_suite"]["id"] = suite.clone();
+        check_run["output"]["annotations_count"] = json!(annotations.len());
+        hosted.jobs.retain(|it| {
+            it.check_run["name"] != name || it.check_run["check_suite"]["id"] != suite
+        });
+        let log = self.text("log", "").to_owned();
+        hosted.jobs.push(Job {
+            check_run: check_run.clone(),
+            log,
+            annotations,
+        });
+        if self.fields["webhook"] == "check_run" {
+            check_run["check_suite"]["head_branch"] = json!(branch);
+            return Ok((
+                "check_run",
+                json!({"action": "completed", "check_run": check_run}),
+            ));
+        }
+        known["id"] = suite;
         known["head_branch"] = json!(branch);
         known["updated_at"] = json!(now());
         known["pull_requests"] = json!(hosted.pulls_from(branch));
@@ -283,6 +305,27 @@ impl Action<'_> {
             "check_suite",
             json!({"action": "completed", "check_suite": known}),
         ))
+    }
+
+    /// The id of the suite of the job's workflow run, which begins with its first job.
+    fn check_suite(&self, hosted: &mut Hosted, branch: &str, head: &str) -> Value {
+        let workflow = self.fields["workflow"].as_u64().unwrap_or(1);
+        let event = self.text("event", "push");
+        let mut runs = hosted.workflow_runs.iter();
+        if let Some(run) = runs.find(|it| {
+            it["workflow_id"] == workflow && it["event"] == event && it["head_sha"] == head
+        }) {
+            return run["check_suite_id"].clone();
+        }
+        let known = json!({
+            "id": self.id, "check_suite_id": self.id, "workflow_id": workflow, "event": event,
+            "head_sha": head, "head_branch": branch, "repository": hosted.json(),
+            "head_repository": hosted.json(),
+        });
+        hosted
+            .workflow_runs
+            .push(answer("workflow_run", &hosted.name, known));
+        json!(self.id)
     }
 
     fn status(&self, hosted: &mut Hosted) -> Result<Webhook> {

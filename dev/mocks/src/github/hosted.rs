@@ -14,6 +14,13 @@ use super::grants::forbidden;
 use super::rulesets::Ruleset;
 use super::world::{Asked, Reply, World, author};
 
+/// A job of GitHub Actions.
+pub struct Job {
+    pub check_run: Value,
+    pub log: String,
+    pub annotations: Vec<Value>,
+}
+
 pub struct Hosted {
     pub id: u32,
     pub name: String,
@@ -32,8 +39,8 @@ pub struct Hosted {
     pub reviews: Vec<Value>,
     /// The line comments of users' reviews.
     pub line_comments: Vec<Value>,
-    /// The check runs of GitHub Actions, with their logs.
-    pub jobs: Vec<(Value, String)>,
+    pub jobs: Vec<Job>,
+    pub workflow_runs: Vec<Value>,
     pub statuses: Vec<Value>,
     /// How many more reads of a pull request do not know whether it conflicts.
     pub merge_delay: u64,
@@ -78,6 +85,7 @@ impl Hosted {
             reviews: Vec::new(),
             line_comments: Vec::new(),
             jobs: Vec::new(),
+            workflow_runs: Vec::new(),
             statuses: Vec::new(),
             merge_delay: 0,
         })
@@ -88,7 +96,7 @@ impl Hosted {
         let owner = json!({"login": self.name.split('/').next()});
         let known = json!({
             "id": id, "node_id": format!("R_{id}"), "owner": owner, "archived": self.is_archived,
-            "disabled": self.is_disabled, "topics": self.topics,
+            "disabled": self.is_disabled, "topics": self.topics, "private": !self.is_public,
             "permissions": {"admin": false, "pull": true, "push": !self.is_read_only},
         });
         answer("repository", &self.name, known)
@@ -229,6 +237,18 @@ impl Hosted {
                     "repository": repository,
                 }))
             }
+            ("GET", ["check-runs", id, "annotations"]) => {
+                let id: u64 = id.parse().ok()?;
+                let job = self.jobs.iter().find(|it| it.check_run["id"] == id)?;
+                asked.page(job.annotations.clone())
+            }
+            ("GET", ["actions", "runs"]) => {
+                let (head, runs) = (asked.parameter("head_sha"), self.workflow_runs.iter());
+                let is_asked =
+                    |it: &&Value| head.as_ref().is_none_or(|head| it["head_sha"] == *head);
+                let runs: Vec<_> = runs.filter(is_asked).collect();
+                ok(json!({"total_count": runs.len(), "workflow_runs": runs}))
+            }
             ("GET", ["actions", "jobs", id, "logs"]) => {
                 // Another host name, because GitHub keeps logs outside its API.
                 let storage = asked.host.replace("127.0.0.1", "localhost");
@@ -302,6 +322,7 @@ impl World {
 
     pub fn log(&self, job: u64) -> Option<String> {
         let mut jobs = self.hosted.values().flat_map(|it| &it.jobs);
-        jobs.find(|it| it.0["id"] == job).map(|it| it.1.clone())
+        jobs.find(|it| it.check_run["id"] == job)
+            .map(|it| it.log.clone())
     }
 }

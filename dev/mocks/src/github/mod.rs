@@ -219,6 +219,11 @@ impl StandIn {
         lock(&self.book.world).grants.delay = delay;
     }
 
+    /// From now on, git gets 401 without a token, as it does from an address that GitHub throttles.
+    pub fn throttle_anonymous_git(&self) {
+        lock(&self.book.world).throttles_anonymous = true;
+    }
+
     /// From now on every request is answered properly.
     pub fn recover(&self) {
         lock(&self.book.troubles).clear();

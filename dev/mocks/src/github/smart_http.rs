@@ -28,7 +28,10 @@ pub fn serve(world: &World, head: &Parts, body: &[u8]) -> io::Result<Response> {
             && world.grants.allows(token, repository, "contents", false)
     };
     let hosted = match found {
-        Some(hosted) if hosted.is_public || token.as_deref().is_some_and(may_read) => hosted,
+        Some(hosted) if hosted.is_public && (token.is_some() || !world.throttles_anonymous) => {
+            hosted
+        }
+        Some(hosted) if token.as_deref().is_some_and(may_read) => hosted,
         _ if token.is_none() => {
             let challenge = [("www-authenticate", "Basic realm=\"GitHub\"")];
             return Ok((StatusCode::UNAUTHORIZED, challenge).into_response());

@@ -42,6 +42,8 @@ pub struct Reply {
 /// All that there is.
 #[derive(Default)]
 pub struct World {
+    /// Whether git gets 401 without a token, even for a public repository.
+    pub throttles_anonymous: bool,
     pub hosted: BTreeMap<String, Hosted>,
     /// The id of the repository that had each name before it was renamed.
     pub old_names: BTreeMap<String, u32>,
@@ -309,8 +311,8 @@ impl World {
             .get(repository)
             .into_iter()
             .flat_map(|it| &it.jobs);
-        let jobs = jobs.filter(|(run, _)| name.is_none() && run["head_sha"] == sha);
-        checks.extend(jobs.map(|(run, _)| run.clone()));
+        let jobs = jobs.filter(|it| name.is_none() && it.check_run["head_sha"] == sha);
+        checks.extend(jobs.map(|it| it.check_run.clone()));
         Reply::new(
             200,
             json!({"total_count": checks.len(), "check_runs": checks}),

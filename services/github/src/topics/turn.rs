@@ -41,6 +41,9 @@ struct Event {
     comment: Option<Text>,
     review: Option<reviews::Review>,
     head_sha: Option<String>,
+    /// The check run or suite that has ended.
+    check_run_id: Option<u64>,
+    check_suite_id: Option<u64>,
     /// The keys of the checks and reviews that earlier turns have.
     #[serde(default)]
     known: Vec<String>,

@@ -80,6 +80,77 @@ async fn each_failed_check_reaches_the_agent_once_with_its_log() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_cancelled_job_starts_a_turn_only_if_it_exceeded_its_time() -> Result<()> {
+    let work = Work::create().await?;
+    let branch = work.first_pull_request().await?;
+    let cancel = |name: &str, annotation: &str| {
+        let job = json!({
+            "branch": branch, "name": name, "conclusion": "cancelled", "annotation": annotation,
+            "log": "=== RUN TestForever",
+        });
+        work.act("check", job)
+    };
+    for annotation in [
+        "Canceling since a higher priority waiting request for ci-main exists",
+        "The job has exceeded the maximum execution time while awaiting a runner for 24h0m0s",
+    ] {
+        let delivery = work.deliver(cancel("lint", annotation)?).await?;
+        assert_has(&delivery["reason"], "No check fails");
+    }
+    let exceeded = "The job has exceeded the maximum execution time of 10m0s";
+    let message = work.message_of(cancel("test", exceeded)?).await?;
+    assert_has(&message, exceeded);
+    assert_has(&message, "TestForever");
+    assert!(!message.contains("lint"), "{message}");
+
+    // The event of a single job needs only that job's annotations.
+    let job = json!({
+        "branch": branch, "name": "build", "conclusion": "cancelled", "annotation": exceeded,
+        "webhook": "check_run",
+    });
+    let (event, before) = (work.act("check", job)?, work.github.received().len());
+    let own = format!("/check-runs/{}/", event["payload"]["check_run"]["id"]);
+    assert_has(work.message_of(event).await?, "\"build\" failed");
+    let requests = work.github.received().split_off(before).into_iter();
+    let mut lookups = requests.filter(|it| it.what.contains("/annotations"));
+    assert!(lookups.all(|it| it.what.contains(&own)));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_job_that_fails_for_two_events_starts_one_turn() -> Result<()> {
+    let work = Work::create().await?;
+    let branch = work.first_pull_request().await?;
+    let fail = |workflow: u64, event: &str| {
+        work.act(
+            "check",
+            json!({"branch": branch, "workflow": workflow, "event": event}),
+        )
+    };
+    work.message_of(fail(1, "push")?).await?;
+    let again = work.deliver(fail(1, "pull_request")?).await?;
+    assert_has(&again["reason"], "already has a turn");
+
+    // Another workflow has a job of the same name, and both of its runs end before devart looks.
+    fail(2, "push")?;
+    let message = work.message_of(fail(2, "pull_request")?).await?;
+    assert_eq!(message.matches("\"test\" failed").count(), 1, "{message}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn without_access_to_actions_a_jobs_name_starts_one_turn() -> Result<()> {
+    let work = Work::create().await?;
+    let branch = work.first_pull_request().await?;
+    work.act("permissions", json!({"permissions": {"actions": null}}))?;
+    let fail = |event: &str| work.act("check", json!({"branch": branch, "event": event}));
+    assert_has(work.message_of(fail("push")?).await?, "Actions: read");
+    let again = work.deliver(fail("pull_request")?).await?;
+    assert_has(&again["reason"], "already has a turn");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_review_brings_its_range_its_thread_and_earlier_approvals() -> Result<()> {
     let work = Work::create().await?;
     work.first_pull_request().await?;

@@ -17,6 +17,9 @@ const EXCERPT_BYTES: usize = 6000;
 const LOG_BYTES: usize = 4 << 20;
 const MOST_PAGES: usize = 10;
 
+/// A job that no runner has taken has exceeded its time "while awaiting a runner" instead.
+const EXCEEDED_TIME: &str = "has exceeded the maximum execution time of";
+
 /// The database composes the turn's message, from the failures that no turn has by then.
 #[derive(Serialize)]
 pub struct Failure {
@@ -45,11 +48,15 @@ pub(super) async fn failures(
         .filter(|it| Some(it) == event.head_sha.as_ref());
     let head = current
         .ok_or_else(|| Refusal::invalid("The checks are not about the branch's current head."))?;
-    let mut runs = list(remote, &format!("/commits/{head}/check-runs"), "check_runs").await?;
-    runs.retain(|it| {
-        let is_own = it["app"]["id"].as_u64().map(Identity::App) == Some(remote.github.identity);
-        !is_own && matches!(text(&it["conclusion"]), "failure" | "timed_out")
-    });
+    let mut runs = Vec::new();
+    for run in list(remote, &format!("/commits/{head}/check-runs"), "check_runs").await? {
+        let is_own = run["app"]["id"].as_u64().map(Identity::App) == Some(remote.github.identity);
+        let timeout = exceeded_time(remote, event, &run).await?;
+        let has_failed = matches!(text(&run["conclusion"]), "failure" | "timed_out");
+        if !is_own && (has_failed || timeout.is_some()) {
+            runs.push((run, timeout.unwrap_or_default()));
+        }
+    }
     let mut statuses = list(remote, &format!("/commits/{head}/status"), "statuses").await?;
     statuses.retain(|it| {
         let is_own = text(&it["context"]).starts_with("devart/");
@@ -61,16 +68,28 @@ pub(super) async fn failures(
              statuses: read\".",
         ));
     }
-    let mut failures = Vec::new();
-    for run in runs {
-        // Two workflows can have jobs of the same name.
-        let key = format!("check {} {}", run["check_suite"]["id"], run["name"]);
-        if !event.known.contains(&key) {
+    let workflow_runs = match runs.iter().any(|it| is_job(&it.0)) {
+        true => {
+            list(
+                remote,
+                &format!("/actions/runs?head_sha={head}"),
+                "workflow_runs",
+            )
+            .await?
+        }
+        false => Vec::new(),
+    };
+    let mut failures: Vec<Failure> = Vec::new();
+    for (run, timeout) in runs {
+        let key = job_key(&run, &workflow_runs).unwrap_or_else(|| suite_key(&run));
+        // Turns from before 0.11.0 have the suite's key for a job too.
+        let is_known = event.known.contains(&key) || event.known.contains(&suite_key(&run));
+        if !is_known && failures.iter().all(|it| it.key != key) {
             let (details, log) = match failures.len() < MOST_LOGS {
                 true => details(remote, &run).await?,
                 false => ("(Its log is left out.)".to_owned(), None),
             };
-            failures.push(failure(key, &run["name"], &details, log));
+            failures.push(failure(key, &run["name"], &(timeout + &details), log));
         }
     }
     for status in statuses {
@@ -89,6 +108,45 @@ pub(super) async fn failures(
     Ok(failures)
 }
 
+fn is_job(run: &Value) -> bool {
+    run["app"]["slug"] == "github-actions"
+}
+
+fn suite_key(run: &Value) -> String {
+    format!("check {} {}", run["check_suite"]["id"], run["name"])
+}
+
+/// Each event that starts a workflow has its own suite, and two workflows can have jobs of the same
+/// name. Without the permission to read Actions, only the name counts.
+fn job_key(run: &Value, workflow_runs: &[Value]) -> Option<String> {
+    let mut all = workflow_runs.iter();
+    let own = all.find(|it| it["check_suite_id"] == run["check_suite"]["id"]);
+    let workflow = own.map_or(&Value::Null, |it| &it["workflow_id"]);
+    is_job(run).then(|| format!("job {workflow} {}", run["name"]))
+}
+
+/// GitHub's explanation as a paragraph, if it has cancelled the job for exceeding its time. Only the
+/// event's own jobs are looked up, since each cancelled job of a matrix has an event.
+async fn exceeded_time(
+    remote: &Remote<'_>,
+    event: &Event,
+    run: &Value,
+) -> Result<Option<String>, Refusal> {
+    let is_of_event = event.check_run_id.is_some_and(|id| run["id"] == id)
+        || event
+            .check_suite_id
+            .is_some_and(|id| run["check_suite"]["id"] == id);
+    if !(is_of_event && is_job(run) && run["conclusion"] == "cancelled") {
+        return Ok(None);
+    }
+    let path = format!("/check-runs/{}/annotations", run["id"]);
+    let annotations: Vec<Value> = remote.list(&path).await?;
+    let mut messages = annotations.iter().map(|it| text(&it["message"]));
+    Ok(messages
+        .find(|it| it.contains(EXCEEDED_TIME))
+        .map(|it| visible(it) + "\n\n"))
+}
+
 fn failure(key: String, name: &Value, details: &str, log: Option<Log>) -> Failure {
     let text = printable(&format!(
         "The check \"{}\" failed.\n\n{details}",
@@ -100,9 +158,10 @@ fn failure(key: String, name: &Value, details: &str, log: Option<Log>) -> Failur
 /// Empty without the permission, because a repository may use only one kind of checks.
 async fn list(remote: &Remote<'_>, path: &str, member: &str) -> Result<Vec<Value>, Refusal> {
     let mut all = Vec::new();
+    let separator = if path.contains('?') { '&' } else { '?' };
     for page in 1..=MOST_PAGES {
         let response: Value = match remote
-            .get(&format!("{path}?per_page={PAGE}&page={page}"))
+            .get(&format!("{path}{separator}per_page={PAGE}&page={page}"))
             .await
         {
             Err(refusal) if refusal.is_forbidden() => break,
@@ -120,7 +179,7 @@ async fn details(remote: &Remote<'_>, run: &Value) -> Result<(String, Option<Log
     let output = ["title", "summary", "text"]
         .map(|it| visible(text(&run["output"][it])))
         .join("\n");
-    if run["app"]["slug"] != "github-actions" {
+    if !is_job(run) {
         return Ok((output, None));
     }
     let log = match remote
