@@ -17,6 +17,8 @@ pub struct Downloads {
     pub client: Client,
     /// The base URL of git remotes.
     pub git_url: String,
+    /// Whether this is a GitHub Enterprise Server.
+    pub is_enterprise: bool,
 }
 
 impl Downloads {
@@ -37,6 +39,7 @@ impl Downloads {
         Ok(Self {
             client: builder.read_timeout(options.timeout).build()?,
             git_url: git_url(api_url),
+            is_enterprise: api_url.ends_with("/api/v3"),
         })
     }
 

@@ -15,6 +15,7 @@ use secrecy::ExposeSecret;
 use crate::downloads::failed;
 use crate::github::{Github, NOT_CONFIGURED};
 use crate::refusal::Refusal;
+use crate::repository::Repository;
 use crate::store::GitSource;
 use crate::tokens::REPLICATION_POLL;
 use crate::topics::Bridge;
@@ -70,11 +71,31 @@ async fn fetch(
             if !refusal.is_permanent() {
                 return unavailable(&cause);
             }
-            let fix = match source { GitSource::Anonymous { .. } => "Comment /devart to start a new turn.",
+            let fix = match source { GitSource::Public { .. } => "Comment /devart to start a new turn.",
  GitSource::WithToken { .. } =>
                 "devart needs access to this repository, with the permission \"Contents: read\".", };
             (StatusCode::FORBIDDEN, format!("{cause}. {fix}"))
         })
+}
+
+/// The repository whose token the request gets. GitHub throttles anonymous fetches, so a submodule
+/// gets its parent's, but only if it is public at this moment.
+async fn token_of<'a>(
+    github: &Github,
+    source: &'a GitSource,
+) -> Result<Option<&'a Repository>, Refusal> {
+    match source {
+        GitSource::WithToken { repository } => Ok(Some(repository)),
+        GitSource::Public { parent: None, .. } => Ok(None),
+        GitSource::Public {
+            public_repository,
+            parent: Some(parent),
+        } => {
+            let access = github.access(parent, None).await?;
+            let name = github.public_name(&access, public_repository).await?;
+            Ok(name.map(|_| parent))
+        }
+    }
 }
 
 async fn forward(
@@ -105,7 +126,8 @@ async fn forward(
             request = request.header(name, value);
         }
     }
-    if let GitSource::WithToken { repository } = source {
+    let token_of = token_of(github, source).await?;
+    if let Some(repository) = token_of {
         let token = github.read_token(repository).await?;
         request = request.basic_auth("x-access-token", Some(token.expose_secret()));
     }
@@ -115,18 +137,18 @@ async fn forward(
             .ok_or_else(|| Refusal::invalid("Its URL is invalid"))?;
         let response = attempt.send().await.map_err(failed)?;
         let is_refused = matches!(response.status().as_u16(), 401 | 403 | 404);
-        if !is_refused || !github.has_new_read_token(source.repository()) {
+        if !is_refused || !token_of.is_some_and(|it| github.has_new_read_token(it)) {
             break response;
         }
         tokio::time::sleep(REPLICATION_POLL).await;
     };
     if response.status() != StatusCode::OK {
-        match source {
-            GitSource::WithToken { repository } => github.forget_read_token(repository),
-            GitSource::Anonymous { .. } if response.status() == StatusCode::UNAUTHORIZED => {
+        match token_of {
+            Some(repository) => github.forget_read_token(repository),
+            None if response.status() == StatusCode::UNAUTHORIZED => {
                 return Err(Refusal::invalid("It is no longer public"));
             }
-            GitSource::Anonymous { .. } => {}
+            None => {}
         }
         return Err(Refusal::of_status(response.status()));
     }

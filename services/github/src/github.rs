@@ -63,6 +63,12 @@ struct Token {
 }
 
 #[derive(Deserialize)]
+struct Visibility {
+    full_name: Repository,
+    private: bool,
+}
+
+#[derive(Deserialize)]
 struct App {
     slug: String,
 }
@@ -139,6 +145,24 @@ impl Github {
     /// Discards an installation's token, which lacks the permissions accepted after it was issued.
     pub fn log_out(&self, access: &Arc<Access>) {
         lock(&self.installations).retain(|_, it| !Arc::ptr_eq(it, access));
+    }
+
+    /// The current name of a repository, if the API says that it is public. git's 401 cannot tell,
+    /// because GitHub also throttles anonymous fetches with it. An Enterprise Server is not asked: in
+    /// private mode, its public repositories are only for its users.
+    pub async fn public_name(
+        &self,
+        access: &Access,
+        repository: &Repository,
+    ) -> Result<Option<Repository>, Refusal> {
+        if self.downloads.is_enterprise {
+            return Ok(None);
+        }
+        match access.get(&format!("/repos/{repository}")).await {
+            Ok(Visibility { full_name, private }) => Ok((!private).then_some(full_name)),
+            Err(refusal) if refusal.is_permanent() => Ok(None),
+            Err(refusal) => Err(refusal),
+        }
     }
 
     /// A token for git. An App's token can only read this repository's contents.

@@ -16,7 +16,8 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_to_record(e.entry)
             s (path text, url text, repository text, is_public boolean, problem text),
         lateral (select case
-            when s.is_public then jsonb_build_object('public_repository', s.repository)
+            when s.is_public then jsonb_build_object(
+                'public_repository', s.repository, 'parent', i.name)
             when lower(s.repository) = any (r.submodules || lower(i.name))
                 then jsonb_build_object('repository', s.repository) end) a (source)
     where u.task_id = p_task_id

@@ -8,7 +8,7 @@ use reqwest::Url;
 use serde::Serialize;
 
 use super::gitmodules;
-use crate::downloads::{Downloads, failed};
+use crate::downloads::failed;
 use crate::proposal::CONCURRENT_READS;
 use crate::proposal::trees::Trees;
 use crate::refusal::Refusal;
@@ -68,7 +68,7 @@ async fn describe(remote: &Remote<'_>, path: &str, url: &str) -> Result<Submodul
                       in setup and allow its host with the runner's --egress.",
         },
         Some(repository) => {
-            let public = public_name(downloads, repository.clone()).await?;
+            let public = public_name(remote, repository.clone()).await?;
             Origin::Github {
                 is_public: public.is_some(),
                 repository: public.unwrap_or(repository).to_string(),
@@ -126,11 +126,16 @@ fn without_credentials(url: &str) -> String {
     }
 }
 
-/// The current name of a repository that git can read without credentials, or else `None`.
+/// The current name of a public repository, or else `None`.
 async fn public_name(
-    downloads: &Downloads,
+    remote: &Remote<'_>,
     mut repository: Repository,
 ) -> Result<Option<Repository>, Refusal> {
+    let (github, downloads) = (remote.github, &remote.github.downloads);
+    if let Some(name) = github.public_name(&remote.access, &repository).await? {
+        return Ok(Some(name));
+    }
+    // An organization can refuse the token for a repository that git can read without credentials.
     // The second request is for a renamed repository.
     for _ in 0..2 {
         let url = format!(

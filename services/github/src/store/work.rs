@@ -27,15 +27,23 @@ type Query = sqlx::query::Query<'static, Postgres, PgArguments>;
 #[derive(Deserialize)]
 #[serde(untagged)]
 pub enum GitSource {
-    WithToken { repository: Repository },
-    Anonymous { public_repository: Repository },
+    WithToken {
+        repository: Repository,
+    },
+    /// A submodule of `parent`.
+    Public {
+        public_repository: Repository,
+        parent: Option<Repository>,
+    },
 }
 
 impl GitSource {
     pub fn repository(&self) -> &Repository {
         match self {
             Self::WithToken { repository } => repository,
-            Self::Anonymous { public_repository } => public_repository,
+            Self::Public {
+                public_repository, ..
+            } => public_repository,
         }
     }
 }

@@ -125,6 +125,35 @@ async fn a_turn_and_its_replay_keep_the_file_of_the_default_branch() -> Result<(
 }
 
 #[tokio::test]
+async fn a_public_submodule_is_fetched_while_github_throttles_anonymous_git() -> Result<()> {
+    let work = Work::create().await?;
+    let api = work.api().await?;
+    let host = |name: &str, is_public| {
+        work.github
+            .submodule(&format!("other/{name}"), is_public, json!({"name": name}))
+    };
+    let modules = ["open", "vault"]
+        .map(|it| format!("[submodule \"{it}\"]\npath = {it}\nurl = ../../other/{it}\n"));
+    let files = json!({
+        ".gitmodules": modules.concat(), "open": host("open", true)?, "vault": host("vault", false)?,
+    });
+    work.act("push", json!({"files": files}))?;
+    work.github.throttle_anonymous_git();
+
+    let claim = work.new_issue().await?.claim;
+    let listed = &work.post(&api, &claim, "checkout").await?["submodules"];
+    assert_has(&listed[1]["problem"], "--submodule other/vault");
+    let fetch = async || {
+        work.in_clone(&api, &claim, "git/submodules/0", "cat name")
+            .await
+    };
+    assert_eq!(fetch().await?, "open");
+    host("open", false)?;
+    assert_has(fetch().await.expect_err("a refusal"), "no longer public");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_turn_fetches_public_submodules_and_the_private_ones_of_its_rule() -> Result<()> {
     let work = Work::create().await?;
     let api = work.api().await?;
