@@ -169,17 +169,30 @@ async fn unknown_target_or_command_gets_an_error_reply() -> Result<()> {
 }
 
 #[tokio::test]
-async fn text_commands_do_not_work_in_groups() -> Result<()> {
+async fn a_command_in_a_group_is_answered_in_its_topic_and_does_not_run() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;
     let (person, _) = it.linked("admin").await?;
-    it.telegram.tell(json!({"message": {
-        "message_id": 1, "text": "/stop now", "from": {"id": person.number},
-        "chat": {"id": -100, "type": "supergroup"},
-    }}));
-    person.ask("/help").await;
+    let say = |chat: i64, text: &str, is_topic: bool| {
+        it.telegram.tell(json!({"message": {
+            "message_id": 1, "text": text, "from": {"id": person.number},
+            "chat": {"id": chat, "type": "supergroup"},
+            "message_thread_id": 7, "is_topic_message": is_topic,
+        }}));
+    };
+    for text in ["/stop@other_bot now", "/dance", "stop"] {
+        say(-300, text, false);
+    }
+    say(-100, "/stop@Team_Bot too costly", true);
+    say(-200, "/status", false);
+    for (chat, command, topic) in [(-100, "stop", Some(7)), (-200, "status", None)] {
+        let reply = it.message(chat, "the bot replies", |_| true).await;
+        let text = format!("❌ /{command} did not run: send commands to me in our private chat");
+        assert_eq!((reply.text, reply.topic), (text, topic));
+    }
+    it.wait_until_all_is_told(0).await;
     assert!(stops(&it).await?.is_empty());
-    assert!(it.chat(-100).is_empty());
+    assert!(it.chat(-300).is_empty());
     Ok(())
 }
 

@@ -105,3 +105,21 @@ async fn failure_in_one_chat_causes_no_duplicate_in_another() -> Result<()> {
     assert_eq!(received.len(), 3);
     Ok(())
 }
+
+#[tokio::test]
+async fn an_alert_goes_to_the_topic_that_follows_a_chats_id() -> Result<()> {
+    let it = Alerting::start().await?;
+    let url = it.telegram.url();
+    let variables = [
+        ("TELEGRAM_API_URL", url.as_str()),
+        ("TELEGRAM_CHAT_ID", "-1:7, -2:1, -3"),
+    ];
+    let _bridge = Bridge::start_with(&it.db.bridge_url("telegram"), &variables).await?;
+    it.exhaust("model").await?;
+    it.wait_until_all_is_told(0).await;
+    let messages = it.telegram.messages();
+    let mut places: Vec<_> = messages.iter().map(|it| (&*it.chat, it.topic)).collect();
+    places.sort_unstable();
+    assert_eq!(places, [("-1", Some(7)), ("-2", None), ("-3", None)]);
+    Ok(())
+}

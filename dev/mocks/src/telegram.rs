@@ -38,6 +38,9 @@ pub const STAND_IN: super::StandIn = super::StandIn {
 /// The token that an installation's bridge has as long as it has no other. Nobody's, and no secret.
 const TOKEN: &str = "0:stand-in";
 
+/// The bot's username.
+pub const NAME: &str = "team_bot";
+
 /// The chat that it writes to.
 const CHAT: &str = "0";
 
@@ -83,6 +86,8 @@ pub struct Message {
     /// Where it is.
     #[serde(default)]
     pub chat: String,
+    /// Its topic in a forum.
+    pub topic: Option<u32>,
     /// What people read now.
     pub text: String,
     /// The buttons below it.
@@ -123,6 +128,7 @@ struct Book {
 struct SendMessage {
     chat_id: String,
     message_id: Option<usize>,
+    message_thread_id: Option<u32>,
     text: String,
     parse_mode: String,
     #[serde(default)]
@@ -304,6 +310,10 @@ impl Book {
             "sendMessage" | "editMessageText" => {
                 self.show(token, serde_json::from_slice(body)?).await
             }
+            "getMe" => {
+                let me = json!({"id": 1, "is_bot": true, "first_name": "devart", "username": NAME});
+                Ok(reply(200, &json!({"ok": true, "result": me})))
+            }
             "answerCallbackQuery" => {
                 let Note { text } = serde_json::from_slice(body)?;
                 remember(&mut lock(&self.notes), text);
@@ -436,6 +446,7 @@ impl Book {
         let shown = Message {
             number: messages.last().map_or(1, |last| last.number + 1),
             chat,
+            topic: message.message_thread_id,
             text,
             buttons,
             is_edited: false,
@@ -498,6 +509,13 @@ impl Trouble {
 fn read(message: &SendMessage) -> Result<String, String> {
     if message.parse_mode != "MarkdownV2" {
         return Err("Bad Request: unsupported parse_mode".to_owned());
+    }
+    if message.chat_id.contains(':') {
+        return Err("Bad Request: chat not found".to_owned());
+    }
+    // The topic General has the id 1, but takes only messages without a topic.
+    if message.message_thread_id == Some(1) {
+        return Err("Bad Request: message thread not found".to_owned());
     }
     let text = markdown_v2::parse(&message.text)?;
     match text.encode_utf16().count() {

@@ -100,6 +100,9 @@ pub struct Vote {
 #[derive(Debug, Clone, Deserialize)]
 pub struct Topic {
     pub about: Option<String>,
+    /// Whether the command was sent to a group, where it did not run.
+    #[serde(default)]
+    pub is_in_group: bool,
 }
 
 /// A refused command and the reason.
@@ -145,6 +148,12 @@ impl Answer {
             ),
             Self::Unlink {} => text.plain("not linked any more"),
             Self::Project { name } => text.plain("your commands apply to the project ").bold(name),
+            Self::Help(Topic {
+                about: Some(command),
+                is_in_group: true,
+            }) => text.plain(format!(
+                "❌ /{command} did not run: send commands to me in our private chat"
+            )),
             Self::Help(topic) => text.plain(usage::of(topic.about.as_deref())),
             Self::Failed {} => text.plain("❌ that did not work; try again"),
             Self::Refused(refusal) => text

@@ -11,6 +11,7 @@ use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+use tokio::sync::OnceCell;
 
 use crate::message::Message;
 
@@ -31,6 +32,9 @@ const WANTED: [&str; 2] = ["message", "callback_query"];
 /// Telegram's length limit for the notice shown after a button press.
 const LONGEST_NOTE: usize = 200;
 
+/// Telegram refuses this ID. A message without a topic goes there.
+const GENERAL_TOPIC: u32 = 1;
+
 /// A Telegram bot.
 pub struct Bot {
     api: HttpClient,
@@ -38,6 +42,7 @@ pub struct Bot {
     news: HttpClient,
     token: SecretString,
     is_heard: AtomicBool,
+    username: OnceCell<String>,
 }
 
 /// The result of a Bot API call.
@@ -95,6 +100,7 @@ impl Bot {
             news: HttpClient::new(&url, patient)?,
             token: token.into(),
             is_heard: AtomicBool::new(true),
+            username: OnceCell::new(),
         })
     }
 
@@ -117,8 +123,20 @@ impl Bot {
         self.is_heard.load(Ordering::Relaxed)
     }
 
-    /// Sends a message to a chat, or edits an existing one.
-    pub async fn show(&self, chat: &str, message: &Message) -> Answer {
+    /// Whether this is known to be the username of another bot.
+    pub async fn is_another(&self, name: &str) -> bool {
+        let own = self.username.get_or_try_init(async || {
+            match self.call(&self.api, "getMe", &json!({})).await {
+                Answer::Accepted(me) => me["username"].as_str().map(str::to_owned).ok_or(()),
+                _ => Err(()),
+            }
+        });
+        own.await.is_ok_and(|own| !own.eq_ignore_ascii_case(name))
+    }
+
+    /// Sends a message to `CHAT` or `CHAT:TOPIC`, or edits an existing one.
+    pub async fn show(&self, address: &str, message: &Message) -> Answer {
+        let (chat, topic) = chat_and_topic(address).unwrap_or((address, None));
         let mut arguments = json!({
             "chat_id": chat, "text": message.markdown, "parse_mode": "MarkdownV2",
             "link_preview_options": {"is_disabled": true},
@@ -127,7 +145,12 @@ impl Bot {
             arguments["reply_markup"] = json!({"inline_keyboard": message.buttons});
         }
         let answer = match message.replaces {
-            None => self.call(&self.api, "sendMessage", &arguments).await,
+            None => {
+                if let Some(topic) = topic.filter(|it| *it != GENERAL_TOPIC) {
+                    arguments["message_thread_id"] = json!(topic);
+                }
+                self.call(&self.api, "sendMessage", &arguments).await
+            }
             Some(id) => {
                 arguments["message_id"] = json!(id);
                 self.call(&self.api, "editMessageText", &arguments).await
@@ -193,6 +216,14 @@ impl Bot {
         };
         metrics::counter!("devart_telegram_messages_total", "outcome" => outcome).increment(1);
         self.is_heard.store(is_heard, Ordering::Relaxed);
+    }
+}
+
+/// Splits `CHAT` or `CHAT:TOPIC`. `None` if the topic is not a positive number.
+pub fn chat_and_topic(address: &str) -> Option<(&str, Option<u32>)> {
+    match address.split_once(':') {
+        Some((chat, topic)) => Some((chat, Some(topic.parse().ok().filter(|it| *it > 0)?))),
+        None => Some((address, None)),
     }
 }
 

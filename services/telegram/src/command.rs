@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::question::REASONS;
+use crate::usage;
 
 /// The kinds of object that can be paused individually.
 const KINDS: [&str; 4] = ["agent", "service", "run", "task"];
@@ -41,6 +42,20 @@ pub fn read(text: &str) -> Command {
         ("unlink", _) => ("unlink", json!({})),
         _ => help(None),
     }
+}
+
+/// Turns one of the bot's commands into a request for the reply that it needs the private chat.
+/// Returns `None` for any other text.
+pub fn in_group(text: &str) -> Option<Command> {
+    let name = first_word(text).0.strip_prefix('/')?.split('@').next()?;
+    let name = name.to_lowercase();
+    (name == "help" || usage::has(&name))
+        .then(|| ("help", json!({"about": name, "is_in_group": true})))
+}
+
+/// The bot's name in `/command@name`.
+pub fn addressee(text: &str) -> Option<String> {
+    Some(first_word(text).0.split_once('@')?.1.to_owned())
 }
 
 /// Parses a reply to an approval request: `/reject WHY`, `/revise WHAT` or `/delegate EMAIL`.

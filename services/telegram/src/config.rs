@@ -11,7 +11,7 @@ use devart_kit::strong_secret::require_token;
 use devart_messages::links::Links;
 use secrecy::{ExposeSecret, SecretString};
 
-use crate::bot::{Bot, LONGEST_WAIT};
+use crate::bot::{Bot, LONGEST_WAIT, chat_and_topic};
 use crate::rate_limit::MOST_CHATS;
 use crate::updates::Source;
 
@@ -26,7 +26,8 @@ pub struct Config {
     #[arg(long, env = "TELEGRAM_BOT_TOKEN", hide_env_values = true)]
     pub telegram_bot_token: Option<SecretString>,
 
-    /// Alert recipients: up to 30 chat IDs or channel @names, comma-separated.
+    /// Alert recipients: up to 30 chat IDs or channel @names, comma-separated. CHAT:TOPIC chooses
+    /// a topic of a forum.
     // Group IDs are negative.
     #[arg(
         long,
@@ -116,6 +117,12 @@ impl Config {
             "TELEGRAM_CHAT_ID must name 1 to {MOST_CHATS} chats when TELEGRAM_BOT_TOKEN is set, not {}",
             chats.len()
         );
+        for chat in &chats {
+            ensure!(
+                chat_and_topic(chat).is_some(),
+                "TELEGRAM_CHAT_ID has {chat}, but the topic in CHAT:TOPIC must be a positive number"
+            );
+        }
         let url = match self.telegram_api_url.trim().trim_end_matches('/') {
             "" => OFFICIAL,
             url => url,
@@ -214,6 +221,7 @@ mod tests {
             (parse("hunter2:a/b", "1", OFFICIAL), "TELEGRAM_BOT_TOKEN"),
             (parse("hunter2:a", "1", OFFICIAL), "TELEGRAM_BOT_TOKEN"),
             (parse(TOKEN, "", OFFICIAL), "TELEGRAM_CHAT_ID"),
+            (parse(TOKEN, "-1:alerts", OFFICIAL), "TELEGRAM_CHAT_ID"),
             (parse(TOKEN, "1", "ftp://h"), "TELEGRAM_API_URL"),
             (parse(TOKEN, "1", "http://a b"), "TELEGRAM_API_URL"),
             (parse(TOKEN, "1", "h"), "TELEGRAM_API_URL"),

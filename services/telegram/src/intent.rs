@@ -12,6 +12,10 @@ pub struct Intent {
     pub sender: i64,
     /// The chat for the reply. `None` if the result is shown only to the user who pressed a button.
     pub chat: Option<i64>,
+    /// The topic of that chat, if it is a forum.
+    pub topic: Option<i64>,
+    /// The bot that a command in a group names.
+    pub addressee: Option<String>,
     /// The ID of the button press, which must be acknowledged.
     pub press: Option<String>,
     pub command: &'static str,
@@ -21,22 +25,26 @@ pub struct Intent {
 impl Intent {
     /// Parses an update. Returns `None` for unknown kinds, since Telegram keeps adding new ones.
     /// Commands are accepted only in private chats. Other chats allow buttons and replies to
-    /// approval requests.
+    /// approval requests, and a command there gets a reply that says so.
     pub fn of(update: &Value) -> Option<Self> {
         let update_id = update_id(update)?;
         if let Some(message) = update.get("message") {
             // Postgres text cannot contain NUL.
             let text = message.get("text")?.as_str()?.replace('\0', " ");
-            let decided = decided(message, &text);
-            let chat = match &decided {
-                Some(_) => number(message, "/chat/id")?,
-                None => private_chat(message)?,
+            let is_private = private_chat(message).is_some();
+            let (command, arguments) = match decided(message, &text) {
+                Some(decision) => decision,
+                None if is_private => command::read(&text),
+                None => command::in_group(&text)?,
             };
-            let (command, arguments) = decided.unwrap_or_else(|| command::read(&text));
             return Some(Self {
                 update_id,
                 sender: number(message, "/from/id")?,
-                chat: Some(chat),
+                chat: Some(number(message, "/chat/id")?),
+                // A thread of replies has this ID too, but nothing can be sent to it.
+                topic: number(message, "/message_thread_id")
+                    .filter(|_| message["is_topic_message"] == true),
+                addressee: command::addressee(&text).filter(|_| !is_private),
                 press: None,
                 command,
                 arguments,
@@ -51,6 +59,8 @@ impl Intent {
             // A decision needs no reply, because the approval's message is edited to show the
             // result.
             chat: chat.filter(|_| command != "decide"),
+            topic: None,
+            addressee: None,
             press: Some(press.get("id")?.as_str()?.to_owned()),
             command,
             arguments,
@@ -109,7 +119,11 @@ mod tests {
         );
         for kind in ["group", "supergroup", "channel"] {
             let group = json!({"id": -42, "type": kind});
-            assert_eq!(Intent::of(&message(group, "/stop now")), None, "{kind}");
+            let wish = Intent::of(&message(group.clone(), "/stop now")).expect("a wish");
+            assert_eq!((wish.command, wish.chat), ("help", Some(-42)), "{kind}");
+            for text in ["stop now", "/dance"] {
+                assert_eq!(Intent::of(&message(group.clone(), text)), None, "{kind}");
+            }
         }
     }
 

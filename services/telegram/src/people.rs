@@ -33,6 +33,10 @@ impl People {
 
     /// Runs a user's command once. Returns `None` for a duplicate, or if there is no reply.
     pub async fn take(&self, bot: i64, wish: &Intent) -> Result<Option<Answer>> {
+        let mut arguments = wish.arguments.clone();
+        if let Some(topic) = wish.topic {
+            arguments["topic"] = topic.into();
+        }
         let answer: Option<String> = sqlx::query_scalar(
             "select devart_private.take_telegram_update($1, $2, $3, $4, $5, $6)::text",
         )
@@ -41,7 +45,7 @@ impl People {
         .bind(wish.sender)
         .bind(wish.chat)
         .bind(wish.command)
-        .bind(&wish.arguments)
+        .bind(arguments)
         .fetch_one(OneTrip::Alone(&self.pool))
         .await?;
         answer.map(|answer| parse(&answer)).transpose()

@@ -26,6 +26,10 @@ const COMMANDS: [(&str, &str, &str); 9] = [
     ("unlink", "", "unlink your account"),
 ];
 
+pub fn has(command: &str) -> bool {
+    COMMANDS.iter().any(|(name, ..)| *name == command)
+}
+
 /// The usage of one command, or of all.
 pub fn of(command: Option<&str>) -> String {
     let is_wanted = |name: &str| command.is_none_or(|it| it == name);

@@ -231,7 +231,7 @@ end
 $$;
 
 -- Processes a Telegram update, unless it was processed before. Returns the reply, and queues it for
--- the chat if there is one.
+-- the chat if there is one, in the topic that p_arguments names.
 -- Errors: 42501 the caller is not the bridge; transient errors, after which the bridge should
 -- retry.
 create or replace function devart_private.take_telegram_update(
@@ -253,8 +253,9 @@ begin
     v_answer := devart_private.answer_by_telegram(
         p_telegram_user_id, p_chat_id, p_command, p_arguments);
     if v_answer is not null and p_chat_id is not null then
-        perform devart_private.write_to_telegram('chat ' || p_chat_id,
-            jsonb_build_object('kind', 'answer', 'chat', p_chat_id::text) || v_answer);
+        perform devart_private.write_to_telegram('chat ' || p_chat_id, jsonb_build_object(
+            'kind', 'answer', 'chat', concat_ws(':', p_chat_id, p_arguments ->> 'topic')
+        ) || v_answer);
     end if;
     return v_answer;
 end

@@ -63,6 +63,11 @@ impl Intake {
     }
 
     async fn fulfil(&self, wish: &Intent) -> Result<(), sqlx::Error> {
+        if let Some(name) = &wish.addressee
+            && self.bot.is_another(name).await
+        {
+            return Ok(());
+        }
         let answer = self.people.take(self.bot.id(), wish).await?;
         tracing::info!(
             update = wish.update_id,
