@@ -1,4 +1,4 @@
-//! The example in docs/guides/realtime.md prints a new task.
+//! The example in docs/guides/realtime.md prints a new task and its end.
 
 use std::process::Stdio;
 
@@ -15,7 +15,7 @@ use crate::support::wait::{TIMEOUT, ends_within};
 const GUIDE: &str = include_str!("../../docs/guides/realtime.md");
 
 #[tokio::test]
-async fn the_example_prints_a_new_task() -> Result<()> {
+async fn the_example_prints_a_new_task_and_its_end() -> Result<()> {
     let world = World::start().await?;
     let [example] = blocks(GUIDE, "js")[..] else {
         panic!("the guide has one example");
@@ -32,8 +32,12 @@ async fn the_example_prints_a_new_task() -> Result<()> {
     let mut lines = BufReader::new(child.stdout.take().context("its output")?).lines();
     let line = ends_within(TIMEOUT, "it subscribes", lines.next_line()).await?;
     assert_eq!(line.as_deref(), Some("SUBSCRIBED"));
-    create(&world.db.owner, json!({"title": "Hello"})).await?;
+    let id = create(&world.db.owner, json!({"title": "Hello"})).await?;
     let line = ends_within(TIMEOUT, "it prints the task", lines.next_line()).await?;
-    assert_eq!(line.as_deref(), Some("INSERT Hello"));
+    assert_eq!(line.as_deref(), Some("INSERT Hello TODO"));
+    let cancel = sqlx::query("select devart.cancel_task($1)").bind(id);
+    cancel.execute(&world.db.owner).await?;
+    let line = ends_within(TIMEOUT, "it prints the end", lines.next_line()).await?;
+    assert_eq!(line.as_deref(), Some("UPDATE Hello CANCELLED"));
     Ok(())
 }
