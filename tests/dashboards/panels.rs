@@ -241,3 +241,23 @@ async fn no_panel_reads_all_finished_tasks() -> Result<()> {
     assert_eq!(by_id, 4);
     Ok(())
 }
+
+#[tokio::test]
+async fn open_tasks_are_shown_in_every_open_status() -> Result<()> {
+    let db = Database::create().await?;
+    let dashboard = Dashboard::named("tasks.json")?;
+    let mut queries = dashboard.queries().into_iter();
+    let query = queries.find(|it| it.panel == "Open tasks by status");
+    let sql = dashboard.expand(text(&query.context("the panel")?.target["rawSql"]), range())?;
+    let one_of_each = "(select unnest(enum_range(null::devart.task_status)) as status,
+        devart.default_project() as project_id)";
+    let mut session = db.session().await?;
+    let mut shown = rows(&mut session, &sql.replace("devart.tasks", one_of_each)).await?;
+    let open = format!(
+        "select t.status, 1 as tasks from {one_of_each} t
+         where t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') order by t.status::text"
+    );
+    shown.sort_by_key(|it| it["status"].to_string());
+    assert_eq!(shown, rows(&mut session, &open).await?);
+    Ok(())
+}
