@@ -24116,7 +24116,7 @@ begin
              where c.agent_id = p_call.agent_id and c.id < p_call.id order by c.id desc limit 1000)
         ) e, lateral (
             select sum(u.value::numeric) as input from jsonb_each(e.usage) u
-            where u.key in ('input_token', 'cached_input_token', 'cache_write_token')) t,
+            where u.key in ('input_token', 'cached_input_token') or u.key ^@ 'cache_write_') t,
             ceil((p_usage -> 'input_token')::numeric * least(t.input / e.input_estimate, 1))
                 as n (input),
             floor(coalesce((e.usage -> 'cached_input_token')::numeric, 0)
@@ -24138,7 +24138,7 @@ begin
             'cached_input_token', c.usage -> 'cached_input_token',
             'input_token', (p_usage -> 'input_token')::numeric + (
                 select sum(u.value::numeric) from jsonb_each(c.usage) u
-                where u.key in ('input_token', 'cache_write_token', 'output_token'))))
+                where u.key in ('input_token', 'output_token') or u.key ^@ 'cache_write_')))
         from devart_private.provider_objects o join devart.model_calls c on c.id = o.call_id
         where o.digest = p_response limit 1), '{}');
 end
@@ -29498,12 +29498,14 @@ begin
 end
 $$;
 
--- The price of one token in a call with p_input input tokens.
+-- The price of one token in a call with p_input input tokens. The factor for the 12-hour cache is
+-- that of pg_devart/core/src/price.rs.
 create or replace function devart_private.token_price(p_prices jsonb, p_unit text, p_input bigint)
 returns numeric language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select (case when p_input > (p.price -> 'above_units')::numeric then p.price -> 'usd_above'
         else coalesce(p.price -> 'usd', p.price) end)::numeric
+        * case when p_unit = 'cache_write_12h_token' and not p_prices ? p_unit then 2.5 else 1 end
     from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
 $$;
 
@@ -29575,7 +29577,8 @@ begin
         v_input := coalesce(ceil(v_input_usd / nullif(
             devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0)), v_input);
         -- Fewer tokens are needed if scaling has made the input long enough for a higher price.
-        v_threshold := v_of_service -> p_input_unit ->> 'above_units';
+        v_threshold := coalesce(v_of_service -> p_input_unit, v_of_service -> 'input_token')
+            ->> 'above_units';
         if p_input_tokens <= v_threshold and v_input > v_threshold then
             v_input := greatest(floor(v_threshold) + 1, ceil(v_input_usd / nullif(
                 devart_private.token_price(v_of_service, p_input_unit, v_input), 0)));
@@ -30171,7 +30174,7 @@ begin
                 select coalesce(sum(u.value::numeric) filter (
                     where u.key = 'output_token' or n.has_input and u.key in (
                         'input_token', 'cached_input_token', 'cache_write_token',
-                        'cache_write_1h_token')), 0)
+                        'cache_write_1h_token', 'cache_write_12h_token')), 0)
                 from jsonb_each(c.usage) u having c.id is not null) as tokens
             from (
                 select p_named ->> 'response', true where p_named ->> 'response' is not null
@@ -49650,7 +49653,8 @@ commit;
 begin;
 -- The terms under which a passage is indexed and a query is looked up. Postgres' parser takes a
 -- sentence in a script without spaces for one word, so such text is indexed by its characters and
--- by pairs of adjacent characters.
+-- by pairs of adjacent characters. It does the same with a path or a dotted name, which is also
+-- indexed by some of its parts.
 
 -- A regular expression for a run of Thai, Lao, Tibetan, Myanmar, Khmer, kana, Han or Hangul.
 create or replace function devart_private.unspaced_run()
@@ -49660,6 +49664,23 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
         || '\uAC00-\uD7AF\uF900-\uFAFF\uFF66-\uFF9F\U00020000-\U0003FFFF]+'
 $$;
 
+-- The terms of a text, with its files' names and the capitalized parts of its dotted names:
+-- src/app/cart.py is also found as cart.py, and com.acme.Invoice as Invoice. The other parts, such
+-- as src and com, say little about a passage.
+create or replace function devart_private.terms_with_parts(p_text text)
+returns tsvector language sql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select w.terms || ts_delete(to_tsvector('english', array_to_string(array(
+        select substring(t.term from '/([^/]+[.][^/]+)$')
+        from unnest(tsvector_to_array(w.terms)) t (term) where strpos(t.term, '/') > 0
+        union
+        select coalesce(m.part[1], m.part[2])
+        from regexp_matches(
+            p_text, '[.]([A-Z][-[:alnum:]]*)|([A-Z][-[:alnum:]]*)(?=[.][[:alpha:]])', 'g') m (part)
+        order by 1), ' ')), tsvector_to_array(w.terms))
+    from to_tsvector('english', p_text) w (terms)
+$$;
+
 create or replace function devart_private.text_search_vector(p_text text)
 returns tsvector language plpgsql immutable strict parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -49667,9 +49688,9 @@ declare
     v_run text := devart_private.unspaced_run();
 begin
     if p_text !~ v_run then
-        return to_tsvector('english', p_text);
+        return devart_private.terms_with_parts(p_text);
     end if;
-    return to_tsvector('english', regexp_replace(p_text, v_run, ' ', 'g')) || (
+    return devart_private.terms_with_parts(regexp_replace(p_text, v_run, ' ', 'g')) || (
         select string_agg(g.terms || ':' || g.place, ' ')::tsvector
         from (
             select substr(r.run[1], i, n) as terms, row_number() over () as place
@@ -49712,6 +49733,11 @@ set search_path = pg_catalog, pg_temp as $$
                 'english',
                 regexp_replace(left(query, 2000), devart_private.unspaced_run(), ' ', 'g'))))
             union
+            -- A passage may have the file with more of its folders, or with none.
+            select unnest(tsvector_to_array(to_tsvector('english', r.file[1])))
+            from regexp_matches(left(query, 2000), '/([-_.[:alnum:]]+[.][[:alnum:]]+)', 'g')
+                r (file)
+            union
             select substr(r.run[1], i, 2)
             from regexp_matches(left(query, 2000), devart_private.unspaced_run(), 'g') r (run)
             cross join lateral generate_series(1, greatest(1, char_length(r.run[1]) - 1)) i
@@ -49719,13 +49745,11 @@ set search_path = pg_catalog, pg_temp as $$
         order by length(t.term) desc, t.term limit 32)
 $$;
 
--- Reindexes passages that were indexed before 0.4.0.
+-- Reindexes passages whose terms an earlier version has built differently.
 update devart.knowledge_base k
 set search = devart_private.passage_search_vector(k.title, k.headings, k.content)
-where case when k.position is not null
-        and k.title || k.headings || k.content ~ (select devart_private.unspaced_run())
-    then k.search is distinct from
-        devart_private.passage_search_vector(k.title, k.headings, k.content) end;
+where case when k.position is not null then k.search is distinct from
+    devart_private.passage_search_vector(k.title, k.headings, k.content) end;
 reset role;
 commit;
 
@@ -50725,6 +50749,9 @@ $do$;
 -- only keywords are used. This function requests the vector; poll devart.prepare_search to wait for
 -- it.
 --
+-- A vector barely tells ADR-142 from ADR-124. So the three best keyword matches that contain an
+-- identifier of the query get 2 / 61 more, which puts them before all others.
+--
 -- - max_results: 1 to 200, among passages that the caller may see and whose metadata contains
 --   filter.
 -- - embedding_model: the model of the vector search, even for a keyword-only match. Null if there
@@ -50747,6 +50774,7 @@ declare
     v_depth int := greatest(50, max_results);
     v_words tsquery;
     v_unspaced text;
+    v_identifiers text;
 begin
     if max_results is null or max_results not between 1 and 200 then
         raise exception 'max_results must be from 1 to 200'
@@ -50766,12 +50794,29 @@ begin
     select string_agg(l.lexeme, '|') into v_unspaced
     from unnest(devart.search_terms(search_knowledge.query)) l (lexeme)
     where l.lexeme ~ '^[\u0E00-\U0003FFFF]{1,2}$';
+    -- Identifiers are words such as ADR-142, max_rows, cart.py and 40001. Mixed case counts only in
+    -- a query of one word, since the names of products have it too.
+    select '\m(' || string_agg(replace(i.word, '.', '\.'), '|') || ')\M' into v_identifiers
+    from (
+        select m.word[1] as word
+        from regexp_matches(
+            search_knowledge.query, '[A-Za-z0-9_]+(?:[-./:]+[A-Za-z0-9_]+)*', 'g') m (word)
+        where length(m.word[1]) <= 200 and (
+            m.word[1] ~ '[A-Za-z][-.]?[0-9]|[0-9][A-Z]|[0-9]{5}|_|::|\w\w\.[A-Za-z]'
+            or m.word[1] ~ '[a-z][A-Z]' and btrim(search_knowledge.query) !~ '\s')
+        limit 8) i;
     return query
     with asked as materialized (
         select e.model, e.embedding from devart.query_embeddings(search_knowledge.query) e
     ), words as (
         select w.id, row_number() over (order by w.score desc, w.id)::int as rank
         from devart.knowledge_with_words(search_knowledge.query, filter, v_depth) w
+    ), exact as (
+        select w.id, 2.0 / 61 as score from words w
+        where v_identifiers is not null and (
+            select concat_ws(' ', k.title, k.headings, k.content) ~* v_identifiers
+            from devart.knowledge_base k where k.id = w.id)
+        order by w.rank limit 3
     ), vectors as (
         -- Similarities of two models cannot be compared, ranks can.
         select n.id, n.similarity, e.model,
@@ -50781,8 +50826,9 @@ begin
     ), best as (
         select coalesce(w.id, v.id) as id, w.rank as text_rank, v.rank as vector_rank,
             v.similarity, coalesce(v.model, (select min(a.model) from asked a)) as model,
-            coalesce(1.0 / (60 + w.rank), 0) + coalesce(1.0 / (60 + v.rank), 0) as score
-        from words w full join vectors v on v.id = w.id
+            coalesce(1.0 / (60 + w.rank), 0) + coalesce(1.0 / (60 + v.rank), 0)
+                + coalesce(x.score, 0) as score
+        from words w left join exact x on x.id = w.id full join vectors v on v.id = w.id
         order by score desc, least(w.rank, v.rank), id
         limit max_results
     )
@@ -59228,9 +59274,15 @@ begin
                 'id', p_payload #> '{review,id}', 'body', p_payload #> '{review,body}',
                 'state', p_payload #> '{review,state}'))
         when v_event in ('check_suite.completed', 'check_run.completed')
-            and p_payload #>> array[p_event, 'conclusion'] in ('failure', 'timed_out')
+            and (p_payload #>> array[p_event, 'conclusion'] in ('failure', 'timed_out')
+                -- Actions cancels a job that exceeds its time. The bridge finds out why it ended.
+                or p_payload #>> array[p_event, 'conclusion'] = 'cancelled'
+                    and p_payload #>> array[p_event, 'app', 'slug'] = 'github-actions')
             or v_event = 'status' and p_payload ->> 'state' in ('failure', 'error')
-        then jsonb_build_object('kind', 'checks', 'id', v_head, 'head_sha', v_head)
+        then jsonb_build_object(
+            'kind', 'checks', 'id', v_head, 'head_sha', v_head,
+            'check_run_id', devart_private.github_integer(p_payload #> '{check_run,id}', 18),
+            'check_suite_id', devart_private.github_integer(p_payload #> '{check_suite,id}', 18))
     end;
 end
 $$;
@@ -59866,7 +59918,8 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_to_record(e.entry)
             s (path text, url text, repository text, is_public boolean, problem text),
         lateral (select case
-            when s.is_public then jsonb_build_object('public_repository', s.repository)
+            when s.is_public then jsonb_build_object(
+                'public_repository', s.repository, 'parent', i.name)
             when lower(s.repository) = any (r.submodules || lower(i.name))
                 then jsonb_build_object('repository', s.repository) end) a (source)
     where u.task_id = p_task_id
@@ -64356,7 +64409,7 @@ end
 $$;
 
 -- Processes a Telegram update, unless it was processed before. Returns the reply, and queues it for
--- the chat if there is one.
+-- the chat if there is one, in the topic that p_arguments names.
 -- Errors: 42501 the caller is not the bridge; transient errors, after which the bridge should
 -- retry.
 create or replace function devart_private.take_telegram_update(
@@ -64378,8 +64431,9 @@ begin
     v_answer := devart_private.answer_by_telegram(
         p_telegram_user_id, p_chat_id, p_command, p_arguments);
     if v_answer is not null and p_chat_id is not null then
-        perform devart_private.write_to_telegram('chat ' || p_chat_id,
-            jsonb_build_object('kind', 'answer', 'chat', p_chat_id::text) || v_answer);
+        perform devart_private.write_to_telegram('chat ' || p_chat_id, jsonb_build_object(
+            'kind', 'answer', 'chat', concat_ws(':', p_chat_id, p_arguments ->> 'topic')
+        ) || v_answer);
     end if;
     return v_answer;
 end
@@ -67242,12 +67296,12 @@ create or replace function devart_private.usage_attributes(p_call devart.model_c
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
-        'gen_ai.usage.input_tokens', sum(u.value::numeric) filter (where u.key in (
-            'input_token', 'cached_input_token', 'cache_write_token', 'cache_write_1h_token')),
+        'gen_ai.usage.input_tokens', sum(u.value::numeric) filter (
+            where u.key in ('input_token', 'cached_input_token') or u.key ^@ 'cache_write_'),
         'gen_ai.usage.output_tokens', p_call.usage -> 'output_token',
         'gen_ai.usage.cache_read.input_tokens', p_call.usage -> 'cached_input_token',
         'gen_ai.usage.cache_creation.input_tokens', sum(u.value::numeric) filter (
-            where u.key in ('cache_write_token', 'cache_write_1h_token')),
+            where u.key ^@ 'cache_write_'),
         'gen_ai.usage.reasoning.output_tokens', p_call.reasoning_tokens,
         'gen_ai.usage.cost', p_call.cost_usd + 0.0, 'devart.usage.estimated', p_call.estimated)
     from jsonb_each_text(p_call.usage) u

@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 use sqlx::PgConnection;
 
-use super::add;
+use super::{add, titles};
 use crate::support::{Database, refusal, run_sql, sqlstate};
 
 /// 400 passages with random vectors, of which one in a hundred is somebody's own.
@@ -267,6 +267,81 @@ async fn words_are_found_in_scripts_without_spaces() -> Result<()> {
                 .await?;
         let is_found = matches!(&found[..], [one] if one.0 == title && one.1.contains(highlight));
         assert!(is_found, "{query}: {found:?}");
+    }
+    Ok(())
+}
+
+async fn ranks(db: &Database, query: &str) -> Result<Vec<(String, Option<i32>)>> {
+    let found = "select title, vector_rank from devart.search_knowledge($1, 3)";
+    let mut viewer = db.session_as(db.person("viewer").await?).await?;
+    Ok(sqlx::query_as(found)
+        .bind(query)
+        .fetch_all(&mut viewer)
+        .await?)
+}
+
+#[tokio::test]
+async fn a_passage_with_the_querys_identifier_comes_first_whatever_its_vector() -> Result<()> {
+    let db = Database::create().await?;
+    // Each query's vector is nearest to runbook 101, and farthest from runbook 160.
+    let runbooks = "
+        select devart.add_knowledge('Runbook ' || n, format(
+            'Follow ADR-%1$s when job_%1$s fails with error 40%1$s in src/jobs/job%1$s.py.', n))
+        from generate_series(101, 160) n;
+        update devart.knowledge_base k set embedding_model = 'm', status = 'READY',
+            embedding = array[1, right(k.title, 3)::real - 100] || array_fill(0::real, '{1534}')
+        where true;";
+    run_sql(&mut db.session().await?, runbooks.to_owned()).await?;
+    for (query, first, vector_rank) in [
+        ("ADR-142", "Runbook 142", Some(42)),
+        ("What does adr-160 say?", "Runbook 160", None),
+        ("job_155 fails", "Runbook 155", None),
+        ("error 40156", "Runbook 156", None),
+        ("job157.py", "Runbook 157", None),
+        ("What to follow when a job fails", "Runbook 101", Some(1)),
+    ] {
+        sqlx::query(
+            "insert into devart_private.embeddings (input_sha256, model, is_query, project_id, embedding)
+             select devart_private.embedding_digest(p, $1), 'm', true, p,
+                 1::real || array_fill(0::real, '{1535}')
+             from devart.default_project() p",
+        )
+        .bind(query)
+        .execute(&db.owner)
+        .await?;
+        assert_eq!(
+            ranks(&db, query).await?[0],
+            (first.to_owned(), vector_rank),
+            "{query}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_file_or_class_is_found_without_its_folder_or_package() -> Result<()> {
+    let db = Database::create().await?;
+    add(
+        &db,
+        "file",
+        "See services/billing/tax_rates.py and /etc/app/nginx.conf.",
+    )
+    .await?;
+    add(
+        &db,
+        "class",
+        "It fails at com.acme.billing.InvoiceMapper.map, always.",
+    )
+    .await?;
+    add(&db, "bare", "Edit Makefile.am first.").await?;
+    for (query, title) in [
+        ("tax_rates.py", "file"),
+        ("nginx.conf", "file"),
+        ("billing/tax_rates.py", "file"),
+        ("InvoiceMapper", "class"),
+        ("lib/Makefile.am", "bare"),
+    ] {
+        assert_eq!(titles(&db, query).await?, [title], "{query}");
     }
     Ok(())
 }

@@ -284,6 +284,9 @@ $do$;
 -- only keywords are used. This function requests the vector; poll devart.prepare_search to wait for
 -- it.
 --
+-- A vector barely tells ADR-142 from ADR-124. So the three best keyword matches that contain an
+-- identifier of the query get 2 / 61 more, which puts them before all others.
+--
 -- - max_results: 1 to 200, among passages that the caller may see and whose metadata contains
 --   filter.
 -- - embedding_model: the model of the vector search, even for a keyword-only match. Null if there
@@ -306,6 +309,7 @@ declare
     v_depth int := greatest(50, max_results);
     v_words tsquery;
     v_unspaced text;
+    v_identifiers text;
 begin
     if max_results is null or max_results not between 1 and 200 then
         raise exception 'max_results must be from 1 to 200'
@@ -325,12 +329,29 @@ begin
     select string_agg(l.lexeme, '|') into v_unspaced
     from unnest(devart.search_terms(search_knowledge.query)) l (lexeme)
     where l.lexeme ~ '^[\u0E00-\U0003FFFF]{1,2}$';
+    -- Identifiers are words such as ADR-142, max_rows, cart.py and 40001. Mixed case counts only in
+    -- a query of one word, since the names of products have it too.
+    select '\m(' || string_agg(replace(i.word, '.', '\.'), '|') || ')\M' into v_identifiers
+    from (
+        select m.word[1] as word
+        from regexp_matches(
+            search_knowledge.query, '[A-Za-z0-9_]+(?:[-./:]+[A-Za-z0-9_]+)*', 'g') m (word)
+        where length(m.word[1]) <= 200 and (
+            m.word[1] ~ '[A-Za-z][-.]?[0-9]|[0-9][A-Z]|[0-9]{5}|_|::|\w\w\.[A-Za-z]'
+            or m.word[1] ~ '[a-z][A-Z]' and btrim(search_knowledge.query) !~ '\s')
+        limit 8) i;
     return query
     with asked as materialized (
         select e.model, e.embedding from devart.query_embeddings(search_knowledge.query) e
     ), words as (
         select w.id, row_number() over (order by w.score desc, w.id)::int as rank
         from devart.knowledge_with_words(search_knowledge.query, filter, v_depth) w
+    ), exact as (
+        select w.id, 2.0 / 61 as score from words w
+        where v_identifiers is not null and (
+            select concat_ws(' ', k.title, k.headings, k.content) ~* v_identifiers
+            from devart.knowledge_base k where k.id = w.id)
+        order by w.rank limit 3
     ), vectors as (
         -- Similarities of two models cannot be compared, ranks can.
         select n.id, n.similarity, e.model,
@@ -340,8 +361,9 @@ begin
     ), best as (
         select coalesce(w.id, v.id) as id, w.rank as text_rank, v.rank as vector_rank,
             v.similarity, coalesce(v.model, (select min(a.model) from asked a)) as model,
-            coalesce(1.0 / (60 + w.rank), 0) + coalesce(1.0 / (60 + v.rank), 0) as score
-        from words w full join vectors v on v.id = w.id
+            coalesce(1.0 / (60 + w.rank), 0) + coalesce(1.0 / (60 + v.rank), 0)
+                + coalesce(x.score, 0) as score
+        from words w left join exact x on x.id = w.id full join vectors v on v.id = w.id
         order by score desc, least(w.rank, v.rank), id
         limit max_results
     )

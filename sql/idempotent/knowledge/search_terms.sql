@@ -1,6 +1,7 @@
 -- The terms under which a passage is indexed and a query is looked up. Postgres' parser takes a
 -- sentence in a script without spaces for one word, so such text is indexed by its characters and
--- by pairs of adjacent characters.
+-- by pairs of adjacent characters. It does the same with a path or a dotted name, which is also
+-- indexed by some of its parts.
 
 -- A regular expression for a run of Thai, Lao, Tibetan, Myanmar, Khmer, kana, Han or Hangul.
 create or replace function devart_private.unspaced_run()
@@ -10,6 +11,23 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
         || '\uAC00-\uD7AF\uF900-\uFAFF\uFF66-\uFF9F\U00020000-\U0003FFFF]+'
 $$;
 
+-- The terms of a text, with its files' names and the capitalized parts of its dotted names:
+-- src/app/cart.py is also found as cart.py, and com.acme.Invoice as Invoice. The other parts, such
+-- as src and com, say little about a passage.
+create or replace function devart_private.terms_with_parts(p_text text)
+returns tsvector language sql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select w.terms || ts_delete(to_tsvector('english', array_to_string(array(
+        select substring(t.term from '/([^/]+[.][^/]+)$')
+        from unnest(tsvector_to_array(w.terms)) t (term) where strpos(t.term, '/') > 0
+        union
+        select coalesce(m.part[1], m.part[2])
+        from regexp_matches(
+            p_text, '[.]([A-Z][-[:alnum:]]*)|([A-Z][-[:alnum:]]*)(?=[.][[:alpha:]])', 'g') m (part)
+        order by 1), ' ')), tsvector_to_array(w.terms))
+    from to_tsvector('english', p_text) w (terms)
+$$;
+
 create or replace function devart_private.text_search_vector(p_text text)
 returns tsvector language plpgsql immutable strict parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -17,9 +35,9 @@ declare
     v_run text := devart_private.unspaced_run();
 begin
     if p_text !~ v_run then
-        return to_tsvector('english', p_text);
+        return devart_private.terms_with_parts(p_text);
     end if;
-    return to_tsvector('english', regexp_replace(p_text, v_run, ' ', 'g')) || (
+    return devart_private.terms_with_parts(regexp_replace(p_text, v_run, ' ', 'g')) || (
         select string_agg(g.terms || ':' || g.place, ' ')::tsvector
         from (
             select substr(r.run[1], i, n) as terms, row_number() over () as place
@@ -62,6 +80,11 @@ set search_path = pg_catalog, pg_temp as $$
                 'english',
                 regexp_replace(left(query, 2000), devart_private.unspaced_run(), ' ', 'g'))))
             union
+            -- A passage may have the file with more of its folders, or with none.
+            select unnest(tsvector_to_array(to_tsvector('english', r.file[1])))
+            from regexp_matches(left(query, 2000), '/([-_.[:alnum:]]+[.][[:alnum:]]+)', 'g')
+                r (file)
+            union
             select substr(r.run[1], i, 2)
             from regexp_matches(left(query, 2000), devart_private.unspaced_run(), 'g') r (run)
             cross join lateral generate_series(1, greatest(1, char_length(r.run[1]) - 1)) i
@@ -69,10 +92,8 @@ set search_path = pg_catalog, pg_temp as $$
         order by length(t.term) desc, t.term limit 32)
 $$;
 
--- Reindexes passages that were indexed before 0.4.0.
+-- Reindexes passages whose terms an earlier version has built differently.
 update devart.knowledge_base k
 set search = devart_private.passage_search_vector(k.title, k.headings, k.content)
-where case when k.position is not null
-        and k.title || k.headings || k.content ~ (select devart_private.unspaced_run())
-    then k.search is distinct from
-        devart_private.passage_search_vector(k.title, k.headings, k.content) end;
+where case when k.position is not null then k.search is distinct from
+    devart_private.passage_search_vector(k.title, k.headings, k.content) end;
