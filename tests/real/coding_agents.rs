@@ -286,3 +286,62 @@ async fn codex_has_its_patch_tool_only_with_a_name_that_it_knows() -> Result<()>
     }
     Ok(())
 }
+
+/// The model that each subagent with the prompt `SUBTASK` has asked for, and those of refused calls.
+pub async fn models_of_subagents(world: &World) -> sqlx::Result<Vec<String>> {
+    sqlx::query_scalar(
+        "select coalesce(c.model_asked, c.error)
+         from devart.model_calls c left join devart.model_call_bodies(c.id) b on true
+         where c.outcome = 'refused' or b.request::text like '%SUBTASK%'
+             and b.request::text !~ 'call (Agent|invoke_agent) |\"(assistant|model)\" *[,}]'",
+    )
+    .fetch_all(&world.db.owner)
+    .await
+}
+
+#[tokio::test]
+async fn gemini_clis_subagents_and_web_search_use_the_runners_model() -> Result<()> {
+    let programs = install("gemini", GEMINI).await?;
+    let world = World::start().await?;
+    add_model(&world.db.owner, "smart", json!({})).await?;
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
+    let mut command = world.command(&["--preset", "gemini"])?;
+    let _runner = command.env("PATH", path).spawn()?;
+    let calls = ["codebase_investigator", "cli_help", "generalist"].map(|name| {
+        format!(
+            "call invoke_agent {}\n",
+            json!({"agent_name": name, "prompt": "SUBTASK"})
+        )
+    });
+    let calls = calls.concat() + "call google_web_search {\"query\": \"SUBTASK\"}\n";
+    let id = world
+        .create(json!({"title": "Ask", "description": calls, "max_retries": 0}))
+        .await?;
+    world.reaches(id, "DONE").await;
+    assert_eq!(models_of_subagents(&world).await?, ["smart"; 4]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_guides_image_has_a_node_that_every_preset_accepts() -> Result<()> {
+    let number = |text: &str| -> Option<u32> { text.split(['.', '-']).next()?.parse().ok() };
+    let guide = include_str!("../../docs/operations/runners.md");
+    let (_, tag) = guide
+        .split_once("COPY --from=node:")
+        .context("no Node.js")?;
+    let major = number(tag).context("no version")?;
+    for package in [CLAUDE, CODEX, GEMINI, OPENCODE] {
+        let mut npm = Command::new("npm");
+        let output = npm.args(["view", package, "engines.node"]).output().await?;
+        ensure!(
+            output.status.success(),
+            "{}",
+            String::from_utf8_lossy(&output.stderr)
+        );
+        let range = String::from_utf8(output.stdout)?;
+        let least = range.trim().strip_prefix(">=").and_then(number);
+        let is_accepted = range.trim().is_empty() || least.is_some_and(|it| it <= major);
+        assert!(is_accepted, "{package} needs {range}");
+    }
+    Ok(())
+}

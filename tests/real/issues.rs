@@ -1,4 +1,4 @@
-//! Codex and opencode work on an issue or an assignment, in the runner's sandbox.
+//! Coding agents work on an issue or an assignment, in the runner's sandbox.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::coding_agents::{CODEX, install};
+use super::coding_agents::{CLAUDE, CODEX, install, models_of_subagents};
 use crate::runner::assignments::readme;
 use crate::runner::issues::Team;
 use crate::support::gateway::add_model;
@@ -159,4 +159,42 @@ async fn codex_takes_the_readmes_commands_to_a_merge() -> Result<()> {
     let command = json!({"cmd": readme::FIX, "yield_time_ms": 30_000});
     let prompt = format!("Please:\n\ncall exec {{text(await tools.exec_command({command}))}}\n");
     readme::follow_with_codex(&codex, &prompt).await
+}
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn claude_codes_subagents_use_the_runners_model_and_add_no_text() -> Result<()> {
+    let claude = install("claude", CLAUDE).await?;
+    let path = format!("{}:{}", claude.display(), std::env::var("PATH")?);
+    let team = Team::start().await?;
+    // A subagent's long reply lets the main agent end its turn first.
+    let model = json!({"upstream": "mock:tokens=100/mock:delay=100"});
+    add_model(&team.world.db.owner, "smart", model).await?;
+    let agent = "---\nname: pinned\ndescription: Reads\nmodel: claude-opus-4-6\n---\nRead.\n";
+    team.push("main", json!({".claude/agents/pinned.md": agent}))
+        .await?;
+    let mut runner = team.world.command(&["--preset", "claude", "--sandbox"])?;
+    let _runner = runner.env("PATH", path).spawn()?;
+    for (number, name, value) in [(1, "model", "fable"), (2, "subagent_type", "pinned")] {
+        let task = json!({"description": "Read", "prompt": "SUBTASK", name: value});
+        team.label(&format!("Please:\n\ncall Agent {task}\n"))
+            .await?;
+        let id = finished(&team, number).await;
+        // The mock quotes the tool's result in each of the main agent's replies.
+        let texts: Vec<String> = sqlx::query_scalar(
+            "select v #>> '{}' from devart.tasks t,
+                 jsonb_path_query(t.result::jsonb, 'strict $.** ? (@.type() == \"string\")') v
+             where t.id = $1",
+        )
+        .bind(id)
+        .fetch_all(&team.world.db.owner)
+        .await?;
+        let replies = texts
+            .iter()
+            .map(|it| it.matches("The tool returned").count());
+        assert_eq!(replies.max(), Some(1), "{texts:?}");
+        assert!(!texts.concat().contains("session_id"), "{texts:?}");
+    }
+    assert_eq!(models_of_subagents(&team.world).await?, ["smart", "smart"]);
+    Ok(())
 }
