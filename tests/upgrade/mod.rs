@@ -165,11 +165,19 @@ async fn keeps_each_value(version: &str) -> Result<Database> {
         if REWRITTEN_BY_MIGRATE.contains(&table.as_str()) {
             continue;
         }
-        // A row may have more columns now, and a table more rows.
+        // A row may have more columns now, a table more rows, and a passage more search terms.
+        let is_kept = match table.as_str() {
+            "devart.knowledge_base" => {
+                "r @> (old - 'search') and (old ->> 'search' is null
+                 or tsvector_to_array((r ->> 'search')::tsvector)
+                     @> tsvector_to_array((old ->> 'search')::tsvector))"
+            }
+            _ => "r @> old",
+        };
         let lost = format!(
             "with kept as materialized (select to_jsonb(t) as r from {table} t)
              select old::text from unnest($1::text[]::jsonb[]) old
-             where not exists (select from kept where r @> old) limit 1"
+             where not exists (select from kept where {is_kept}) limit 1"
         );
         let lost: Option<String> = sqlx::query_scalar(AssertSqlSafe(lost))
             .bind(rows)
