@@ -373,6 +373,14 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'arguments_differ_at_wrapper';
 
+CREATE  FUNCTION devart_private."arguments_resemble"(
+	"one" TEXT, /* & str */
+	"other" TEXT /* & str */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'arguments_resemble_wrapper';
+
 CREATE  FUNCTION devart_private."as_devart"(
 	"statement" TEXT, /* & str */
 	"arguments" jsonb /* RawJsonb */

@@ -84,6 +84,12 @@ mod devart_private {
         i32::try_from(arguments::shared(one, other)).unwrap_or(i32::MAX)
     }
 
+    /// Whether calls of two tools may be one call before and after a rename.
+    #[pg_extern(immutable, parallel_safe)]
+    fn arguments_resemble(one: &str, other: &str) -> bool {
+        arguments::resemble(one, other)
+    }
+
     /// Whether two tool calls have different values at one of the paths in a JSON array.
     #[pg_extern(immutable, parallel_safe)]
     fn arguments_differ_at(one: &str, other: &str, paths: RawJsonb) -> Result<bool, ErrorReport> {

@@ -325,6 +325,7 @@ const SETTINGS: &[(&str, bool)] = &[
     ("session_idle_seconds", false),
     ("session_max_hours", false),
     ("sign_up_open", false),
+    ("weak_signs", false),
 ];
 
 #[tokio::test]

@@ -449,6 +449,14 @@ test("a changed request is marked, and its task is run again and forked", NIGHTL
   await first.model("Where is my order?", "smart", system("Be brief."));
   await first.tool(notify("It has shipped."), "Sent");
   await first.release();
+  await assert.rejects(claim().model("Where is my order?", "smart", system("Be polite.")), /attempt_differs/);
+  await page.goto("/inbox");
+  await page.getByRole("button", { name: "Request a standing approval for this change" }).click();
+  assert.match(await page.getByRole("dialog").getByLabel("Action pattern").inputValue(), /^prompt change \w{16}$/);
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await decide("It is the same work");
+  await isQueued(task);
   const second = claim();
   await second.model("Where is my order?", "smart", system("Be polite."));
   await second.tool(notify("It has shipped."));

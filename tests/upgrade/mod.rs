@@ -54,9 +54,11 @@ async fn an_upgraded_database_is_like_a_fresh_one_and_keeps_its_rows() -> Result
         .fetch_one(&db.owner)
         .await?;
     assert_eq!(tasks, 8);
-    let repeats = sqlx::query_scalar("select devart_private.setting('repeats_by_code')");
-    let repeats: Value = repeats.fetch_one(&db.owner).await?;
-    assert_eq!(repeats, "alert");
+    for setting in ["repeats_by_code", "weak_signs"] {
+        let value = sqlx::query_scalar("select devart_private.setting($1)").bind(setting);
+        let value: Value = value.fetch_one(&db.owner).await?;
+        assert_eq!(value, "alert");
+    }
     let agent = db.agent(&[]).await?;
     let claimed = claim(&db.owner, agent.id).await?.context("a task to do")?;
     assert_eq!(title(&db, claimed.task_id).await?, "waits");

@@ -268,7 +268,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     update devart.approval_grants g set granted_at = now() where g.id = p_approval.subject_id;
-    perform devart_private.release_tasks_of_field(p_approval.subject_id);
+    perform devart_private.release_tasks_of_grant(p_approval.subject_id);
 end
 $$;
 

@@ -184,14 +184,17 @@ begin
             changed := null;
             return;
         end if;
-        changed := coalesce(changed, nullif(v_differences, '[]'));
+        if changed is null or devart_private.only_alerts(v_differences)
+           and not devart_private.only_alerts(changed) then
+            changed := nullif(v_differences, '[]');
+        end if;
     end loop;
     if changed is null then
         select case when bool_or(c.occurrence = p_call.occurrence) then max(c.occurrence) + 1
             else p_call.occurrence end
         into occurrence
         from devart.tool_calls c where c.task_id = p_call.task_id and c.digest = p_call.digest;
-    elsif devart_private.answer_by_field_grants(p_call.task_id, changed) then
+    elsif devart_private.answer_without_user(p_call.task_id, changed) then
         select p.occurrence, p.changed into occurrence, changed
         from devart_private.place_tool_call(p_call, p_context, p_files, p_replayed_steps) p;
     end if;

@@ -1,8 +1,10 @@
 -- The answers to the question whether an attempt does the same work (change_questions.sql): the
--- handlers of the kind change, and the standing grants for a field. The same work is stored as the
+-- handlers of the kind change, and the answers that need no user. The same work is stored as the
 -- decision reject, and other work as approve.
 
-drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task;
+drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task,
+    devart_private.use_field_grants, devart_private.answer_by_field_grants,
+    devart_private.release_tasks_of_field;
 
 -- revise is not offered, because no agent would read the comment.
 create or replace function devart_private.approval_decisions_change()
@@ -109,9 +111,16 @@ begin
 end
 $$;
 
--- Counts a use of the standing grant "context field NAME" for each difference, if all have one.
--- Returns whether the grants were used.
-create or replace function devart_private.use_field_grants(p_task devart.tasks, p_changed jsonb)
+-- The pattern of the standing grant that answers "the same work" for a difference, if any can.
+create or replace function devart_private.grant_pattern(p_change jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_change ->> 'grant', 'context field ' || (p_change ->> 'field'))
+$$;
+
+-- Counts a use of a standing grant for each difference, if all have one. Returns whether the grants
+-- were used.
+create or replace function devart_private.use_change_grants(p_task devart.tasks, p_changed jsonb)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -119,7 +128,7 @@ declare
         select (
             select g.id from devart.approval_grants g
             where g.project_id = p_task.project_id and g.subject = 'command'
-              and g.pattern = 'context field ' || (c ->> 'field') and g.uses < g.max_uses
+              and g.pattern = devart_private.grant_pattern(c) and g.uses < g.max_uses
               and coalesce(g.agent_id = p_task.agent_id, g.agent_id is null)
               and devart_private.grant_is_in_force(g.id)
             order by g.expires_at limit 1 for no key update)
@@ -133,15 +142,21 @@ begin
 end
 $$;
 
--- Records the answer "the same work" if standing grants cover all differences. Returns whether they
--- did.
-create or replace function devart_private.answer_by_field_grants(p_task_id uuid, p_changed jsonb)
+-- Records the answer "the same work" if standing grants cover all differences, or if they only send
+-- an alert. Returns whether it did.
+create or replace function devart_private.answer_without_user(p_task_id uuid, p_changed jsonb)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
+    v_note text;
 begin
-    if not devart_private.use_field_grants(v_task, p_changed) then
+    if devart_private.use_change_grants(v_task, p_changed) then
+        v_note := 'A standing grant covers this change.';
+    elsif devart_private.only_alerts(p_changed) then
+        v_note := 'Nobody was asked, because the setting weak_signs is alert.';
+        perform devart_private.alert_weak_sign(v_task, p_changed -> 0);
+    else
         return false;
     end if;
     perform devart_private.withdraw_tool_request(p_task_id, r.key)
@@ -150,15 +165,15 @@ begin
         subject, subject_id, digest, action, key, summary, requested_by, detail, status, decision,
         decided_at, note)
     select r.subject, r.subject_id, r.digest, r.action, r.key, r.summary, r.requested_by, r.detail,
-        'REJECTED', 'reject', now(), 'A standing grant covers this field.'
+        'REJECTED', 'reject', now(), v_note
     from devart_private.change_request(v_task, p_changed) r;
     return true;
 end
 $$;
 
--- Requeues the tasks that wait because of a new grant's field. Their next attempts use the grant.
+-- Requeues the tasks that wait for the answer that a new grant gives. Their next attempts use it.
 -- The caller has locked an approval, so a task that is locked keeps its request.
-create or replace function devart_private.release_tasks_of_field(p_grant_id uuid)
+create or replace function devart_private.release_tasks_of_grant(p_grant_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -168,9 +183,9 @@ begin
         from devart.approval_grants g
         join devart.approvals a on a.project_id = g.project_id and a.status = 'PENDING'
         join devart.tasks t on t.id = a.subject_id
-        where g.id = p_grant_id and g.subject = 'command' and g.pattern ^@ 'context field '
-          and a.detail -> 'changed'
-              @> jsonb_build_array(jsonb_build_object('field', substr(g.pattern, 15)))
+        where g.id = p_grant_id and g.subject = 'command' and g.pattern in (
+              select devart_private.grant_pattern(c)
+              from jsonb_path_query(a.detail, '$.changed[*]') c)
           and coalesce(g.agent_id = a.requested_by, g.agent_id is null)
           and t.status = 'AWAITING_APPROVAL' and t.trust <> 'external'
         order by t.id for no key update of t skip locked) w;

@@ -6,9 +6,12 @@ create or replace function devart_private.change_in_words(p_change jsonb)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case p_change ->> 'kind'
-        when 'request' then format(
-            'There is a change in %s, and an earlier decision of the agent mentions something that '
-            'is no longer there.', p_change ->> 'changes')
+        when 'request' then case when p_change ? 'grant'
+            then 'Words of the system prompt are gone or in another order, and may have named what '
+                'the agent works on.'
+            else format(
+                'There is a change in %s, and an earlier decision of the agent mentions something '
+                'that is no longer there.', p_change ->> 'changes') end
         when 'claimed' then
             'The agent works in another order than before, and an earlier decision may have been '
             'applied to the wrong item.'
@@ -129,7 +132,10 @@ begin
                     else ' (approved before this change)' end), e'\n' order by o.id)
             from devart_private.open_approvals(p_approval.subject_id) o
         )) || devart_private.evidence_line('Done so far',
-            devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)));
+            devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)
+        ) || devart_private.evidence_line('After a deploy',
+            'A standing grant with the pattern "' || (v_first ->> 'grant')
+                || '" answers "the same work" for all tasks with this change.'));
 end
 $$;
 
@@ -158,7 +164,7 @@ begin
         into v_warning
         from jsonb_array_elements(devart_private.approval_evidence_change(
             v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
-        where l ->> 'label' !~ '^(Not shown|Done|Approv)';
+        where l ->> 'label' !~ '^(Not shown|Done|Approv|After)';
         p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
         p_request.detail := p_request.detail || jsonb_build_object('after_change', v_warning);
     end if;

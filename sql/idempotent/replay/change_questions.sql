@@ -1,7 +1,8 @@
 -- Asks a user whether an attempt does the same work as the task's record, or other work. The
 -- question is an approval whose detail.changed lists the differences. Its answers are in
 -- change_answers.sql. Each difference has a key, which "the same work" covers, and a kind:
--- - request: the response of the recorded call call_id quotes values that the new request lacks
+-- - request: the response of the recorded call call_id quotes values that the new request lacks.
+--   With the member grant, its system prompt has lost words instead (weak_signs.sql)
 -- - claimed: call_id was replayed for a changed request, and then its own request arrived
 -- - field: a field of a tool's context differs from that of call_id
 -- - message: call_id was requested after a different user message
@@ -19,7 +20,7 @@ begin
         select from devart.approvals a
         where a.subject_id = p_task_id and a.decision = 'reject' and case
             when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
-            then p_key !~ '^(field|call|turn):' or not exists (
+            then p_key !~ '^(field|call|turn|prompt):' or not exists (
                 select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
                 where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
                   and o.detail -> 'approver' is null

@@ -29,8 +29,8 @@ begin
 end
 $$;
 
--- An object with the passages that were removed and added, and the values that the recorded
--- response quotes although only the old request had them.
+-- An object with the passages that were removed and added, the values that the recorded response
+-- quotes although only the old request had them, and any rewording of the system prompt.
 create or replace function devart_private.compare_requests(
     p_old devart.model_calls, p_response text, p_new devart.model_calls, p_request text
 )

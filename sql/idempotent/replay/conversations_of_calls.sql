@@ -95,8 +95,8 @@ end
 $$;
 
 -- Returns the responses of a turn that was interrupted before p_next began, given its first call.
--- Empty if the turn continued, or finished with a text, a final-output tool, or tools that all
--- succeeded.
+-- Empty if the turn continued, finished with a text or a final-output tool, or still ran its tools.
+-- One that ended with its tools' results may have reached a limit of turns.
 create or replace function devart_private.broken_turn(
     p_start devart.model_calls, p_next devart.model_calls
 )
@@ -128,12 +128,17 @@ begin
     if v_last.created_at > p_next.created_at or v_last.outcome = 'running' then
         return '{}';
     end if;
-    -- Frameworks name a final-output tool final_something, or after its class.
+    -- Frameworks name a final-output tool final_something, or after its class. One that has a
+    -- recorded call is an ordinary tool.
     return case when v_last.outcome <> 'succeeded' or (
         select count(*) from jsonb_array_elements_text(v_last.turn -> 'calls') n (name)
-        where n.name !~ '^(final|[A-Z])'
+        where n.name !~ '^(final|[A-Z])' or exists (
+            select from devart.tool_calls c
+            where c.task_id = v_last.task_id and c.tool = n.name)
     ) > (
-        select count(*) from devart.tool_calls c
+        select case when bool_or(c.outcome = 'running' or c.finished_at > p_next.created_at)
+            then count(*) else 0 end
+        from devart.tool_calls c
         where c.task_id = v_last.task_id and c.attempt = v_last.attempt
           and c.asked_by = coalesce(v_last.replay_of, v_last.id)
           and c.outcome in ('running', 'succeeded')

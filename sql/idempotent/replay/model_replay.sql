@@ -231,14 +231,21 @@ begin
 end
 $$;
 
--- The verdict for a model call that waits for a user's answer about these differences.
+-- The verdict for a model call that waits for a user's answer about these differences. Null if they
+-- need no user.
 create or replace function devart_private.ask_about_model_call(p_task_id uuid, p_changed jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_verdict constant jsonb :=
-        devart_private.ask_about_changes_for_gateway(p_task_id, p_changed, true);
+    v_verdict jsonb;
 begin
+    if p_changed -> 0 ? 'grant' and devart_private.as_devart(
+        'select to_jsonb(devart_private.answer_without_user(($1 ->> 0)::uuid, $1 -> 1))',
+        jsonb_build_array(p_task_id, p_changed)
+    ) = 'true' then
+        return null;
+    end if;
+    v_verdict := devart_private.ask_about_changes_for_gateway(p_task_id, p_changed, true);
     return case when v_verdict ->> 'verdict' <> 'waiting' then '{"verdict": "wait_for_response"}'
         else v_verdict || '{"verdict": "refused", "code": "attempt_differs",
             "task_status": "AWAITING_APPROVAL"}' end;
@@ -265,25 +272,33 @@ begin
 end
 $$;
 
--- The difference to ask about if a changed request's response quotes values that are gone.
--- p_difference: from compare_requests.
-create or replace function devart_private.lost_values(
+-- The difference to ask about if a changed request's response quotes values that are gone, or its
+-- system prompt has lost words. p_difference: from compare_requests.
+drop function if exists devart_private.lost_values;
+create or replace function devart_private.signs_in_request(
     p_old devart.model_calls, p_new devart.model_calls, p_difference jsonb
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_key text;
+    v_sign jsonb;
 begin
-    if p_difference -> 'values' <> '[]' then
-        select 'turn:' || coalesce(s.replay_of, s.id) into v_key
-        from devart_private.turn_start(p_old) s;
+    if p_difference -> 'values' = '[]' and not p_difference ? 'rewording' then
+        return null;
     end if;
-    return case when v_key is not null and not devart_private.is_same_work(p_new.task_id, v_key)
-        then jsonb_build_array(jsonb_build_object(
-            'kind', 'request', 'key', v_key, 'call_id', p_old.id,
+    select jsonb_build_object('key', 'turn:' || coalesce(s.replay_of, s.id)) into v_sign
+    from devart_private.turn_start(p_old) s;
+    if p_difference -> 'values' = '[]'
+       and not devart_private.is_same_work(p_new.task_id, v_sign ->> 'key') then
+        v_sign := devart_private.rewording_as_difference(
+            p_new.project_id, p_difference -> 'rewording');
+    end if;
+    return case when not devart_private.is_same_work(p_new.task_id, v_sign ->> 'key')
+        then jsonb_build_array(v_sign || jsonb_build_object(
+            'kind', 'request', 'call_id', p_old.id,
             'changes', devart_private.request_changes(p_old, p_new)
-        ) || case when devart_private.shows_prompts(p_new.task_id) then p_difference else '{}' end)
+        ) || case when devart_private.shows_prompts(p_new.task_id)
+            then p_difference - 'rewording' else '{}' end)
     end;
 end
 $$;
@@ -311,6 +326,7 @@ declare
     v_response text;
     v_difference jsonb;
     v_changed jsonb;
+    v_verdict jsonb;
     v_redatable uuid[];
 begin
     if v_id is null and v_can_ask then
@@ -322,8 +338,11 @@ begin
         if v_changed is not null and p_options ->> 'request' is null then
             return '{"verdict": "send_request"}';
         elsif v_changed is not null then
-            return devart_private.ask_about_model_call(p_call.task_id, v_changed);
+            v_verdict := devart_private.ask_about_model_call(p_call.task_id, v_changed);
         end if;
+    end if;
+    if v_verdict is not null then
+        return v_verdict;
     end if;
     v_id := coalesce(v_id, devart_private.corresponding_call(p_call, v_offered));
     if v_id is null and v_can_ask then
@@ -352,14 +371,18 @@ begin
         end if;
         v_difference := devart_private.compare_requests(
             v_original, v_response, p_call, p_options ->> 'request');
-        v_changed := devart_private.lost_values(v_original, p_call, v_difference);
+        v_changed := devart_private.signs_in_request(v_original, p_call, v_difference);
+        v_difference := v_difference - 'rewording';
         if v_changed is not null then
             -- Only readers of prompts may see this. It expires with the recorded request.
             update devart_private.model_bodies b
             set difference = v_difference || jsonb_build_object('task_id', p_call.task_id)
             where b.call_id = v_id and not v_changed -> 0 ? 'removed';
-            return devart_private.ask_about_model_call(p_call.task_id, v_changed);
+            v_verdict := devart_private.ask_about_model_call(p_call.task_id, v_changed);
         end if;
+    end if;
+    if v_verdict is not null then
+        return v_verdict;
     end if;
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,

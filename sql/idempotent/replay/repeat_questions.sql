@@ -15,7 +15,9 @@ create or replace function devart_private.repetition_reason(
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select format(case p_detail ->> 'reason'
+    select format(case (case when p_detail ->> 'reason' = 'by_code'
+            and p_detail ->> 'tool' <> devart_private.tool_name(p_run) then 'renamed'
+            else p_detail ->> 'reason' end)
         when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
         when 'restarted' then 'The conversation started over after a call of %s.'
         when 'unsaved' then 'The agent continues from files saved before a call of %s.'

@@ -158,6 +158,36 @@ set search_path = pg_catalog, pg_temp as $$
           and c.attempt = p_call.attempt)
 $$;
 
+-- runs_under_other_names for calls by code, where no request shows which tools exist. The old tool
+-- must be one that this attempt has not called, with arguments that resemble the new tool's.
+create or replace function devart_private.runs_renamed_in_code(
+    p_call devart.tool_calls, p_options jsonb
+)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old devart.tool_calls := p_call;
+begin
+    for v_old.server, v_old.tool in
+        select c.server, c.tool from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.effect = 'once'
+          and devart_private.tool_name(c) <> devart_private.tool_name(p_call)
+        group by c.server, c.tool having max(c.attempt) < p_call.attempt
+    loop
+        exit when devart_private.times_requested(p_call) is distinct from 0;
+        return query
+        select c.id from devart.tool_calls c
+        where c.id = any (devart_private.unreplayed_runs(v_old, p_options))
+          and devart_private.times_requested(c) = 0
+          and devart_private.was_available(p_call, c) is not true
+          and devart_private.arguments_resemble(c.arguments, p_call.arguments)
+          and not devart_private.is_settled(p_call, c.id) and not exists (
+              select from devart.tool_calls r
+              where r.task_id = c.task_id and r.attempt = p_call.attempt and r.replay_of = c.id);
+    end loop;
+end
+$$;
+
 -- The reason is null or by_code for a run of an earlier attempt that this one has not replayed.
 -- p_options is as for decide_tool_call. If the customer confirms the tool, earlier turns are
 -- mentioned in the confirmation instead.
@@ -189,6 +219,8 @@ set search_path = pg_catalog, pg_temp as $$
             and c.server is not distinct from p_call.server
         where p_options @> '{"resumed": true}' and w.task_id = p_call.task_id
           and not devart_private.is_settled(p_call, c.id)
+        union all
+        select r, 'by_code', 9 from devart_private.runs_renamed_in_code(p_call, p_options) r
     ) s (id, reason, rank)
     order by s.id, s.rank
 $$;

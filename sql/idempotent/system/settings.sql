@@ -107,6 +107,10 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'What happens when code calls a once tool with new arguments while an earlier attempt''s call '
      'of it has not been replayed. With ask, a user decides. With alert, it runs with an alert.',
      '{"type": "string", "enum": ["ask", "alert"]}'),
+    ('weak_signs', '"ask"',
+     'What happens when a replay finds that a system prompt has lost words, or that a once method '
+     'has another object. With ask, a user decides. With alert, it is replayed with an alert.',
+     '{"type": "string", "enum": ["ask", "alert"]}'),
     ('retention_days_model_bodies', '30',
      'Requests and responses of model calls are deleted after this many days. The calls themselves '
      'are kept for retention_days_tasks.',

@@ -64,8 +64,9 @@ $$;
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
 -- failed to open one), may_wait, awaited_id (the call_id of an earlier verdict running),
--- identified_by, abandoned (the client has left) and timed_out (the gateway waits no longer). For a
--- server with OAuth it also has account, public_url, url_digest and the session's grant_id.
+-- identified_by, abandoned (the client has left), timed_out (the gateway waits no longer) and
+-- within (like nested_in of begin_tool_call, or null if the client does not say). For a server with
+-- OAuth it also has account, public_url, url_digest and the session's grant_id.
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
 --   connect          open a session and ask again, so that a server that is down uses no approval

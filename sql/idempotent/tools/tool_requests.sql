@@ -169,7 +169,7 @@ begin
     v_request.detail := v_request.detail
         || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
     v_request.summary := case
-        when v_kind = 'repetition' then devart_private.repetition_in_words(p_decision, v_run)
+        when v_kind = 'repetition' then devart_private.repetition_in_words(v_request.detail, v_run)
         when v_kind = 'policies' then left(format(
             '%s The tool was already called %s in this task.', v_request.summary, v_times), 500)
         when v_kind <> 'confirmation'

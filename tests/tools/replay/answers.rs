@@ -50,8 +50,10 @@ async fn pay(attempt: &mut Attempt<'_>, invoice: &str, approver: &str) -> Result
         .await
 }
 
-/// A task of `creator` whose approved payment restarts with another invoice.
+/// A task of `creator` whose approved payment restarts with another invoice. The context raises the
+/// question, since the prompt only alerts.
 async fn with_other_invoice<'a>(world: &'a World, creator: &mut User) -> Result<Attempt<'a>> {
+    world.db.set("weak_signs", json!("alert")).await?;
     creator.value("select devart.create_task('t')").await?;
     let mut attempt = Attempt::claim(world, false).await?;
     assert_eq!(pay(&mut attempt, "INV-1001", "null").await?, "waiting");

@@ -11,7 +11,7 @@ async fn send(attempt: &mut Attempt<'_>, to: &str) -> Result<Option<String>> {
 }
 
 /// Makes the delayed calls a minute older.
-const LATER: &str = "update devart_private.replay_attempts set delayed_calls = (
+pub const LATER: &str = "update devart_private.replay_attempts set delayed_calls = (
     select jsonb_object_agg(key, value || jsonb_build_object('since', now() - interval '1 minute'))
     from jsonb_each(delayed_calls))";
 
@@ -167,5 +167,55 @@ async fn with_the_setting_alert_the_call_runs_and_other_items_send_no_alert() ->
         attempt.crash().await?;
     }
     assert_eq!(attempt.counts().await?, json!([0, 6, 0, 0]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_renamed_tool_asks_about_each_earlier_call_and_no_later_one() -> Result<()> {
+    let world = start().await?;
+    // The question does not depend on this setting.
+    world.db.set("repeats_by_code", json!("alert")).await?;
+    for parameter in ["invoice", "number"] {
+        let mut attempt = Attempt::first(&world, false).await?;
+        let mut paid = Vec::new();
+        for invoice in ["A", "B"] {
+            paid.push(attempt.call("pay", &json!({"invoice": invoice})).await?);
+        }
+        attempt.crash().await?;
+        for answered in 0..=2 {
+            let mut results = Vec::new();
+            for invoice in &["A", "B", "C"][..=answered] {
+                results.push(attempt.call("charge", &json!({parameter: invoice})).await?);
+            }
+            assert_eq!(results[..answered], paid[..answered]);
+            assert_eq!(results[answered].is_some(), answered == 2);
+            if answered < 2 {
+                let summary = attempt.pending().await?["summary"].to_string();
+                assert!(summary.contains("pay under a new name"), "{summary}");
+                attempt.decide("use_earlier").await?;
+            }
+        }
+        attempt.complete().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_next_tool_of_a_handler_is_not_a_renamed_one() -> Result<()> {
+    let world = start().await?;
+    world.db.set("repeats_by_code", json!("alert")).await?;
+    let invoice = |number: &str| json!({"invoice": number});
+    for calls in [
+        vec![("pay", invoice("A")), ("send_receipt", invoice("A"))],
+        vec![("pay", invoice("B")), ("send_receipt", invoice("B"))],
+        vec![("send_summary", json!({"to": "ada"}))],
+    ] {
+        let mut attempt = Attempt::first(&world, false).await?;
+        attempt.call("pay", &invoice("A")).await?;
+        attempt.crash().await?;
+        for (tool, arguments) in calls {
+            assert!(attempt.call(tool, &arguments).await?.is_some(), "{tool}");
+        }
+    }
     Ok(())
 }

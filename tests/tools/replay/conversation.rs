@@ -42,7 +42,7 @@ impl Conversation {
 
     /// Its system prompt differs every time.
     pub fn request(&self) -> Value {
-        let system = format!("It is {}.", Uuid::now_v7());
+        let system = the_time();
         let tools = |tool: fn(&&str) -> Value| self.tools.iter().map(tool).collect::<Value>();
         let mut request = match self.route {
             "responses" => json!({

@@ -8,7 +8,7 @@ async fn run(attempt: &mut Attempt<'_>, method: &str) -> Result<()> {
     let functions = ["look_up", "send_email", "delete_all"].map(|it| json!({"name": it}));
     loop {
         let request = json!({
-            "systemInstruction": {"parts": [{"text": format!("It is {}.", Uuid::now_v7())}]},
+            "systemInstruction": {"parts": [{"text": the_time()}]},
             "contents": contents, "tools": [{"functionDeclarations": functions}],
             "generationConfig": {"maxOutputTokens": 200},
         });

@@ -80,10 +80,7 @@ impl Handler {
         let (system, user) = match self.place {
             Place::SystemPrompt => (format!("The invoice is {invoice}."), "Pay it.".to_owned()),
             Place::ToolResult => ("You pay invoices.".to_owned(), "Pay it.".to_owned()),
-            _ => (
-                format!("Run {}.", Uuid::now_v7()),
-                format!("Pay {invoice}."),
-            ),
+            _ => (the_time(), format!("Pay {invoice}.")),
         };
         let mut messages = vec![
             json!({"role": "system", "content": system}),

@@ -1,5 +1,5 @@
-//! Acting once although requests change. Every request here has another system prompt, and the
-//! model rewords every tool call.
+//! Acting once although requests change. Every request here has another time in its system prompt,
+//! and the model rewords every tool call.
 
 mod answers;
 mod by_code;
@@ -17,6 +17,7 @@ mod questions;
 mod random;
 mod reasoning;
 mod repetitions;
+mod rewording;
 mod steps;
 mod threads;
 
@@ -41,6 +42,25 @@ async fn start() -> Result<World> {
         .sql("select devart.set_tool_rule('mail/send_email', 'allow')")
         .await?;
     Ok(world)
+}
+
+/// A sentence that differs every time.
+fn the_time() -> String {
+    format!("It is {}.", chrono::Utc::now().to_rfc3339())
+}
+
+/// Has one supervisor request a standing grant, and another approve it.
+async fn grant(world: &World, pattern: &str, uses: u32) -> Result<()> {
+    for statement in [
+        format!("select devart.request_grant('command', '{pattern}', {uses}, now() + '1h')"),
+        "select devart.decide_approval(id, 'approve') from devart.approvals
+            where subject = 'grant' and status = 'PENDING'"
+            .to_owned(),
+    ] {
+        let supervisor = world.db.person("supervisor").await?;
+        run_sql(&mut world.db.session_as(supervisor).await?, statement).await?;
+    }
+    Ok(())
 }
 
 /// `PLAN` in a user message that differs every time, so that nothing matches.

@@ -62,3 +62,66 @@ async fn a_call_waits_for_a_parallel_tool_and_the_task_does_not_end_without_it()
     }
     Ok(())
 }
+
+/// Calls `delete_all` as a client that names the enclosing work.
+async fn delete_within(client: &Http, within: &Value, reason: &str) -> Result<Answer> {
+    let params = json!({"name": "delete_all", "arguments": {"reason": reason}});
+    let message = json!({"jsonrpc": "2.0", "id": reason, "method": "tools/call", "params": params});
+    let request = client.request(Method::POST, "/mcp/mail");
+    let request = request.header("accept", "application/json, text/event-stream");
+    let request = request.header("x-devart-within", within.to_string());
+    http::send(request.json(&message)).await
+}
+
+#[tokio::test]
+async fn a_call_that_names_its_steps_does_not_interrupt_a_slow_tool_beside_it() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, true).await?;
+    let slow = attempt.begin("look_up", &json!({})).await?;
+    Conversation::new(DELETE).ask(&attempt).await?;
+    let nothing = json!([]);
+    let blocked = delete_within(&attempt.client, &nothing, "Ada asked.");
+    let (response, finished) = tokio::join!(blocked, async {
+        let delayed = "select count(delayed_calls) > 0 from devart_private.replay_attempts";
+        world.until(delayed).await;
+        world.sql(by_code::LATER).await?;
+        // A second call gets its verdict after the first one has waited for a minute.
+        let client = attempt.client.clone();
+        let again =
+            tokio::spawn(
+                async move { delete_within(&client, &json!(["other"]), "Ada asked.").await },
+            );
+        let seen = "select delayed_calls::text ~ 'other' from devart_private.replay_attempts";
+        world.until(seen).await;
+        attempt.finish(&slow, "'1'").await?;
+        again.await?
+    });
+    let texts = [response?.text, finished?.text];
+    assert!(texts.iter().any(|it| it.contains(WAITS)), "{texts:?}");
+    attempt.decide("approve").await?;
+    let permit = attempt.begin("look_up", &json!({})).await?;
+    assert_eq!(permit["verdict"], "replay");
+    Ok(())
+}
+
+#[tokio::test]
+async fn parallel_sub_agents_that_name_their_steps_do_not_wait_for_each_other() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, true).await?;
+    attempt
+        .value("select devart.begin_step(TASK, LEASE, 'ada')")
+        .await?;
+    let tool = attempt.begin("look_up", &json!({})).await?;
+    for invalid in [json!("ada"), json!(["\0"]), json!(vec!["a"; 101])] {
+        let refused = delete_within(&attempt.client, &invalid, "a").await?;
+        assert_eq!(refused.status, 400);
+    }
+    let (in_step, in_tool) = (json!(["ada"]), json!([tool["call_id"]]));
+    let (one, other) = tokio::join!(
+        delete_within(&attempt.client, &in_step, "a"),
+        delete_within(&attempt.client, &in_tool, "b"),
+    );
+    let texts = [one?.text, other?.text];
+    assert!(texts.iter().any(|it| it.contains(WAITS)), "{texts:?}");
+    Ok(())
+}

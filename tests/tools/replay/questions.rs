@@ -23,6 +23,8 @@ async fn with_request_id(attempt: &mut Attempt<'_>) -> Result<Value> {
 #[tokio::test]
 async fn only_a_quoted_value_that_is_gone_raises_the_question() -> Result<()> {
     let world = start().await?;
+    // Any other lost word then only alerts.
+    world.db.set("weak_signs", json!("alert")).await?;
     let time =
         |format: &str, ago: u32| format!("select to_char(now() - '{ago}s'::interval, '{format}')");
     let mut now = Vec::new();
@@ -200,28 +202,12 @@ async fn a_task_fails_if_the_question_or_the_guards_request_expires() -> Result<
 #[tokio::test]
 async fn only_a_grant_for_the_field_answers_and_it_releases_the_waiting_tasks() -> Result<()> {
     let world = start().await?;
-    let grant = async |pattern: &str| -> Result<()> {
-        let mut user = world
-            .db
-            .session_as(world.db.person("supervisor").await?)
-            .await?;
-        let request =
-            format!("select devart.request_grant('command', '{pattern}', 2, now() + '1h')");
-        run_sql(&mut user, request).await?;
-        let mut user = world
-            .db
-            .session_as(world.db.person("supervisor").await?)
-            .await?;
-        let approve = "select devart.decide_approval(id, 'approve') from devart.approvals
-            where subject = 'grant' and status = 'PENDING'";
-        Ok(run_sql(&mut user, approve.to_owned()).await?)
-    };
-    grant("**").await?;
+    grant(&world, "**", 2).await?;
     let mut attempt = Attempt::first(&world, false).await?;
     with_request_id(&mut attempt).await?;
     attempt.crash().await?;
     assert_eq!(with_request_id(&mut attempt).await?, "waiting");
-    grant("context field request_id").await?;
+    grant(&world, "context field request_id", 2).await?;
     attempt.next().await?;
     assert_eq!(with_request_id(&mut attempt).await?, "replay");
     for expected in ["replay", "waiting"] {

@@ -68,9 +68,13 @@ async fn a_reasoning_task_finishes_after_a_deploy_and_repeats_nothing() -> Resul
             attempt.decide("approve").await?;
 
             let mut deployed = stable(route, is_streamed, "Be kind.");
+            let path = format!("/v1/{route}");
+            let refusal = attempt.client.post(&path, deployed.request()).await?;
+            assert_eq!(refusal.header("x-devart-error"), "attempt_differs");
+            attempt.decide("same_work").await?;
             let last = attempt.run(&mut deployed, 9).await?;
             assert!(last.tool.is_none());
-            assert_eq!(attempt.counts().await?, json!([5, 1, 1, 1]), "{route}");
+            assert_eq!(attempt.counts().await?, json!([5, 1, 2, 1]), "{route}");
             assert_eq!(world.provider.served().calls, served + 5);
             let drops = route == "messages";
             assert_eq!(world.provider.refusals(), refused + u64::from(drops));

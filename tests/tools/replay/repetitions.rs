@@ -148,3 +148,36 @@ async fn a_failed_child_without_a_key_is_created_again_only_after_a_retry() -> R
     assert_eq!(create(&attempt).await?, second);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_run_that_starts_over_after_its_limit_of_turns_asks() -> Result<()> {
+    let world = start().await?;
+    for (turns, status) in [(2, "AWAITING_APPROVAL"), (9, "IN_PROGRESS")] {
+        let plan = "call look_up {}\ncall send_email {\"text\": \"We are sorry.\"}";
+        let mut attempt = Attempt::first(&world, false).await?;
+        for _ in 0..2 {
+            attempt.run(&mut Conversation::new(plan), turns).await?;
+        }
+        assert_eq!(attempt.status().await?, status);
+        if turns == 2 {
+            assert_eq!(attempt.pending().await?["detail"]["reason"], "restarted");
+            assert_eq!(attempt.counts().await?[1], 1);
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_parallel_run_with_the_same_message_has_not_started_over() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    for to in ["ada", "bob"] {
+        let arguments = json!({"to": to});
+        let messages = [json!({"role": "user", "content": "Write."})];
+        let reply = tool_call("send_email", &arguments);
+        ask_scripted(&attempt, &messages, &["send_email"], reply).await?;
+        let permit = attempt.begin("send_email", &arguments).await?;
+        assert_eq!(permit["verdict"], "run");
+    }
+    Ok(())
+}

@@ -81,6 +81,12 @@ const words: Record<string, (it: Payload) => Told> = {
     more: text(it.message),
     ...about("task", it.task_id),
   }),
+  possible_other_work: (it) => ({
+    state: "person",
+    title: "A task may have got the result of another item",
+    more: text(it.message),
+    ...about("task", it.task_id),
+  }),
   schedule_failed: (it) => ({
     state: "failed",
     title: `The schedule ${text(it.schedule)} could not start a run`,

@@ -199,6 +199,7 @@ export const texts = {
   callNotReadable: "Your role may not read this run's arguments and result, or they were deleted.",
   consequences: "What each answer does",
   alwaysSame: "If a field varies in every attempt, as a request ID does, a standing approval answers “the same work” for it in other tasks too.",
+  grantPrompt: "Request a standing approval for this change",
   grantField: (field: string) => `Request a standing approval for ${field}`,
   tool: "Tool",
   lastError: "Last error",

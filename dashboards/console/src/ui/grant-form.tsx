@@ -42,21 +42,24 @@ interface GrantFormProps {
   tool?: { name: string; agentId: string | null };
   /** Fills it in with the answer "the same work" for this field of a tool's context. */
   field?: { name: string; agentId: string | null };
+  /** Fills it in with that answer for the change of a system prompt that this task has met. */
+  prompt?: { pattern: string; taskId: string };
   onClose: () => void;
 }
 
-function initialOf({ tool, field }: Omit<GrantFormProps, "onClose">): Wanted {
+function initialOf({ tool, field, prompt }: Omit<GrantFormProps, "onClose">): Wanted {
   if (tool) return { ...usual, pattern: `${tool.name} **`, agent_id: tool.agentId, reason: words.toolReason(tool.name) };
+  if (prompt) return { ...usual, pattern: prompt.pattern, max_uses: 100_000, reason: words.promptReason(prompt.taskId) };
   if (!field) return usual;
   const { name, agentId } = field;
   return { ...usual, pattern: `context field ${name}`, agent_id: agentId, max_uses: 1000, reason: words.fieldReason(name) };
 }
 
 /** Asks people to approve actions of a kind once, so often and until then. */
-export function GrantForm({ tool, field, onClose }: GrantFormProps) {
+export function GrantForm({ tool, field, prompt, onClose }: GrantFormProps) {
   const agents = useNames("agent");
   const form = useForm({
-    initial: initialOf({ tool, field }),
+    initial: initialOf({ tool, field, prompt }),
     check: ({ pattern, max_uses }) => ({
       pattern: pattern.trim() === "" ? words.patternMissing : undefined,
       max_uses: max_uses === null ? words.usesMissing : undefined,
@@ -81,17 +84,17 @@ export function GrantForm({ tool, field, onClose }: GrantFormProps) {
       onOpenChange={onClose}
       form={form}
       title={words.askTitle}
-      description={tool ? words.toolHint : field ? words.fieldHint : words.askHint}
+      description={tool ? words.toolHint : field ? words.fieldHint : prompt ? words.promptHint : words.askHint}
       action={words.ask}
     >
-      {!tool && !field && (
+      {!tool && !field && !prompt && (
         <Field form={form} name="subject" label={words.kind}>
           {(bind) => <Select {...bind} options={kinds} />}
         </Field>
       )}
-      <Field form={form} name="pattern" label={words.pattern} hint={field ? undefined : words.patternHint}>
+      <Field form={form} name="pattern" label={words.pattern} hint={field || prompt ? undefined : words.patternHint}>
         {(bind) => (
-          <Input {...bind} autoFocus readOnly={!!field} maxLength={2000} placeholder={words.patternExample} className="font-mono" />
+          <Input {...bind} autoFocus readOnly={!!(field ?? prompt)} maxLength={2000} placeholder={words.patternExample} className="font-mono" />
         )}
       </Field>
       <Field form={form} name="agent_id" label={words.agent} optional>
@@ -108,7 +111,7 @@ export function GrantForm({ tool, field, onClose }: GrantFormProps) {
           {(bind) => <NumberInput {...bind} min={1} after={words.times} />}
         </Field>
         {/* A tool call states no cost, so a grant with a cost limit would never cover it. */}
-        {!tool && !field && (
+        {!tool && !field && !prompt && (
           <Field form={form} name="max_usd" label={words.forAtMost} optional>
             {(bind) => <MoneyInput {...bind} />}
           </Field>

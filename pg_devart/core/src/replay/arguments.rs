@@ -39,6 +39,24 @@ fn shared_fields(one: &Fields, other: &Fields, depth: usize) -> usize {
     pairs.map(count).sum()
 }
 
+/// Whether calls of two tools may be one call before and after a rename: they have the same
+/// parameters, or a text or number in common under any name.
+pub fn resemble(one: &str, other: &str) -> bool {
+    let calls = [one, other].map(lenient::members);
+    let [one, other] = [&calls[0], &calls[1]].map(|it| values(it, 1));
+    calls[0].keys().eq(calls[1].keys()) || !one.is_disjoint(&other)
+}
+
+fn values<'a>(members: &Fields<'a>, depth: usize) -> BTreeSet<&'a str> {
+    let within = |value: &&'a RawValue| match fields(value, depth) {
+        Some(members) => values(&members, depth + 1),
+        None => BTreeSet::from([value.get().trim_matches('"')]),
+    };
+    let is_telling = |it: &&str| !["", "null", "true", "false", "[]", "{}"].contains(it);
+    let all = members.values().flat_map(within);
+    all.filter(is_telling).collect()
+}
+
 /// Whether two calls have different values at one of these paths, such as `payment.invoice`. A
 /// value that is missing or null distinguishes nothing, and a number equals its text.
 pub fn differ_at(one: &str, other: &str, paths: &[String]) -> bool {

@@ -95,7 +95,8 @@ pub fn compare(record: &Record, call: &Call) -> Verdict {
 }
 
 /// A difference is explained if a parallel call changed the field, or if a call that this attempt
-/// has not reached wrote either value.
+/// has not reached wrote either value. A replay does not change a method's object, so there it is
+/// also explained if a replayed call wrote the recorded value, and none has changed it since.
 fn is_explained(record: &Record, call: &Call, field: &str) -> bool {
     let writes = || {
         let all = record.writes.iter();
@@ -103,7 +104,12 @@ fn is_explained(record: &Record, call: &Call, field: &str) -> bool {
     };
     let left =
         |it: &Write, call: &Call| agree(&it.call.context, &call.context, field) == Some(true);
-    writes().any(|it| is_parallel(&it.call, &record.call) || left(it, call) && !it.is_reached)
+    let is_unapplied = field.split('.').next() == Some("self")
+        && writes().any(|it| left(it, &record.call) && it.is_reached)
+        && !writes().any(|it| it.call.attempt == call.attempt);
+    is_unapplied
+        || writes()
+            .any(|it| is_parallel(&it.call, &record.call) || left(it, call) && !it.is_reached)
         || writes().any(|it| left(it, &record.call)) && !writes().any(|it| it.is_reached)
 }
 

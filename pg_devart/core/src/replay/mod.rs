@@ -4,8 +4,8 @@
 //!
 //! - Model calls: `requests` compares a changed request with the recorded one. It uses `words` to
 //!   find values, `present` to recognize the current time, and `quoted_dates` to tell when a date is
-//!   data. `misses` explains a miss, and `redated` finds a request in which only the time has
-//!   changed.
+//!   data. `rewording` finds the words that a system prompt has lost, by `edits`. `misses` explains
+//!   a miss, and `redated` finds a request in which only the time has changed.
 //! - Tool calls: `calls` compares a call with a recorded one, using `contexts`. `guard` ranks the
 //!   earlier calls that a `once` call may repeat, by their `arguments`.
 //! - `messages` and `passages` choose the text that a user is shown.
@@ -13,6 +13,7 @@
 pub mod arguments;
 pub mod calls;
 pub mod contexts;
+mod edits;
 mod generated;
 pub mod guard;
 mod lenient;
@@ -23,6 +24,7 @@ pub mod present;
 mod quoted_dates;
 pub mod redated;
 pub mod requests;
+mod rewording;
 mod words;
 
 #[cfg(test)]

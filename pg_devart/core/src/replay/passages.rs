@@ -30,6 +30,13 @@ pub fn changed(removed: &[&str], added: &[&str], lost: &[String]) -> [Vec<String
     [shown(&removed, true), shown(&added, is_paired)]
 }
 
+/// As much of these passages as a user is shown.
+pub fn shortened(passages: &[String]) -> Vec<String> {
+    let texts = passages.iter().filter(|it| !it.is_empty());
+    let shorten = |it: &String| it.chars().take(LONGEST_PASSAGE).collect();
+    texts.take(MOST_PASSAGES).map(shorten).collect()
+}
+
 /// Splits after punctuation that a space follows, and between the members of compact JSON.
 fn split<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     let mut passages = Vec::new();

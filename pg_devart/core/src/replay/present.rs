@@ -36,7 +36,7 @@ pub struct Period {
 }
 
 /// For each format, a bit for each zone in which a word denotes a time of the period.
-type Readings = [u128; UNIX_TIME + 1];
+pub(super) type Readings = [u128; UNIX_TIME + 1];
 
 /// The ways to write the times of a period.
 pub(super) struct Times {
@@ -186,7 +186,7 @@ fn number(digits: &str) -> Option<i64> {
     digits.parse().ok().filter(|_| is_plain)
 }
 
-/// Reads seconds, which may have a fraction, or milliseconds.
+/// Reads seconds, which may have a fraction, or milli-, micro- or nanoseconds.
 fn unix_time(word: &str) -> Option<i64> {
     let (seconds, rest) = word.split_at_checked(10)?;
     let fraction = rest.strip_prefix('.');
@@ -194,7 +194,8 @@ fn unix_time(word: &str) -> Option<i64> {
         .unwrap_or(rest)
         .bytes()
         .all(|it| it.is_ascii_digit());
-    number(seconds).filter(|_| is_plain && (fraction.is_some() || matches!(rest.len(), 0 | 3)))
+    number(seconds)
+        .filter(|_| is_plain && (fraction.is_some() || matches!(rest.len(), 0 | 3 | 6 | 9)))
 }
 
 /// The ISO date comes first.

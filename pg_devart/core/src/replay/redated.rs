@@ -23,7 +23,7 @@ pub fn differs_only_in_time(recorded: &str, request: &str, periods: Periods) -> 
 }
 
 /// Returns the system prompts of a request in the format of any API, and leaves null in their place.
-fn take_system_prompts(request: &mut Map<String, Value>) -> Value {
+pub(super) fn take_system_prompts(request: &mut Map<String, Value>) -> Value {
     let is_system = |it: &Value| matches!(it["role"].as_str(), Some("system" | "developer"));
     let mut prompts = Vec::new();
     for (name, value) in request {

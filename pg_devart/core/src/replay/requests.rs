@@ -7,6 +7,7 @@ use std::collections::HashSet;
 use serde::{Deserialize, Serialize};
 
 use super::present::{Period, Present};
+use super::rewording::{self, Rewording};
 use super::words::{self, Quoted, as_words, without};
 use super::{lenient, messages, passages, quoted_dates};
 
@@ -39,11 +40,15 @@ pub struct Difference {
     /// The values that the recorded response quotes although only the recorded request had them.
     /// Each is a sign of other work.
     pub values: Vec<String>,
+    /// A weaker sign, since a deploy causes it too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rewording: Option<Rewording>,
 }
 
 /// Compares a request, as JSON text, with a recorded call.
 pub fn compare(record: Record<'_>, request: &str, periods: Periods) -> Difference {
     let (old, new) = (lenient::parse(record.request), lenient::parse(request));
+    let rewording = rewording::find([&old, &new], periods);
     let (old, new) = (words::lines_of_request(&old), words::lines_of_request(&new));
     let (removed, added) = (without(&old, &new), without(&new, &old));
     let (removed_text, added_text) = (removed.join(" "), added.join(" "));
@@ -85,11 +90,17 @@ pub fn compare(record: Record<'_>, request: &str, periods: Periods) -> Differenc
         let dates = quoted_dates::lost(record.response, &removed_words, &added_words, periods);
         values.extend(dates.iter().map(ToString::to_string));
     }
-    let [removed, added] = passages::changed(&removed, &added, &values);
+    let mut shown = passages::changed(&removed, &added, &values);
+    if let Some(it) = rewording.as_ref().filter(|_| shown[0].is_empty()) {
+        // Whole passages have moved.
+        shown = [&it.lost, &it.added].map(|it| passages::shortened(it));
+    }
+    let [removed, added] = shown;
     Difference {
         removed,
         added,
         values,
+        rewording,
     }
 }
 

@@ -191,6 +191,51 @@ fn arguments_are_compared_by_value() {
 }
 
 #[test]
+fn a_renamed_call_keeps_its_parameters_or_a_value() {
+    for (one, other, resemble) in [
+        (json!({}), json!({}), true),
+        (json!({"id": 1}), json!({"id": 2}), true),
+        (
+            json!({"id": 7, "a": 1}),
+            json!({"bill": {"number": "7"}}),
+            true,
+        ),
+        (json!({"id": 7}), json!({}), false),
+        (
+            json!({"id": 7, "now": true}),
+            json!({"to": "ada", "now": true}),
+            false,
+        ),
+    ] {
+        let found = arguments::resemble(&one.to_string(), &other.to_string());
+        assert_eq!(found, resemble, "{one} {other}");
+    }
+}
+
+#[test]
+fn lines_that_only_moved_are_shown() {
+    let found = difference("Ask Ada\nTell Bob now", "Tell Bob now\nAsk Ada", "{}");
+    assert_eq!([found.removed, found.added], [["ask ada"]; 2]);
+}
+
+#[test]
+fn a_change_to_a_methods_object_that_was_not_replayed_is_no_difference() {
+    for (field, written, attempt, is_same) in [
+        ("self.sent", "old", 1, true),
+        ("self.sent", "old", 2, false),
+        ("self.sent", "third", 1, false),
+        ("sent", "old", 1, false),
+    ] {
+        let call = |value: &str, attempt: i32| json!({"attempt": attempt, "effect": "once", "context": {field: value}});
+        let write = json!({"call": call(written, attempt), "is_reached": true});
+        let record =
+            json!({"call": call("old", 1), "differing_fields": [field], "writes": [write]});
+        let found = calls::compare(&read(record), &read(call("new", 2)));
+        assert_eq!(found == calls::Verdict::Same, is_same, "{field} {written}");
+    }
+}
+
+#[test]
 fn a_field_differs_if_no_digest_fits() {
     let recorded = read(json!({"id": "a", "time": "b now", "gone": "c"}));
     let context = read(json!({"id": "x", "time": "y now", "new": "z"}));

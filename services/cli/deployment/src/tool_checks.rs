@@ -12,31 +12,43 @@ const CONNECT_ERRORS: &str = "
         where g.online_until > now() and s.id = any (g.tool_server_ids))
     order by s.name";
 
-const ONLY_ALERTS: &str = r#"select devart_private.setting('repeats_by_code') = '"alert"'"#;
+const ONLY_ALERTS: &str = r#"select devart_private.setting($1) = '"alert"'"#;
 
-/// Checks the tool servers, and the guard against repeated effects.
+/// The settings that an upgrade leaves at `alert`, each with its check and what happens then.
+const QUESTIONS: [(&str, &str, &str); 2] = [
+    (
+        "repeats_by_code",
+        "once tools",
+        "a call by code that may repeat an earlier one runs",
+    ),
+    (
+        "weak_signs",
+        "replay",
+        "a call with a reworded system prompt or another object is replayed",
+    ),
+];
+
+/// Checks the tool servers, and the questions of replay.
 pub async fn run(db: &mut PgConnection) -> Vec<Check> {
     let mut checks = connect_errors(db).await;
-    let only_alerts = sqlx::query_scalar(ONLY_ALERTS).fetch_one(db).await;
-    let (what, mend) = match only_alerts {
-        Ok(Some(true)) => (
-            "a call by code that may repeat an earlier one runs, and only sends an alert"
-                .to_owned(),
-            "devart settings set repeats_by_code ask    (first fix the tools that alerts name)",
-        ),
-        Ok(_) => return checks,
-        Err(error) => (
-            format!("not checked: {error}"),
-            "connect as the database's owner",
-        ),
-    };
-    checks.push(Check {
-        what: "once tools",
-        finding: Finding::Hint {
-            what,
-            mend: mend.to_owned(),
-        },
-    });
+    for (setting, check, effect) in QUESTIONS {
+        let only_alerts = sqlx::query_scalar(ONLY_ALERTS).bind(setting);
+        let (what, mend) = match only_alerts.fetch_one(&mut *db).await {
+            Ok(Some(true)) => (
+                format!("{effect}, and only sends an alert"),
+                format!("devart settings set {setting} ask    (first fix what the alerts name)"),
+            ),
+            Ok(_) => continue,
+            Err(error) => (
+                format!("not checked: {error}"),
+                "connect as the database's owner".to_owned(),
+            ),
+        };
+        checks.push(Check {
+            what: check,
+            finding: Finding::Hint { what, mend },
+        });
+    }
     checks
 }
 

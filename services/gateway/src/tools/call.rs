@@ -39,6 +39,8 @@ pub struct Call {
     pub tags: Tags,
     /// The agent continues a session of an earlier attempt instead of starting over.
     pub resumed: bool,
+    /// The steps and function tools that enclose the call. `None` if the client does not say.
+    pub within: Option<Vec<String>>,
     /// Cancelled when the client stops waiting.
     pub abandoned: CancellationToken,
 }
@@ -54,6 +56,7 @@ impl Call {
         Ok(CallState {
             hold_seconds: self.gateway.store.hold_seconds,
             resumed: self.resumed,
+            within: self.within.clone(),
             tags: self.tags.clone(),
             account,
             public_url: self.server.oauth.as_ref().map(|it| it.public_url.clone()),

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use axum::body::Body;
 use axum::extract::{Path, Request, State};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use axum::{Json, Router};
@@ -31,6 +31,9 @@ use crate::tags;
 
 /// JSON-RPC's code for an error that the server defines.
 const SERVER_ERROR: i32 = -32000;
+
+const LONGEST_STEP_NAME: usize = 200;
+const DEEPEST_STEP: usize = 100;
 
 struct Proxy {
     gateway: Arc<Gateway>,
@@ -150,6 +153,7 @@ impl Proxy {
             server: Arc::clone(server),
             tags: tags::of(request.headers())?,
             resumed: query.split('&').any(|it| it == "resumed=true"),
+            within: enclosing_work(request.headers())?,
             abandoned: registration.token.clone(),
             caller,
         };
@@ -180,6 +184,20 @@ impl Proxy {
         };
         let message = format!("The gateway has no tool server named {name}. {advice}.");
         GatewayError::new(StatusCode::NOT_FOUND, "tool_server_not_found", message)
+    }
+}
+
+/// Reads the keys of the enclosing steps, and the ids of the enclosing tool calls.
+fn enclosing_work(headers: &HeaderMap) -> Result<Option<Vec<String>>, GatewayError> {
+    let Some(header) = headers.get("x-devart-within") else {
+        return Ok(None);
+    };
+    let is_name = |it: &String| it.chars().count() <= LONGEST_STEP_NAME && !it.contains('\0');
+    match serde_json::from_slice::<Vec<String>>(header.as_bytes()) {
+        Ok(names) if names.len() <= DEEPEST_STEP && names.iter().all(is_name) => Ok(Some(names)),
+        _ => Err(GatewayError::invalid_request(format!(
+            "The header x-devart-within must be a JSON array of at most {DEEPEST_STEP} names of steps."
+        ))),
     }
 }
 

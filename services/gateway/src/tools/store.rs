@@ -32,6 +32,7 @@ pub struct CallState {
     pub abandoned: bool,
     /// The gateway does not ask again after the verdict `Busy`.
     pub timed_out: bool,
+    pub within: Option<Vec<String>>,
     pub identified_by: Option<Vec<String>>,
     pub connect_error: Option<String>,
     pub awaited_id: Option<Uuid>,

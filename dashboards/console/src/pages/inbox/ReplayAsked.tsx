@@ -6,6 +6,7 @@ import { texts } from "@/texts/inbox";
 import { Callout } from "@/ui";
 import { type ReplayQuestion, toolOf } from "@/ui/waiting";
 import { FieldGrants } from "./FieldGrants";
+import { PromptGrant } from "./PromptGrant";
 import { ToolAsked } from "./ToolAsked";
 
 /** A question about changed or repeated work, in the API's words: its evidence comes first. */
@@ -22,6 +23,7 @@ export function ReplayAsked({ question, approval }: { question: ReplayQuestion; 
       <Section title={texts.consequences}>
         <Entries entries={question.answers.map(({ label, effect }) => ({ label, text: effect }))} />
       </Section>
+      {question.kind === "changed" && <PromptGrant approval={approval} />}
       {question.kind === "changed" ? <FieldGrants approval={approval} /> : tool && <ToolAsked approval={approval} {...tool} />}
     </>
   );
