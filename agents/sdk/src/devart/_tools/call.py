@@ -33,7 +33,7 @@ from devart._steps.parallel import Busy, when_idle, when_idle_async
 from devart._tools import exceptions
 from devart._tools.changes import OtherStart
 from devart._tools.context import Contexts
-from devart._tools.fields import Fields
+from devart._tools.fields import Fields, owner_digests
 from devart._tools.injected import Injected
 from devart._tools.permit import Permit
 from devart._tools.values import Values, json_text
@@ -77,8 +77,13 @@ class ToolCall:
         self._work = permit.work
         self._attempt = permit.task.attempt_state
         self._fields = Fields(injected.contexts, values.home, volatile, self._attempt.started)
+        self._read_owner = partial(
+            owner_digests, injected.owner, values.home, volatile, self._attempt.started
+        )
+        self._owner: dict[str, str] = {}
         if permit.replay:
-            permit.context = self._fields.digests()
+            self._owner = self._read_owner()
+            permit.context = self._fields.digests() | (self._owner if permit.is_once else {})
         self._changed_fields: dict[str, str] = {}
         self._contexts = Contexts(self._attempt, self._work, injected.contexts, values.home)
         self._files = WorkFiles(self._task, self._work, f"tool {self._name}")
@@ -235,7 +240,11 @@ class ToolCall:
                     self._extra.setdefault("contexts", {}).setdefault(name, []).extend(entries)
                 if self._permit.replay:
                     fields = self._fields.digests().items() - self._permit.context.items()
-                    self._changed_fields = dict(fields)
+                    self._changed_fields.update(fields)
+        # A replay lacks these changes, which must not look like another object to a `once` call.
+        if before := self._owner:
+            self._owner = {}
+            self._changed_fields.update(self._read_owner().items() - before.items())
 
     def _restore(self) -> Iterator[float]:
         result = self._permit.response.get("result") or ""

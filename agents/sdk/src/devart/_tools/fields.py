@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import re
 from collections import UserList, deque
@@ -16,6 +17,8 @@ from devart._tools.typed_json import is_scalar
 
 # The fields of these roots go by their own names.
 _MAIN_ROOTS = ("context", "deps")
+# The database knows the fields of a method's object by this root.
+_OWNER = "self"
 # What LangGraph keeps in its state beside the application's fields.
 _FRAMEWORK_STATE = frozenset({"messages", "remaining_steps", "is_last_step", "jump_to"})
 # It is new in each attempt, as the time is.
@@ -64,7 +67,7 @@ class Fields:
         if not self._volatile.isdisjoint((name, ".".join(path), name.rpartition(".")[2])):
             return
         members = self._members(value)
-        if len(path) == 1 and members is not None and path[0] not in _MAIN_ROOTS:
+        if len(path) == 1 and members is not None and path[0] not in (*_MAIN_ROOTS, _OWNER):
             members = {key: it for key, it in members.items() if key not in _FRAMEWORK_STATE}
             if not members:
                 return
@@ -78,10 +81,20 @@ class Fields:
 
     def _members(self, value: object) -> dict[Any, Any] | None:
         """Return the members of a mapping or of one of the application's objects."""
+        try:
+            return self._read_members(value)
+        except Exception:  # A part of `self` that cannot be read must not hide the others.
+            if _OWNER in self._roots:
+                return None
+            raise
+
+    def _read_members(self, value: object) -> dict[Any, Any] | None:
         if isinstance(value, dict):
             return dict(value)
         cls = type(value)
-        if is_scalar(value) or isinstance(value, type) or callable(value):
+        if is_scalar(value) or isinstance(value, type):
+            return None
+        if callable(value) and value is not self._roots.get(_OWNER):
             return None
         if not (is_own(cls, self._home) or package_of(cls) == "types"):
             return None
@@ -116,6 +129,18 @@ class Fields:
                 seen.add(id(value))
                 pending += list(value)
                 yield "[", "["
+
+
+def owner_digests(
+    owner: object, home: str, volatile: frozenset[str], started: float
+) -> dict[str, str]:
+    """`Fields.digests` for the object of a method. Empty if there is none, or it is unreadable."""
+    with contextlib.suppress(Exception):  # Its class may raise anything.
+        if isinstance(owner, tuple):
+            owner = owner._asdict() if hasattr(owner, "_asdict") else list(owner)
+        if owner is not None:
+            return Fields({_OWNER: owner}, home, volatile, started).digests()
+    return {}
 
 
 def _are_names(members: Mapping[Any, Any]) -> bool:

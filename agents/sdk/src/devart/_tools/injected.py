@@ -29,9 +29,12 @@ class Injected:
     Attributes:
         names: their parameters.
         contexts: the objects in them whose changes are replayed, by name.
+        owner: the object whose method the tool is, or None. Its changes are not replayed.
     """
 
-    def __init__(self, signature: inspect.Signature, named: Mapping[str, Any]) -> None:
+    def __init__(
+        self, signature: inspect.Signature, named: Mapping[str, Any], bound_to: object
+    ) -> None:
         self.names: set[str] = set()
         self.contexts: dict[str, Any] = {}
         self._call_id: str | None = None
@@ -39,6 +42,7 @@ class Injected:
         for name, parameter in signature.parameters.items():
             if name in named and self._take(name, str(parameter.annotation), named[name]):
                 self.names.add(name)
+        self.owner = named["self"] if "self" in self.names else bound_to
 
     def refer(self, value: object) -> str | int | None:
         """Return a reference to a part of a result that has a new id in each attempt."""

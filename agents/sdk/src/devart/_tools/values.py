@@ -52,7 +52,8 @@ class Values:
         The texts are `arguments`, which identifies the call, and `full_arguments` if that differs.
         """
         named = self.by_name(args, kwargs)
-        injected = Injected(self._signature, named)
+        bound_to = self._function.__self__ if inspect.ismethod(self._function) else None
+        injected = Injected(self._signature, named, bound_to)
         own = {name: it for name, it in named.items() if name not in injected.names}
         given, full = _dumped(own, _as_given), _dumped(own, _with_defaults)
         texts = {"arguments": self._canonical(given)}
