@@ -7,18 +7,29 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable
 from contextvars import ContextVar
-from typing import Protocol, TypeVar
+from typing import NamedTuple, Protocol, TypeVar
 
 from devart._core.attempt import Work
 
 _T = TypeVar("_T")
 
 
+class Effect(NamedTuple):
+    """A `once` tool, and the values of its `identified_by`."""
+
+    tool: str
+    identity: tuple[str, ...]
+
+
 class Reruns(Protocol):
     """A framework's side of this."""
 
-    def recall(self, key: Hashable, make: Callable[[], _T]) -> _T:
-        """Return what the calling code got here in its earlier run, or else make it."""
+    def recall(self, key: Hashable, make: Callable[[], _T], effect: Effect | None = None) -> _T:
+        """Return what the calling code got here in its earlier run, or else make it.
+
+        Raises:
+            StepRefused: it is new, and the code has not repeated an earlier call with its `effect`.
+        """
 
     def pauses(self, error: BaseException, work: Work) -> bool:
         """Return whether an error that leaves a tool or step only pauses it, and note that."""
@@ -30,10 +41,10 @@ class Reruns(Protocol):
 reruns: ContextVar[Reruns | None] = ContextVar("devart_reruns", default=None)
 
 
-def recall(key: Hashable, make: Callable[[], _T]) -> _T:
+def recall(key: Hashable, make: Callable[[], _T], effect: Effect | None = None) -> _T:
     """`Reruns.recall`, for code that may not be in such a framework."""
     current = reruns.get()
-    return make() if current is None else current.recall(key, make)
+    return make() if current is None else current.recall(key, make, effect)
 
 
 def pauses(error: BaseException, work: Work) -> bool:

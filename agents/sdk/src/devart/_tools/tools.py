@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
+import json
 import math
 import re
 from collections.abc import Callable, Iterable, Mapping
@@ -11,7 +12,7 @@ from typing import Any, TypeVar, overload
 
 from devart._core import arguments
 from devart._core.models import Task
-from devart._core.reruns import recall, reruns
+from devart._core.reruns import Effect, recall, reruns
 from devart._core.task_in_hand import task_in_hand
 from devart._logs.append import TaskLogs
 from devart._steps.durable import _EFFECTS
@@ -281,6 +282,7 @@ class _Tool:
                     volatile=self._client._volatile,
                     no_effect_errors=self._no_effect_errors + self._client._no_effect_errors,
                 ),
+                self._effect_of(texts["arguments"]) if kind is RerunCall else None,
             )
         if self._client._is_consuming():
             raise RuntimeError(
@@ -293,6 +295,18 @@ class _Tool:
                 "test it with devart.testing.Rehearsal"
             )
         return None
+
+    def _effect_of(self, text: str) -> Effect | None:
+        def value_at(path: str) -> str:
+            value = json.loads(text)
+            for name in path.split("."):
+                if isinstance(value, list):
+                    value = {str(index): it for index, it in enumerate(value)}
+                value = value.get(name) if isinstance(value, dict) else None
+            return str(value)
+
+        identity = tuple(map(value_at, self._identified_by))
+        return Effect(self._name, identity) if self._effect == "once" else None
 
     def _needs_approval(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> bool:
         if not callable(self._approval):

@@ -22,6 +22,7 @@ from devart.langchain._parallel_tools import ParallelTools
 from devart.langchain._questions import ask
 from devart.langchain._rewind import rewind
 from devart.langchain._store import RecordedStore
+from devart.langchain._subgraphs import Subgraphs
 
 Answer = Callable[[Interrupt, str], Any]
 
@@ -57,7 +58,7 @@ def invoke(
     run = _Run(sdk, graph, config, answer)
     state, config = run.start(state)
     while True:
-        with run.nodes.one_pass(), run.tools.one_pass():
+        with run.nodes.one_pass(), run.tools.one_pass(), run.subgraphs.one_pass():
             output = run.graph.invoke(state, config, **options)
         if config.get("max_concurrency") != 1:  # An async ToolNode ignores this limit.
             run.tools.check(will_resume=run.nodes.can_resume())
@@ -79,7 +80,7 @@ async def ainvoke(
     run = _Run(sdk, graph, config, answer)
     state, config = await run.client._in_thread(partial(run.start, state))
     while True:
-        with run.nodes.one_pass(), run.tools.one_pass():
+        with run.nodes.one_pass(), run.tools.one_pass(), run.subgraphs.one_pass():
             output = await run.graph.ainvoke(state, config, **options)
         await run.tools.finish()
         run.tools.check(will_resume=run.nodes.can_resume())
@@ -109,6 +110,7 @@ class _Run:
         self.config["configurable"] = {**config["configurable"], "thread_id": str(thread_id)}
         self.nodes = Nodes(task.attempt_state, str(thread_id))
         self.tools = ParallelTools(task)
+        self.subgraphs = Subgraphs(task.attempt_state)
         self.graph = graph
         if graph.store is not None:
             serde = graph.checkpointer.serde
@@ -146,6 +148,8 @@ class _Run:
                 )
             return None
         self.nodes.check_model_calls()
+        if self.nodes.can_resume():
+            self.subgraphs.check()
         by_key = {self.nodes.keys[it.id]: it for it in interrupts}
         answers = {by_key[key].id: self._answer(by_key[key], key) for key in sorted(by_key)}
         if not self.nodes.can_resume():

@@ -22,7 +22,7 @@ from langgraph.errors import GraphInterrupt
 
 from devart._core.attempt import Attempt, Work
 from devart._core.errors import StepRefused, TaskFailed
-from devart._core.reruns import reruns
+from devart._core.reruns import Effect, reruns
 from devart._core.step_names import awaited_by_caller, caller_line
 
 _T = TypeVar("_T")
@@ -61,6 +61,8 @@ class Nodes(BaseCallbackHandler):
         self._subgraphs: dict[Hashable, dict[str, int]] = defaultdict(dict)
         self._interrupts: Counter[Hashable] = Counter()
         self._made: dict[Hashable, Any] = {}
+        # The keys in `_made` of the calls that may be each other's repetition.
+        self._effects: dict[Hashable, list[tuple[Hashable, int]]] = defaultdict(list)
         self._last_use: dict[Hashable, _Place] = {}
         # The tools and steps of each node that contain an interrupt or a subgraph.
         self._containers: dict[_Place, set[Work]] = defaultdict(set)
@@ -69,6 +71,8 @@ class Nodes(BaseCallbackHandler):
 
     def _start_pass(self) -> None:
         self._runs: dict[UUID, _Place] = {}
+        # By the id of a runnable, the model's tool call that it serves.
+        self._tool_calls: dict[UUID | None, str | None] = {}
         self._node_runs: dict[_Place, UUID] = {}
         self._failures: dict[_Place, BaseException] = {}
         self._uses: dict[Hashable, list[object]] = defaultdict(list)
@@ -98,7 +102,7 @@ class Nodes(BaseCallbackHandler):
         """Return False if a node would skip interrupts or subgraphs, which LangGraph numbers."""
         return all(self._containers[place] <= self._paused for place in self._interrupted)
 
-    def recall(self, key: Hashable, make: Callable[[], _T]) -> _T:
+    def recall(self, key: Hashable, make: Callable[[], _T], effect: Effect | None = None) -> _T:
         """See `Reruns`."""
         with self._lock:
             if not (place := self._place(ensure_config()["metadata"])):
@@ -106,6 +110,8 @@ class Nodes(BaseCallbackHandler):
             callers = self._uses[use := (place, self._work_key(), key)]
             callers.append(caller_line())
             if (use, len(callers)) not in self._made:
+                if effect:
+                    self._add_effect(place, effect, (use, len(callers)))
                 # Nodes have their own threads and asyncio tasks, but can repeat a name in order.
                 is_in_order = (
                     len(set(callers)) == 1
@@ -116,6 +122,20 @@ class Nodes(BaseCallbackHandler):
                     self._made[use, len(callers)] = make()
                 self._last_use[key] = place
             return cast(_T, self._made[use, len(callers)])
+
+    def _add_effect(self, place: _Place, effect: Effect, call: tuple[Hashable, int]) -> None:
+        """Refuse a repetition that the API cannot see, since both calls are in one attempt."""
+        run_id = getattr(ensure_config().get("callbacks"), "parent_run_id", None)
+        calls = self._effects[place, self._work_key(), self._tool_calls.get(run_id), effect]
+        if any(len(self._uses[use]) < number for use, number in calls):
+            raise self._attempt.interrupt(
+                StepRefused(
+                    f"a node ran again after interrupt(), and called the once tool {effect.tool} "
+                    "with other arguments, which may repeat its effect: compute values that vary "
+                    "in a step, or give the tool identified_by if the calls are for different items"
+                )
+            )
+        calls.append(call)
 
     def unique_name(self, subject: str) -> str:
         """Name this use of `subject` by the calling node, alike in every pass and attempt."""
@@ -150,12 +170,19 @@ class Nodes(BaseCallbackHandler):
         with self._lock:
             place = self._runs[run_id] = self._place(metadata := details.get("metadata") or {})
             self._node_runs.setdefault(place, run_id)
+            self._tool_calls[run_id] = self._tool_calls.get(details.get("parent_run_id"))
             if (error := self._failures.get(place)) is not None and not self._attempt.waits:
                 problem = (
                     f"node {metadata['langgraph_node']} failed after an effect that its "
                     f"retry_policy would repeat, so the task must be retried instead: {error!r}"
                 )
                 raise self._attempt.interrupt(TaskFailed(problem, retryable=True)) from error
+
+    def on_tool_start(self, *_: Any, run_id: UUID, **details: Any) -> None:
+        """Note a tool call, since those of one node can run in any order."""
+        with self._lock:
+            outer = self._tool_calls.get(details.get("parent_run_id"))
+            self._tool_calls[run_id] = details.get("tool_call_id") or outer
 
     def on_llm_start(self, *_: Any, **details: Any) -> None:
         """Note where a model is called."""

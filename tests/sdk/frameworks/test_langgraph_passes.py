@@ -1,0 +1,121 @@
+"""A node that runs again after an interrupt repeats no effect, and swaps no results."""
+
+import asyncio
+import uuid
+from typing import Any
+
+import pytest
+from graph_runs import Runs
+from langgraph import func
+from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.graph import START, StateGraph
+from langgraph.types import interrupt
+from test_langgraph import State, chain, parallel
+
+pytestmark = pytest.mark.parametrize("runs", ["ainvoke"], indirect=True)
+
+ITEMS = ["sofa", "kettle"]
+REVIEWED = [["sofa refused", "kettle accepted"]]
+
+
+def graph_of(node: Any, **options: Any) -> Any:
+    return StateGraph(State).add_node("node", node).add_edge(START, "node").compile(**options)
+
+
+def verdict(state: State) -> Any:
+    item = state["log"][0]
+    return {"log": [f"{item} {interrupt(item) if item == 'sofa' else 'accepted'}"]}
+
+
+async def review(item: str, *more: str) -> str:
+    return (await graph_of(verdict).ainvoke({"log": [item, *more]}))["log"][-1]
+
+
+def finish(runs: Runs, work: Any) -> Any:
+    async def node(_: State) -> Any:
+        return {"log": [await work()]}
+
+    return runs.finish(graph_of(node, checkpointer=InMemorySaver()), answers={"sofa": "refused"})
+
+
+def test_gathered_subgraphs_fail_before_their_question(runs: Runs) -> None:
+    result = finish(runs, lambda: asyncio.gather(*map(review, ITEMS)))
+    assert "runs subgraphs in parallel" in result
+    assert ("its own Send" in result, runs.asked) == (True, [])
+
+
+@pytest.mark.parametrize("first", ITEMS)
+def test_subgraphs_that_start_in_another_order_fail(runs: Runs, first: str) -> None:
+    order = sorted(ITEMS, key=lambda it: it != first)
+
+    async def work() -> list[str]:
+        items = list(order)
+        order.reverse()
+        return [await review(it) for it in items]
+
+    assert "runs subgraphs in a varying order" in finish(runs, work)
+
+
+def test_subgraphs_in_turn_can_have_their_own_tasks_and_varying_input(runs: Runs) -> None:
+    async def work() -> list[str]:
+        return [await asyncio.create_task(review(it, uuid.uuid4().hex)) for it in ITEMS]
+
+    assert finish(runs, work) == REVIEWED
+
+
+def test_parallel_subgraphs_need_no_send_without_an_interrupt(runs: Runs) -> None:
+    result = finish(runs, lambda: asyncio.gather(review("kettle"), review("lamp")))
+    assert result == [["kettle accepted", "lamp accepted"]]
+
+
+def test_subgraphs_with_their_own_send_keep_their_results(runs: Runs) -> None:
+    graph = parallel(lambda it: graph_of(verdict).invoke({"log": [it]})["log"][-1], *ITEMS)
+    assert [runs.finish(graph, answers={"sofa": "refused"})] == REVIEWED
+
+
+def test_parallel_tasks_of_the_functional_api_keep_their_results(runs: Runs) -> None:
+    @func.entrypoint(checkpointer=InMemorySaver())
+    async def flow(_: Any) -> Any:
+        return {"log": [await asyncio.gather(*map(func.task(review), ITEMS))]}
+
+    assert runs.finish(flow, answers={"sofa": "refused"}) == REVIEWED
+
+
+def payer(runs: Runs, **options: Any) -> Any:
+    def pay(to: str, reference: str) -> None:
+        runs.paid.append(to)
+
+    return runs.sdk.tool(pay, effect="once", **options)
+
+
+@pytest.mark.parametrize("is_immediate", [False, True])
+def test_a_new_reference_before_an_interrupt_is_not_paid(runs: Runs, is_immediate: bool) -> None:
+    pay = payer(runs)
+    graph = chain(lambda: [pay("Ada", str(uuid.uuid4())), interrupt("Go?")])
+    options = {"answer": lambda *_: 1} if is_immediate else {}
+    assert "once tool pay with other arguments" in runs.finish(graph, None, {"Go?": 1}, **options)
+    assert runs.paid == ["Ada"]
+
+
+def test_a_reference_from_a_step_is_paid_once(runs: Runs) -> None:
+    pay = payer(runs)
+
+    def node() -> None:
+        pay("Ada", runs.sdk.step("reference")(lambda: str(uuid.uuid4())))
+        interrupt("Go?")
+        pay("Bob", str(uuid.uuid4()))
+
+    assert (runs.finish(chain(node), answers={"Go?": 1}), runs.paid) == ([None], ["Ada", "Bob"])
+
+
+def test_a_node_can_skip_a_paid_item_that_identified_by_names(runs: Runs) -> None:
+    pay = payer(runs, identified_by=["to"])
+
+    def node() -> None:
+        if not runs.paid:
+            pay("Ada", "1")
+        interrupt("Go?")
+        pay("Bob", "2")
+
+    result = runs.finish(chain(node), answer=lambda *_: 1)
+    assert (result, runs.paid) == ([None], ["Ada", "Bob"])
