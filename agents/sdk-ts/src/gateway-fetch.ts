@@ -34,8 +34,17 @@ export function gatewayFetch({ root, fetch: send, lease, handshakeKey }: Options
     }
     const headers = new Headers(init?.headers ?? request?.headers);
     headers.set("Authorization", `Bearer ${key}`);
+    // A call to a tool server may have to interrupt the steps and tools around it, but no others.
+    if (handshakeKey && found && found === currentContext()?.lease) {
+      headers.set("X-Devart-Within", asciiJson(found.parallel.enclosing().map((it) => it.key)));
+    }
     return send(input, { ...init, headers });
   };
+}
+
+function asciiJson(value: unknown): string {
+  const escape = (it: string) => `\\u${it.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return JSON.stringify(value).replace(/[^ -~]/g, escape);
 }
 
 function isHandshake(body: unknown): boolean {

@@ -54,6 +54,12 @@ export class Steps {
     }
     const earlier = this.#unfinished.get(key);
     const step = earlier ?? { name: this.nextName(key) };
+    if (effect === "once" && !earlier && step.name === `${key}#2`) {
+      this.lease.logger.warn(
+        `the once step "${key}" is repeated in task ${this.lease.task.task_id}, so a replay finds it by its position. ` +
+          "If a list changes between attempts, one item gets another's result: put the item's id into the name",
+      );
+    }
     for (const outer of this.lease.parallel.enclosing()) outer.steps?.push(step.name);
     if (effect === "once") this.#unfinished.set(key, step);
     this.#running.add(key);

@@ -773,6 +773,23 @@ describe("children without a key", SUITE, () => {
   });
 });
 
+describe("the names of once steps", SUITE, () => {
+  it("logs the fix when one is repeated", async () => {
+    const { create, run, warnings } = await register();
+    const id = await create();
+    await run(async (task) => {
+      for (const item of [1, 2, 3]) {
+        await task.step("read", () => item);
+        await task.step(`send ${item}`, () => item, { effect: "once" });
+        await task.step("pay", () => item, { effect: "once" });
+      }
+    });
+    await assertTask(id, { status: "DONE" });
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0], /once step "pay" is repeated.*put the item's id into the name/);
+  });
+});
+
 describe("the questions of the gateway and of a completion", SUITE, () => {
   /** The mock model calls `pay` with the invoice, whatever the instructions. */
   async function askToPay(agent, instructions) {
@@ -800,6 +817,8 @@ describe("the questions of the gateway and of a completion", SUITE, () => {
       const together = { maxTasks: count, concurrency: count };
       await run(async () => pay(await askToPay(agent, "Be brief.")), together);
       for (const id of ids) await decide(id, "approve");
+      await run(() => askToPay(agent, "Be kind."), together);
+      for (const id of ids) await decide(id, "same_work");
       let asked = 0;
       const all = eventually(() => asked === count);
       await run(() => askToPay(agent, "Be kind.").then(() => ++asked && all), together);
@@ -829,6 +848,8 @@ describe("the questions of the gateway and of a completion", SUITE, () => {
       };
       await run(handler);
       await decide(id, "approve");
+      await run(handler);
+      await decide(id, "same_work");
       await run(handler);
       await assertTask(id, { status: "AWAITING_APPROVAL", retry_count: 0 });
       assert.deepEqual([refusal, warnings], ["attempt_differs", []]);

@@ -112,3 +112,15 @@ def test_an_event_may_have_a_long_key(api: StandIn) -> None:
     names = {body["step"] for body in api.asked("wait")}
     assert len(names) == 2
     assert all(len(name) <= 200 for name in names)
+
+
+@pytest.mark.parametrize(
+    ("name", "effect", "warnings"), [("pay", "once", 1), ("pay {}", "once", 0), ("pay", "pure", 0)]
+)
+def test_a_repeated_name_of_a_once_step_logs_its_fix(
+    caplog: pytest.LogCaptureFixture, name: str, effect: str, warnings: int
+) -> None:
+    rehearsal = Rehearsal()
+    step = rehearsal.sdk.step
+    rehearsal.run(lambda _: [step(name.format(it), effect=effect)(int) for it in range(3)])
+    assert caplog.text.count("put the item's id into the name") == warnings

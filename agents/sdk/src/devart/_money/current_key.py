@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import importlib
-from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping
+from collections.abc import Callable, Generator, Iterator, Mapping
 from typing import Any
 
 import httpx
 
 from devart._core.task_in_hand import task_in_hand
+from devart._core.threads import InThread
 
 
 class CurrentKey(str):
@@ -55,10 +56,8 @@ class CurrentHeaders(Mapping[str, str]):
         return 1
 
 
-def bearer_auth(
-    lookup: Callable[[bytes], str], in_thread: Callable[[Callable[[], str]], Awaitable[str]]
-) -> Any:
-    """Return an `Auth` that finds each request's key from its body.
+def header_auth(lookup: Callable[[bytes], Mapping[str, str]], in_thread: InThread) -> Any:
+    """Return an `Auth` that finds each request's headers from its body.
 
     Version 1 of the `mcp` package needs that of httpx, and version 2 that of httpx2.
     """
@@ -68,12 +67,12 @@ def bearer_auth(
 
     class GatewayAuth(*dict.fromkeys(bases)):  # type: ignore[misc]
         def sync_auth_flow(self, request: httpx.Request) -> Any:
-            request.headers["Authorization"] = f"Bearer {lookup(request.read())}"
+            request.headers.update(lookup(request.read()))
             yield request
 
         async def async_auth_flow(self, request: httpx.Request) -> Any:
             body = await request.aread()
-            request.headers["Authorization"] = f"Bearer {await in_thread(lambda: lookup(body))}"
+            request.headers.update(await in_thread(lambda: lookup(body)))
             yield request
 
     return GatewayAuth()

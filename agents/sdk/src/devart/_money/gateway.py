@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import importlib.metadata
 import json
 import os
 from collections.abc import Mapping
@@ -14,7 +15,7 @@ from devart._core.errors import NotFound, Unavailable
 from devart._core.logs import get_logger
 from devart._core.models import Task
 from devart._core.task_in_hand import task_in_hand
-from devart._money.current_key import CurrentHeaders, CurrentKey, bearer_auth
+from devart._money.current_key import CurrentHeaders, CurrentKey, header_auth
 from devart._transport.calls import Calls
 from devart._transport.proxies import proxy_in_the_way
 from devart._transport.transport import Transport
@@ -96,15 +97,16 @@ class Gateway(Calls):
         path = quote(arguments.identifier("name", name), safe="")
         tool_servers.add(name)
 
-        def find(body: bytes) -> str:
+        def find(body: bytes) -> dict[str, str]:
             found = task or task_in_hand()
             if found is None and not json.loads(body or "{}").get("method", "").startswith(
                 "tools/"
             ):
-                return self._transport.api_key
-            return self._key(found, "mcp_server(name, task=task)")
+                return {"Authorization": f"Bearer {self._transport.api_key}"}
+            key = self._key(found, "mcp_server(name, task=task)")
+            return {"Authorization": f"Bearer {key}", **_enclosing_header(found)}
 
-        return {"url": f"{self._address()}/mcp/{path}", "auth": bearer_auth(find, self._in_thread)}
+        return {"url": f"{self._address()}/mcp/{path}", "auth": header_auth(find, self._in_thread)}
 
     def _key(self, task: Task[Any] | None, remedy: str) -> str:
         if task is None:
@@ -137,6 +139,23 @@ class Gateway(Calls):
             detail = "no model gateway is configured: set GATEWAY_URL for the API"
             raise Unavailable(detail, code="no_gateway")
         return url
+
+
+def _enclosing_header(task: Task[Any] | None) -> dict[str, str]:
+    """Name the steps and tools around a call to a tool server, if this is the caller's context."""
+    if task is None or task is not task_in_hand() or not _mcp_keeps_context():
+        return {}
+    names = [work.call_id or work.key for work in task.attempt_state.enclosing()]
+    return {"X-Devart-Within": json.dumps(names)}
+
+
+@functools.cache
+def _mcp_keeps_context() -> bool:
+    """Version 1 of the `mcp` package sends each request in the context that connected."""
+    try:
+        return not importlib.metadata.version("mcp").startswith("1.")
+    except importlib.metadata.PackageNotFoundError:
+        return True
 
 
 def _access(response: Mapping[str, Any]) -> tuple[str, str]:

@@ -33,6 +33,10 @@ _EFFECTS = frozenset({"pure", "idempotent", "once"})
 _MAX_KEY_CHARACTERS = 200
 _WEEK_SECONDS = 7 * 86_400.0
 _MAX_WAIT_SECONDS = 100 * 365 * 86_400.0
+_REPEATED_NAME = (
+    "the once step %r is repeated in task %s, so a replay finds it by its position. If a list "
+    "changes between attempts, one item gets another's result: put the item's id into the name"
+)
 
 
 class Durable(Calls):
@@ -85,10 +89,14 @@ class Durable(Calls):
         if read is not None:
             arguments.function("read", read)
         task = given_or_in_hand(task)
-        return recall(
-            ("step", arguments.identifier("key", key)),
-            lambda: Step(self, task, _next_key(task, key), effect, self._in_thread, read),
-        )
+
+        def make() -> Step:
+            name = _next_key(task, key)
+            if effect == "once" and name == f"{key}#2":
+                _log.warning(_REPEATED_NAME, key, task.id)
+            return Step(self, task, name, effect, self._in_thread, read)
+
+        return recall(("step", arguments.identifier("key", key)), make)
 
     def wait_for_event(
         self,
