@@ -31995,7 +31995,9 @@ $$;
 
 -- Returns the responses of a turn that was interrupted before p_next began, given its first call.
 -- Empty if the turn continued, finished with a text or a final-output tool, or still ran its tools.
--- One that ended with its tools' results may have reached a limit of turns.
+-- One that ended with its tools' results may have reached a limit of turns. The exception is a
+-- single response whose calls have no arguments, as in a loop over closures. A question would
+-- suspend that loop, and its replay could not tell the items apart.
 create or replace function devart_private.broken_turn(
     p_start devart.model_calls, p_next devart.model_calls
 )
@@ -32036,8 +32038,9 @@ begin
             where c.task_id = v_last.task_id and c.tool = n.name)
     ) > (
         select case when bool_or(c.outcome = 'running' or c.finished_at > p_next.created_at)
+            or cardinality(v_responses) = 1 and bool_and(o.arguments = '{}')
             then count(*) else 0 end
-        from devart.tool_calls c
+        from devart.tool_calls c left join devart.tool_calls o on o.id = coalesce(c.replay_of, c.id)
         where c.task_id = v_last.task_id and c.attempt = v_last.attempt
           and c.asked_by = coalesce(v_last.replay_of, v_last.id)
           and c.outcome in ('running', 'succeeded')
