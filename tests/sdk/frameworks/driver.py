@@ -44,10 +44,10 @@ def pending_approvals(task_id: str) -> list[Any]:
 
 
 def decide(task_id: str, decision: str = "approve") -> list[Any]:
-    """Decide a task's pending approvals, and return them. A possible repeat is rejected."""
+    """Decide a task's pending approvals, and return them. A doubt means the same work."""
     found = pending_approvals(task_id)
     for approval in found:
-        chosen = "reject" if "repeats" in (approval["detail"] or {}) else decision
+        chosen = "reject" if {"repeats", "changed"} & set(approval["detail"] or ()) else decision
         body = {"decision": chosen, "comment": "Ada decided."}
         api("POST", f"/approvals/{approval['id']}/decision", body, "APPROVER")
     return found

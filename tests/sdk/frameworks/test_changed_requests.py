@@ -81,7 +81,9 @@ def tasks(shared_agent: Agent, world: World) -> Tasks:
 @cases("nothing", "deploy", "time", "time, streamed", "long result", "recipe", "server")
 def test_five_calls_one_email_and_one_approval(agent: Agent, tasks: Tasks, name: str) -> None:
     case, task_id = tasks[name]
-    [approval] = agent.finish(task_id)
+    approval, *questions = agent.finish(task_id)
+    is_reworded = CASES[name][1].get("system") == "release"
+    assert ["grant" in it["detail"]["changed"][0] for it in questions] == [True] * is_reworded
     assert len(case.requests) == 5
     assert case.runs == {label: 1 for [label] in case.turns if label != "time"}
     assert json.loads(approval["action"].removeprefix("refund "))["text"] == case.texts["refund"]

@@ -1,9 +1,9 @@
-"""The contexts, result types and rejections of tools in JavaScript frameworks."""
+"""The contexts, stores, result types and rejections of JavaScript frameworks."""
 
 from contextlib import closing
 from pathlib import Path
 
-from driver import RUNTIME, Agent, api, send_one_email
+from driver import RUNTIME, Agent, api, pending_approvals, send_one_email, wait_until
 from world import World
 
 
@@ -24,3 +24,13 @@ def test_the_model_of_openai_agents_reads_a_rejection(world: World, folder: Path
     result = api("GET", f"/tasks/{task_id}")["result"]
     assert "Ada decided." in result
     assert "Please try again" not in result
+
+
+def test_a_replay_keeps_what_another_task_has_stored(world: World, folder: Path) -> None:
+    with closing(Agent(world, [RUNTIME, folder / "store.mjs"], folder)) as agent:
+        waiting = agent.create(title="tea", payload={"waits": True})
+        wait_until(lambda: pending_approvals(waiting))
+        assert agent.finish(agent.create(title="jazz", payload={})) == []
+        assert len(agent.finish(waiting)) == 1
+    result = api("GET", f"/tasks/{waiting}")["result"]
+    assert result == {"seen": ["tea"], "stored": ["tea", "jazz"]}

@@ -92,7 +92,7 @@ def test_parallel_calls_for_a_shrinking_list_pay_once(shop: Shop, is_other_work:
 def test_a_new_checker_does_not_take_the_writers_text_for_its_verdict(shop: Shop) -> None:
     assert shop.run("write_after_check")["result"] == "sent"
     assert shop.runs == {"send_reply": 1}
-    assert shop.asked() == ["unmade"]
+    assert shop.asked() == ["request"]
     assert "send_reply" in shop.questions[0]["action"]
 
 

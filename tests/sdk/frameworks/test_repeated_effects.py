@@ -28,6 +28,11 @@ def test_a_conversation_that_starts_over_sends_once(shop: Shop, system: str | No
     assert "started over" in shop.questions[0]["summary"]
 
 
+def test_a_run_that_starts_over_after_max_turns_sends_once(shop: Shop) -> None:
+    shop.run("converse", tools=["send_email", "close_ticket"], max_turns=1)
+    assert (shop.runs, shop.asked()) == ({ADA: 1, "close_ticket": 1}, ["restarted"])
+
+
 def test_a_renamed_tool_sends_once(shop: Shop) -> None:
     shop.run("converse", tools=["send_email"], new_tools=["email_customer"], crash=True)
     assert shop.runs == {ADA: 1}

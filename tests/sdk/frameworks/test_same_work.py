@@ -16,7 +16,8 @@ EFFECTS = {"add_note": 1, ADA: 1, "send_receipt": 1}
 @pytest.mark.parametrize("system", ["deploy", "time"])
 def test_a_changed_system_prompt(shop: Shop, system: str, through: str | None) -> None:
     shop.run("converse", tools=TOOLS, system=system, through=through)
-    assert (shop.runs, shop.asked(), len(shop.decisions)) == (EFFECTS, [], 1)
+    asked = ["request"] if system == "deploy" else []
+    assert (shop.runs, shop.asked(), len(shop.decisions)) == (EFFECTS, asked, 1 + len(asked))
 
 
 @pytest.mark.parametrize("handler", ["converse", "in_step"])
@@ -116,4 +117,4 @@ def test_a_customer_who_says_yes_twice(shop: Shop, extra: str, key: str | None) 
 def test_an_answer_from_a_step_stays_with_its_reply_after_a_deploy(shop: Shop) -> None:
     said = shop.run("chat", in_step=True, crash=True, system="deploy")["result"]
     assert said[1::2] == [f"Yes to: {reply}" for reply in said[::2]]
-    assert (len(shop.requests), shop.asked()) == (3, [])
+    assert (len(shop.requests), shop.asked()) == (3, ["request"])

@@ -40,6 +40,14 @@ def test_a_delegated_post_asks_from_inside_its_tool(agent: Agent, world: World) 
     assert (len(outer.requests), len(inner.requests), inner.runs) == (2, 3, {"first": 1, "post": 1})
 
 
+def test_a_slow_tool_beside_an_agent_that_asks_runs_once(agent: Agent) -> None:
+    api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "ask"})
+    # Longer than a call waits whose client does not name the enclosing steps.
+    case = Case([["post"]], hooks={"slow": lambda: time.sleep(5)})
+    assert len(agent.finish(agent.submit(case, servers=["mail"], beside="slow"))) == 1
+    assert case.runs == {"slow": 1, "post": 1}
+
+
 def test_a_script_that_is_killed_under_the_runner_is_replayed(world: World, folder: Path) -> None:
     api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "allow"})
     runner = [os.environ["DEVART_TEST_CLI"], "agent", "run", "--tools", "time,mail"]

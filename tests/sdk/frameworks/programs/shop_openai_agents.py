@@ -5,7 +5,7 @@ import uuid
 from functools import partial
 from typing import Any
 
-from agents import Agent, Runner
+from agents import Agent, MaxTurnsExceeded, Runner
 from agents.mcp import MCPServerStreamableHttp
 from openai import InternalServerError
 from pydantic import BaseModel
@@ -101,8 +101,8 @@ async def converse() -> object:
     elif option("through") == "tool":
         agent = build({}, "Use billing.").clone(tools=[agent.as_tool("billing", "Ask billing.")])
     try:
-        run = await Runner.run(agent, message, context=context)
-    except InternalServerError:
+        run = await Runner.run(agent, message, context=context, max_turns=option("max_turns", 10))
+    except (InternalServerError, MaxTurnsExceeded):
         run = await Runner.run(agent, message, context=context)
     crash_once()
     return run.final_output

@@ -90,6 +90,9 @@ async def handle(task: Task) -> object:
     agent = agent.clone(instructions=instructions(task), mcp_servers=remote)
     if task.payload.get("memory"):
         return await remember(agent, task)
+    if label := task.payload.get("beside"):
+        slow = asyncio.to_thread(sdk.tool(look_up), task.payload["prompt"], label, "")
+        return (await asyncio.gather(slow, Runner.run(agent, prompt(task))))[1].final_output
     if not task.payload.get("stream"):
         run = await Runner.run(agent, prompt(task), context=Context())
         outputs = [it.output for it in run.new_items if it.type == "tool_call_output_item"]

@@ -45,7 +45,9 @@ await agent.run(
     const system = `Help the customer. ${parts[payload.system] ?? ""}`;
     const prompt = `${payload.prompt} ${payload.dated ? Date.now() : ""}`;
     const request = { model, tools, system, prompt, stopWhen };
+    const beside = payload.beside && wrapped.look_up.execute({ case: payload.prompt, label: payload.beside, text: "" });
     const text = await (payload.stream ? streamText(request) : await generateText(request)).text;
+    await beside;
     // The framework lets no tool's exception reach the handler.
     if (payload.fails && task.attempt === 1) throw new Error("the back end is down");
     return text;
