@@ -361,6 +361,9 @@ test("an attempt with another context asks whether it is the same work", NIGHTLY
 });
 
 test("an admin's own task shows both invoices first, also on a phone, and has all three answers", NIGHTLY, async (t) => {
+  // The context raises the question, since the prompt only alerts.
+  sql(`select devart.set_setting('weak_signs', '"alert"')`);
+  t.after(() => sql(`select devart.set_setting('weak_signs', '"ask"')`));
   const task = (await ask(page, "POST", "/api/tasks", { title: "Pay the next invoice" })).body.id;
   async function pay(invoice) {
     const attempt = claim();
