@@ -361,6 +361,9 @@ test("an attempt with another context asks whether it is the same work", NIGHTLY
 });
 
 test("an admin's own task shows both invoices first, also on a phone, and has all three answers", NIGHTLY, async (t) => {
+  // The context raises the question, since the prompt only alerts.
+  sql(`select devart.set_setting('weak_signs', '"alert"')`);
+  t.after(() => sql(`select devart.set_setting('weak_signs', '"ask"')`));
   const task = (await ask(page, "POST", "/api/tasks", { title: "Pay the next invoice" })).body.id;
   async function pay(invoice) {
     const attempt = claim();
@@ -449,6 +452,14 @@ test("a changed request is marked, and its task is run again and forked", NIGHTL
   await first.model("Where is my order?", "smart", system("Be brief."));
   await first.tool(notify("It has shipped."), "Sent");
   await first.release();
+  await assert.rejects(claim().model("Where is my order?", "smart", system("Be polite.")), /attempt_differs/);
+  await page.goto("/inbox");
+  await page.getByRole("button", { name: "Request a standing approval for this change" }).click();
+  assert.match(await page.getByRole("dialog").getByLabel("Action pattern").inputValue(), /^prompt change \w{16}$/);
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await decide("It is the same work");
+  await isQueued(task);
   const second = claim();
   await second.model("Where is my order?", "smart", system("Be polite."));
   await second.tool(notify("It has shipped."));
