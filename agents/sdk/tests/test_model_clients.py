@@ -77,6 +77,18 @@ def test_cache_writes_are_billed_by_lifetime(
         assert spend.settle(usage=message.usage).charged_usd == Decimal("0.01201")
 
 
+def test_writes_to_the_12_hour_cache_are_billed_at_their_price(
+    admin: Admin, client: Client, service_id: str
+) -> None:
+    admin.set_price(service_id, "cache_write_token", Decimal("0.0001"))
+    admin.set_price(service_id, "cache_write_12h_token", Decimal("0.001"))
+    lifetimes = {"ttl_30m_tokens": 20, "ttl_12h_tokens": 10}
+    details = {"cache_write_tokens": 30, "cache_write_tokens_details": lifetimes}
+    usage = {"input_tokens": 31, "output_tokens": 0, "input_tokens_details": details}
+    with client.spend(service_id, estimate="0.2") as spend:
+        assert spend.settle(usage=usage).charged_usd == Decimal("0.01201")
+
+
 def test_usage_as_json_is_read_and_units_with_the_same_names_are_kept(
     admin: Admin, client: Client, service_id: str, api: StandIn
 ) -> None:

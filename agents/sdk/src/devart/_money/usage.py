@@ -16,6 +16,7 @@ _BILLED_AS = {
     "cached_input_token": "input_token",
     "cache_write_token": "input_token",
     "cache_write_1h_token": "cache_write_token",
+    "cache_write_12h_token": "cache_write_token",
     "reasoning_token": "output_token",
 }
 
@@ -86,14 +87,18 @@ def _tokens(fields: Mapping[str, Any]) -> _Tokens:
     cached, written = _count(details, "cached_tokens"), _count(details, "cache_write_tokens")
     plain_input = _count(fields, "prompt_tokens", "input_tokens") - cached - written
     for_an_hour = _count(fields.get("cache_creation"), "ephemeral_1h_input_tokens")
+    lifetimes = details.get("cache_write_tokens_details") if details else None
+    for_12_hours = min(_count(lifetimes, "ttl_12h_tokens"), written)
+    written += _count(fields, "cache_creation_input_tokens") - for_an_hour - for_12_hours
     # Both include reasoning in the output count.
     details = fields.get("completion_tokens_details") or fields.get("output_tokens_details")
     output = _count(fields, "completion_tokens", "output_tokens")
     reasoning = min(_count(details, "reasoning_tokens", "thinking_tokens"), output)
     others = {
         "cached_input_token": cached + _count(fields, "cache_read_input_tokens"),
-        "cache_write_token": written + _count(fields, "cache_creation_input_tokens") - for_an_hour,
+        "cache_write_token": written,
         "cache_write_1h_token": for_an_hour,
+        "cache_write_12h_token": for_12_hours,
         "output_token": output - reasoning,
         "reasoning_token": reasoning,
     }
