@@ -8360,6 +8360,21 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1110_turn_attachments.sql', 'd7a03499ee10a0187545ac561ba497811d8abf87f3e1b03fa4c04b87da184924');
 commit;
 
+-- ---- sql/incremental/1120_weak_signs.sql ----
+
+begin;
+-- The setting weak_signs, for a reworded system prompt and for a method's other object.
+
+set local role devart_owner;
+
+-- An upgrade must not stop an agent that runs unattended. A new database has no settings yet, and
+-- gets the default.
+insert into devart.system_settings (key, value, description)
+select 'weak_signs', '"alert"', '' where exists (select from devart.system_settings);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1120_weak_signs.sql', '947950a7b085a3c73aae2d9506d1bdcaa3aff748dd8f299957fea5f3aec731f7');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -10234,6 +10249,10 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
     ('repeats_by_code', '"ask"',
      'What happens when code calls a once tool with new arguments while an earlier attempt''s call '
      'of it has not been replayed. With ask, a user decides. With alert, it runs with an alert.',
+     '{"type": "string", "enum": ["ask", "alert"]}'),
+    ('weak_signs', '"ask"',
+     'What happens when a replay finds that a system prompt has lost words, or that a once method '
+     'has another object. With ask, a user decides. With alert, it is replayed with an alert.',
      '{"type": "string", "enum": ["ask", "alert"]}'),
     ('retention_days_model_bodies', '30',
      'Requests and responses of model calls are deleted after this many days. The calls themselves '
@@ -31651,14 +31670,21 @@ begin
 end
 $$;
 
--- The verdict for a model call that waits for a user's answer about these differences.
+-- The verdict for a model call that waits for a user's answer about these differences. Null if they
+-- need no user.
 create or replace function devart_private.ask_about_model_call(p_task_id uuid, p_changed jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_verdict constant jsonb :=
-        devart_private.ask_about_changes_for_gateway(p_task_id, p_changed, true);
+    v_verdict jsonb;
 begin
+    if p_changed -> 0 ? 'grant' and devart_private.as_devart(
+        'select to_jsonb(devart_private.answer_without_user(($1 ->> 0)::uuid, $1 -> 1))',
+        jsonb_build_array(p_task_id, p_changed)
+    ) = 'true' then
+        return null;
+    end if;
+    v_verdict := devart_private.ask_about_changes_for_gateway(p_task_id, p_changed, true);
     return case when v_verdict ->> 'verdict' <> 'waiting' then '{"verdict": "wait_for_response"}'
         else v_verdict || '{"verdict": "refused", "code": "attempt_differs",
             "task_status": "AWAITING_APPROVAL"}' end;
@@ -31685,25 +31711,33 @@ begin
 end
 $$;
 
--- The difference to ask about if a changed request's response quotes values that are gone.
--- p_difference: from compare_requests.
-create or replace function devart_private.lost_values(
+-- The difference to ask about if a changed request's response quotes values that are gone, or its
+-- system prompt has lost words. p_difference: from compare_requests.
+drop function if exists devart_private.lost_values;
+create or replace function devart_private.signs_in_request(
     p_old devart.model_calls, p_new devart.model_calls, p_difference jsonb
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_key text;
+    v_sign jsonb;
 begin
-    if p_difference -> 'values' <> '[]' then
-        select 'turn:' || coalesce(s.replay_of, s.id) into v_key
-        from devart_private.turn_start(p_old) s;
+    if p_difference -> 'values' = '[]' and not p_difference ? 'rewording' then
+        return null;
     end if;
-    return case when v_key is not null and not devart_private.is_same_work(p_new.task_id, v_key)
-        then jsonb_build_array(jsonb_build_object(
-            'kind', 'request', 'key', v_key, 'call_id', p_old.id,
+    select jsonb_build_object('key', 'turn:' || coalesce(s.replay_of, s.id)) into v_sign
+    from devart_private.turn_start(p_old) s;
+    if p_difference -> 'values' = '[]'
+       and not devart_private.is_same_work(p_new.task_id, v_sign ->> 'key') then
+        v_sign := devart_private.rewording_as_difference(
+            p_new.project_id, p_difference -> 'rewording');
+    end if;
+    return case when not devart_private.is_same_work(p_new.task_id, v_sign ->> 'key')
+        then jsonb_build_array(v_sign || jsonb_build_object(
+            'kind', 'request', 'call_id', p_old.id,
             'changes', devart_private.request_changes(p_old, p_new)
-        ) || case when devart_private.shows_prompts(p_new.task_id) then p_difference else '{}' end)
+        ) || case when devart_private.shows_prompts(p_new.task_id)
+            then p_difference - 'rewording' else '{}' end)
     end;
 end
 $$;
@@ -31731,6 +31765,7 @@ declare
     v_response text;
     v_difference jsonb;
     v_changed jsonb;
+    v_verdict jsonb;
     v_redatable uuid[];
 begin
     if v_id is null and v_can_ask then
@@ -31742,8 +31777,11 @@ begin
         if v_changed is not null and p_options ->> 'request' is null then
             return '{"verdict": "send_request"}';
         elsif v_changed is not null then
-            return devart_private.ask_about_model_call(p_call.task_id, v_changed);
+            v_verdict := devart_private.ask_about_model_call(p_call.task_id, v_changed);
         end if;
+    end if;
+    if v_verdict is not null then
+        return v_verdict;
     end if;
     v_id := coalesce(v_id, devart_private.corresponding_call(p_call, v_offered));
     if v_id is null and v_can_ask then
@@ -31772,14 +31810,18 @@ begin
         end if;
         v_difference := devart_private.compare_requests(
             v_original, v_response, p_call, p_options ->> 'request');
-        v_changed := devart_private.lost_values(v_original, p_call, v_difference);
+        v_changed := devart_private.signs_in_request(v_original, p_call, v_difference);
+        v_difference := v_difference - 'rewording';
         if v_changed is not null then
             -- Only readers of prompts may see this. It expires with the recorded request.
             update devart_private.model_bodies b
             set difference = v_difference || jsonb_build_object('task_id', p_call.task_id)
             where b.call_id = v_id and not v_changed -> 0 ? 'removed';
-            return devart_private.ask_about_model_call(p_call.task_id, v_changed);
+            v_verdict := devart_private.ask_about_model_call(p_call.task_id, v_changed);
         end if;
+    end if;
+    if v_verdict is not null then
+        return v_verdict;
     end if;
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
@@ -31843,8 +31885,8 @@ begin
 end
 $$;
 
--- An object with the passages that were removed and added, and the values that the recorded
--- response quotes although only the old request had them.
+-- An object with the passages that were removed and added, the values that the recorded response
+-- quotes although only the old request had them, and any rewording of the system prompt.
 create or replace function devart_private.compare_requests(
     p_old devart.model_calls, p_response text, p_new devart.model_calls, p_request text
 )
@@ -31970,8 +32012,10 @@ end
 $$;
 
 -- Returns the responses of a turn that was interrupted before p_next began, given its first call.
--- Empty if the turn continued, or finished with a text, a final-output tool, or tools that all
--- succeeded.
+-- Empty if the turn continued, finished with a text or a final-output tool, or still ran its tools.
+-- One that ended with its tools' results may have reached a limit of turns. The exception is a
+-- single response whose calls have no arguments, as in a loop over closures. A question would
+-- suspend that loop, and its replay could not tell the items apart.
 create or replace function devart_private.broken_turn(
     p_start devart.model_calls, p_next devart.model_calls
 )
@@ -32003,12 +32047,18 @@ begin
     if v_last.created_at > p_next.created_at or v_last.outcome = 'running' then
         return '{}';
     end if;
-    -- Frameworks name a final-output tool final_something, or after its class.
+    -- Frameworks name a final-output tool final_something, or after its class. One that has a
+    -- recorded call is an ordinary tool.
     return case when v_last.outcome <> 'succeeded' or (
         select count(*) from jsonb_array_elements_text(v_last.turn -> 'calls') n (name)
-        where n.name !~ '^(final|[A-Z])'
+        where n.name !~ '^(final|[A-Z])' or exists (
+            select from devart.tool_calls c
+            where c.task_id = v_last.task_id and c.tool = n.name)
     ) > (
-        select count(*) from devart.tool_calls c
+        select case when bool_or(c.outcome = 'running' or c.finished_at > p_next.created_at)
+            or cardinality(v_responses) = 1 and bool_and(o.arguments = '{}')
+            then count(*) else 0 end
+        from devart.tool_calls c left join devart.tool_calls o on o.id = coalesce(c.replay_of, c.id)
         where c.task_id = v_last.task_id and c.attempt = v_last.attempt
           and c.asked_by = coalesce(v_last.replay_of, v_last.id)
           and c.outcome in ('running', 'succeeded')
@@ -37989,7 +38039,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     update devart.approval_grants g set granted_at = now() where g.id = p_approval.subject_id;
-    perform devart_private.release_tasks_of_field(p_approval.subject_id);
+    perform devart_private.release_tasks_of_grant(p_approval.subject_id);
 end
 $$;
 
@@ -40405,11 +40455,36 @@ commit;
 
 begin;
 -- A call to a tool server that needs a user waits for the running steps and function tools. One
--- that encloses the call, as around a sub-agent, would never finish, and MCP does not say which one
--- does.
+-- that encloses the call, as around a sub-agent, would never finish. The SDKs name those. For other
+-- clients they are inferred.
 
--- Whether a blocked call should stop waiting for a running step. p_tool is the step's tool call, if
--- any, and p_state is as for begin_server_call.
+-- Notes the work that encloses a delayed call. Returns all that encloses a call which is still
+-- blocked, since parallel sub-agents would otherwise wait for each other.
+create or replace function devart_private.blocked_work(p_call devart.tool_calls, p_within jsonb)
+returns text[] language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_path constant text[] := array[devart_private.tool_step_key(p_call), 'within'];
+begin
+    update devart_private.replay_attempts a
+    set delayed_calls = jsonb_set(
+        a.delayed_calls, v_path, coalesce(a.delayed_calls #> v_path, '[]') || p_within)
+    where a.task_id = p_call.task_id and a.attempt = p_call.attempt
+      and jsonb_typeof(p_within) = 'array'
+      and not coalesce(a.delayed_calls #> v_path, '[]') @> p_within;
+    return array(
+        select jsonb_array_elements_text(d.value -> 'within')
+        from devart_private.replay_attempts a, jsonb_each(a.delayed_calls) d
+        where a.task_id = p_call.task_id and a.attempt = p_call.attempt
+          and (d.key = v_path[1] or not exists (
+              select from devart.tool_calls c
+              where c.task_id = a.task_id and c.digest = (d.value ->> 'digest')::uuid
+                and c.created_at > (d.value ->> 'since')::timestamptz)));
+end
+$$;
+
+-- Whether a blocked call should stop waiting for a running step that no client has named. p_tool is
+-- the step's tool call, if any, and p_state is as for begin_server_call.
 create or replace function devart_private.may_interrupt(
     p_call devart.tool_calls, p_since timestamptz, p_state jsonb, p_step devart.task_steps,
     p_tool devart.tool_calls
@@ -40424,7 +40499,7 @@ begin
         when p_step.started_at > p_since or v_request.id is not null
             and p_tool.asked_by = p_call.asked_by and p_tool.tool <> p_call.tool then false
         when p_state @> '{"timed_out": true}' then true
-        when p_step.effect = 'once' then false
+        when p_step.effect = 'once' or jsonb_typeof(p_state -> 'within') = 'array' then false
         when p_state @> '{"abandoned": true}' then true
         -- The call's conversation began during the step. Some clients give up after five seconds
         -- without saying so.
@@ -40442,6 +40517,7 @@ returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_since constant timestamptz := devart_private.delay_call(p_call);
+    v_blocked constant text[] := devart_private.blocked_work(p_call, p_state -> 'within');
     v_calls uuid[];
     v_steps text[];
 begin
@@ -40451,7 +40527,8 @@ begin
         and c.outcome = 'running' and devart_private.tool_step_key(c) = s.key
     where s.task_id = p_call.task_id and s.attempt = p_call.attempt and s.status = 'RUNNING'
       and s.hold_id is null and c.yielded is not true
-    having bool_and(devart_private.may_interrupt(p_call, v_since, p_state, s, c));
+    having bool_and(coalesce(c.id::text, s.key) = any (v_blocked)
+        or devart_private.may_interrupt(p_call, v_since, p_state, s, c));
     if not found then
         return false;
     end if;
@@ -40537,8 +40614,9 @@ $$;
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
 -- failed to open one), may_wait, awaited_id (the call_id of an earlier verdict running),
--- identified_by, abandoned (the client has left) and timed_out (the gateway waits no longer). For a
--- server with OAuth it also has account, public_url, url_digest and the session's grant_id.
+-- identified_by, abandoned (the client has left), timed_out (the gateway waits no longer) and
+-- within (like nested_in of begin_tool_call, or null if the client does not say). For a server with
+-- OAuth it also has account, public_url, url_digest and the session's grant_id.
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
 --   connect          open a session and ask again, so that a server that is down uses no approval
@@ -42558,7 +42636,8 @@ begin;
 -- Asks a user whether an attempt does the same work as the task's record, or other work. The
 -- question is an approval whose detail.changed lists the differences. Its answers are in
 -- change_answers.sql. Each difference has a key, which "the same work" covers, and a kind:
--- - request: the response of the recorded call call_id quotes values that the new request lacks
+-- - request: the response of the recorded call call_id quotes values that the new request lacks.
+--   With the member grant, its system prompt has lost words instead (weak_signs.sql)
 -- - claimed: call_id was replayed for a changed request, and then its own request arrived
 -- - field: a field of a tool's context differs from that of call_id
 -- - message: call_id was requested after a different user message
@@ -42576,7 +42655,7 @@ begin
         select from devart.approvals a
         where a.subject_id = p_task_id and a.decision = 'reject' and case
             when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
-            then p_key !~ '^(field|call|turn):' or not exists (
+            then p_key !~ '^(field|call|turn|prompt):' or not exists (
                 select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
                 where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
                   and o.detail -> 'approver' is null
@@ -42967,14 +43046,17 @@ begin
             changed := null;
             return;
         end if;
-        changed := coalesce(changed, nullif(v_differences, '[]'));
+        if changed is null or devart_private.only_alerts(v_differences)
+           and not devart_private.only_alerts(changed) then
+            changed := nullif(v_differences, '[]');
+        end if;
     end loop;
     if changed is null then
         select case when bool_or(c.occurrence = p_call.occurrence) then max(c.occurrence) + 1
             else p_call.occurrence end
         into occurrence
         from devart.tool_calls c where c.task_id = p_call.task_id and c.digest = p_call.digest;
-    elsif devart_private.answer_by_field_grants(p_call.task_id, changed) then
+    elsif devart_private.answer_without_user(p_call.task_id, changed) then
         select p.occurrence, p.changed into occurrence, changed
         from devart_private.place_tool_call(p_call, p_context, p_files, p_replayed_steps) p;
     end if;
@@ -44253,6 +44335,60 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/replay/weak_signs.sql ----
+
+begin;
+-- The signs of other work that a correct program shows too: a system prompt that has lost words, as
+-- after a deploy, and another value in a method's object. The setting weak_signs chooses a question
+-- or an alert.
+
+-- Names words of a prompt. The digest has a secret key, because short words could be guessed by
+-- users who may not read prompts.
+create or replace function devart_private.name_of_words(p_project_id uuid, p_words jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(encode(sha256(w.digest || k.secret), 'hex'), 16)
+    from devart_private.lease_key k,
+        sha256(convert_to(concat('prompt', p_project_id, p_words), 'UTF8')) w (digest)
+$$;
+
+-- The members of a difference (change_questions.sql) for a rewording from compare_requests. An
+-- answer covers the lost words whatever replaces them, or a random id would ask in every attempt. A
+-- grant covers only this change.
+create or replace function devart_private.rewording_as_difference(
+    p_project_id uuid, p_rewording jsonb
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'key', 'prompt:' || devart_private.name_of_words(p_project_id, p_rewording -> 'lost'),
+        'grant', 'prompt change ' || devart_private.name_of_words(p_project_id, p_rewording))
+$$;
+
+-- Whether these differences send an alert instead of a question.
+create or replace function devart_private.only_alerts(p_changed jsonb)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.setting('weak_signs') = '"alert"'
+        and bool_and((c ? 'grant' or split_part(c ->> 'field', '.', 1) = 'self') is true) is true
+    from jsonb_array_elements(p_changed) c
+$$;
+
+create or replace function devart_private.alert_weak_sign(p_task devart.tasks, p_change jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.alert('possible_other_work', p_task.id::text, jsonb_build_object(
+        'task_id', p_task.id, 'message', format(
+            'The task %s may have got the result of another item. %s Read a changing list in a '
+            'step. If it is the same work, a standing grant for "%s" stops this alert.',
+            p_task.id, devart_private.change_in_words(p_change),
+            devart_private.grant_pattern(p_change))), p_task.project_id);
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/tools/tool_requests.sql ----
 
 begin;
@@ -44427,7 +44563,7 @@ begin
     v_request.detail := v_request.detail
         || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
     v_request.summary := case
-        when v_kind = 'repetition' then devart_private.repetition_in_words(p_decision, v_run)
+        when v_kind = 'repetition' then devart_private.repetition_in_words(v_request.detail, v_run)
         when v_kind = 'policies' then left(format(
             '%s The tool was already called %s in this task.', v_request.summary, v_times), 500)
         when v_kind <> 'confirmation'
@@ -44827,10 +44963,12 @@ commit;
 
 begin;
 -- The answers to the question whether an attempt does the same work (change_questions.sql): the
--- handlers of the kind change, and the standing grants for a field. The same work is stored as the
+-- handlers of the kind change, and the answers that need no user. The same work is stored as the
 -- decision reject, and other work as approve.
 
-drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task;
+drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task,
+    devart_private.use_field_grants, devart_private.answer_by_field_grants,
+    devart_private.release_tasks_of_field;
 
 -- revise is not offered, because no agent would read the comment.
 create or replace function devart_private.approval_decisions_change()
@@ -44937,9 +45075,16 @@ begin
 end
 $$;
 
--- Counts a use of the standing grant "context field NAME" for each difference, if all have one.
--- Returns whether the grants were used.
-create or replace function devart_private.use_field_grants(p_task devart.tasks, p_changed jsonb)
+-- The pattern of the standing grant that answers "the same work" for a difference, if any can.
+create or replace function devart_private.grant_pattern(p_change jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_change ->> 'grant', 'context field ' || (p_change ->> 'field'))
+$$;
+
+-- Counts a use of a standing grant for each difference, if all have one. Returns whether the grants
+-- were used.
+create or replace function devart_private.use_change_grants(p_task devart.tasks, p_changed jsonb)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -44947,7 +45092,7 @@ declare
         select (
             select g.id from devart.approval_grants g
             where g.project_id = p_task.project_id and g.subject = 'command'
-              and g.pattern = 'context field ' || (c ->> 'field') and g.uses < g.max_uses
+              and g.pattern = devart_private.grant_pattern(c) and g.uses < g.max_uses
               and coalesce(g.agent_id = p_task.agent_id, g.agent_id is null)
               and devart_private.grant_is_in_force(g.id)
             order by g.expires_at limit 1 for no key update)
@@ -44961,15 +45106,21 @@ begin
 end
 $$;
 
--- Records the answer "the same work" if standing grants cover all differences. Returns whether they
--- did.
-create or replace function devart_private.answer_by_field_grants(p_task_id uuid, p_changed jsonb)
+-- Records the answer "the same work" if standing grants cover all differences, or if they only send
+-- an alert. Returns whether it did.
+create or replace function devart_private.answer_without_user(p_task_id uuid, p_changed jsonb)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
+    v_note text;
 begin
-    if not devart_private.use_field_grants(v_task, p_changed) then
+    if devart_private.use_change_grants(v_task, p_changed) then
+        v_note := 'A standing grant covers this change.';
+    elsif devart_private.only_alerts(p_changed) then
+        v_note := 'Nobody was asked, because the setting weak_signs is alert.';
+        perform devart_private.alert_weak_sign(v_task, p_changed -> 0);
+    else
         return false;
     end if;
     perform devart_private.withdraw_tool_request(p_task_id, r.key)
@@ -44978,15 +45129,15 @@ begin
         subject, subject_id, digest, action, key, summary, requested_by, detail, status, decision,
         decided_at, note)
     select r.subject, r.subject_id, r.digest, r.action, r.key, r.summary, r.requested_by, r.detail,
-        'REJECTED', 'reject', now(), 'A standing grant covers this field.'
+        'REJECTED', 'reject', now(), v_note
     from devart_private.change_request(v_task, p_changed) r;
     return true;
 end
 $$;
 
--- Requeues the tasks that wait because of a new grant's field. Their next attempts use the grant.
+-- Requeues the tasks that wait for the answer that a new grant gives. Their next attempts use it.
 -- The caller has locked an approval, so a task that is locked keeps its request.
-create or replace function devart_private.release_tasks_of_field(p_grant_id uuid)
+create or replace function devart_private.release_tasks_of_grant(p_grant_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -44996,9 +45147,9 @@ begin
         from devart.approval_grants g
         join devart.approvals a on a.project_id = g.project_id and a.status = 'PENDING'
         join devart.tasks t on t.id = a.subject_id
-        where g.id = p_grant_id and g.subject = 'command' and g.pattern ^@ 'context field '
-          and a.detail -> 'changed'
-              @> jsonb_build_array(jsonb_build_object('field', substr(g.pattern, 15)))
+        where g.id = p_grant_id and g.subject = 'command' and g.pattern in (
+              select devart_private.grant_pattern(c)
+              from jsonb_path_query(a.detail, '$.changed[*]') c)
           and coalesce(g.agent_id = a.requested_by, g.agent_id is null)
           and t.status = 'AWAITING_APPROVAL' and t.trust <> 'external'
         order by t.id for no key update of t skip locked) w;
@@ -45018,9 +45169,12 @@ create or replace function devart_private.change_in_words(p_change jsonb)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case p_change ->> 'kind'
-        when 'request' then format(
-            'There is a change in %s, and an earlier decision of the agent mentions something that '
-            'is no longer there.', p_change ->> 'changes')
+        when 'request' then case when p_change ? 'grant'
+            then 'Words of the system prompt are gone or in another order, and may have named what '
+                'the agent works on.'
+            else format(
+                'There is a change in %s, and an earlier decision of the agent mentions something '
+                'that is no longer there.', p_change ->> 'changes') end
         when 'claimed' then
             'The agent works in another order than before, and an earlier decision may have been '
             'applied to the wrong item.'
@@ -45141,7 +45295,10 @@ begin
                     else ' (approved before this change)' end), e'\n' order by o.id)
             from devart_private.open_approvals(p_approval.subject_id) o
         )) || devart_private.evidence_line('Done so far',
-            devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)));
+            devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)
+        ) || devart_private.evidence_line('After a deploy',
+            'A standing grant with the pattern "' || (v_first ->> 'grant')
+                || '" answers "the same work" for all tasks with this change.'));
 end
 $$;
 
@@ -45170,7 +45327,7 @@ begin
         into v_warning
         from jsonb_array_elements(devart_private.approval_evidence_change(
             v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
-        where l ->> 'label' !~ '^(Not shown|Done|Approv)';
+        where l ->> 'label' !~ '^(Not shown|Done|Approv|After)';
         p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
         p_request.detail := p_request.detail || jsonb_build_object('after_change', v_warning);
     end if;
@@ -45200,7 +45357,9 @@ create or replace function devart_private.repetition_reason(
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select format(case p_detail ->> 'reason'
+    select format(case (case when p_detail ->> 'reason' = 'by_code'
+            and p_detail ->> 'tool' <> devart_private.tool_name(p_run) then 'renamed'
+            else p_detail ->> 'reason' end)
         when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
         when 'restarted' then 'The conversation started over after a call of %s.'
         when 'unsaved' then 'The agent continues from files saved before a call of %s.'
@@ -45482,6 +45641,36 @@ set search_path = pg_catalog, pg_temp as $$
           and c.attempt = p_call.attempt)
 $$;
 
+-- runs_under_other_names for calls by code, where no request shows which tools exist. The old tool
+-- must be one that this attempt has not called, with arguments that resemble the new tool's.
+create or replace function devart_private.runs_renamed_in_code(
+    p_call devart.tool_calls, p_options jsonb
+)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old devart.tool_calls := p_call;
+begin
+    for v_old.server, v_old.tool in
+        select c.server, c.tool from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.effect = 'once'
+          and devart_private.tool_name(c) <> devart_private.tool_name(p_call)
+        group by c.server, c.tool having max(c.attempt) < p_call.attempt
+    loop
+        exit when devart_private.times_requested(p_call) is distinct from 0;
+        return query
+        select c.id from devart.tool_calls c
+        where c.id = any (devart_private.unreplayed_runs(v_old, p_options))
+          and devart_private.times_requested(c) = 0
+          and devart_private.was_available(p_call, c) is not true
+          and devart_private.arguments_resemble(c.arguments, p_call.arguments)
+          and not devart_private.is_settled(p_call, c.id) and not exists (
+              select from devart.tool_calls r
+              where r.task_id = c.task_id and r.attempt = p_call.attempt and r.replay_of = c.id);
+    end loop;
+end
+$$;
+
 -- The reason is null or by_code for a run of an earlier attempt that this one has not replayed.
 -- p_options is as for decide_tool_call. If the customer confirms the tool, earlier turns are
 -- mentioned in the confirmation instead.
@@ -45513,6 +45702,8 @@ set search_path = pg_catalog, pg_temp as $$
             and c.server is not distinct from p_call.server
         where p_options @> '{"resumed": true}' and w.task_id = p_call.task_id
           and not devart_private.is_settled(p_call, c.id)
+        union all
+        select r, 'by_code', 9 from devart_private.runs_renamed_in_code(p_call, p_options) r
     ) s (id, reason, rank)
     order by s.id, s.rank
 $$;
