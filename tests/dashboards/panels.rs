@@ -246,7 +246,7 @@ async fn no_panel_reads_all_finished_tasks() -> Result<()> {
 async fn open_tasks_are_shown_in_every_open_status() -> Result<()> {
     let db = Database::create().await?;
     let dashboard = Dashboard::named("tasks.json")?;
-    let mut queries = dashboard.queries().into_iter();
+    let mut queries = dashboard.queries();
     let query = queries.find(|it| it.panel == "Open tasks by status");
     let sql = dashboard.expand(text(&query.context("the panel")?.target["rawSql"]), range())?;
     let one_of_each = "(select unnest(enum_range(null::devart.task_status)) as status,

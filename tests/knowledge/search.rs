@@ -324,7 +324,7 @@ async fn a_file_or_class_is_found_without_its_folder_or_package() -> Result<()> 
     add(
         &db,
         "file",
-        "See services/billing/tax_rates.py and /etc/app/nginx.conf.",
+        "See backend/billing/tax_rates.py and /etc/app/nginx.conf.",
     )
     .await?;
     add(

@@ -70,7 +70,7 @@ async fn assign_previews_and_starts_a_campaign_through_the_api() -> Result<()> {
     let selection = json!({"match": ["acme/*"], "except": ["acme/3r", "acme/r3"]});
     let template = json!({"key": "k", "assign": {"prompt": "p", "repositories": selection}});
     let definition = json!({"name": "typo", "templates": [template]});
-    let file = home.write("typo.json", &definition.to_string())?;
+    let file = home.write("typo.json", definition.to_string())?;
     let warned = cli(&["workflow", "apply", &file])?.ok().stderr;
     assert!(warned.contains("\"acme/3r\"") && !warned.contains("r3"));
     let started = cli(&[&ASSIGN[..], &["--except=acme/r3"]].concat())?.ok();

@@ -53,6 +53,11 @@ async fn the_examples_of_the_readme_work() -> Result<()> {
 }
 
 #[tokio::test]
+async fn langchain_and_langgraph_record_their_tools_and_act_once() -> Result<()> {
+    passes("langgraph_small").await
+}
+
+#[tokio::test]
 async fn the_openai_agents_sdk_pays_once_and_acts_once() -> Result<()> {
     passes("openai_agents").await
 }

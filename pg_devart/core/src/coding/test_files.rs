@@ -74,7 +74,7 @@ mod tests {
 
     #[test]
     fn the_conventions_of_common_languages_are_recognized() {
-        let tests = "tests/cart.rs src/cart/tests.rs test_cart.py app/tests.py conftest.py \
+        let tests = "a/tests/cart.rs src/cart/tests.rs test_cart.py app/tests.py conftest.py \
             cart_test.go pkg/testdata/a.json src/cart.test.ts a/Cart.spec.tsx __tests__/a.js \
             a.js.snap vitest.config.ts src/test/java/A.java CartTest.kt CartIT.java TestCart.java \
             src/androidTest/A.kt Shop.Tests/Cart.cs Tests/Cart.swift spec/cart_spec.rb \
@@ -83,7 +83,7 @@ mod tests {
             assert!(is_test_file(path), "{path}");
         }
         let others = "src/latest.py contest/a.go attestation.rs Testimonial.tsx src/spec.rs \
-            docs/testing.md tests/README.md AUDIT.java PodSpec.java inspect.py package.json";
+            docs/testing.md a/tests/README.md AUDIT.java PodSpec.java inspect.py package.json";
         for path in others.split(' ') {
             assert!(!is_test_file(path), "{path}");
         }

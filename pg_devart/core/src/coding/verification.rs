@@ -362,10 +362,10 @@ mod tests {
 
     #[test]
     fn edited_tests_are_named_without_changing_the_status() {
-        let found = verdict("/edited_paths", json!(["cart.py", "tests/test_cart.py"]));
-        assert_eq!(found.edited_tests, ["tests/test_cart.py"]);
+        let found = verdict("/edited_paths", json!(["cart.py", "test/test_cart.py"]));
+        assert_eq!(found.edited_tests, ["test/test_cart.py"]);
         assert!(found.is_verified);
-        let found = verdict("/added_paths", json!(["tests/test_new.py", "pytest.ini"]));
+        let found = verdict("/added_paths", json!(["test/test_new.py", "pytest.ini"]));
         assert_eq!(found.edited_tests, ["pytest.ini"]);
     }
 
