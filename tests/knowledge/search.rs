@@ -319,6 +319,16 @@ async fn a_passage_with_the_querys_identifier_comes_first_whatever_its_vector() 
 }
 
 #[tokio::test]
+async fn a_passing_mention_of_an_identifier_does_not_come_first() -> Result<()> {
+    let db = Database::create().await?;
+    add(&db, "Passwords", "Rotate the database password monthly.").await?;
+    add(&db, "Lunch", "The menu is in S3.").await?;
+    let found = titles(&db, "rotate the database password of the S3 exporter").await?;
+    assert_eq!(found, ["Passwords", "Lunch"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_file_or_class_is_found_without_its_folder_or_package() -> Result<()> {
     let db = Database::create().await?;
     add(
@@ -334,11 +344,13 @@ async fn a_file_or_class_is_found_without_its_folder_or_package() -> Result<()> 
     )
     .await?;
     add(&db, "bare", "Edit Makefile.am first.").await?;
+    add(&db, "image", "Build docker/prod/Dockerfile.").await?;
     for (query, title) in [
         ("tax_rates.py", "file"),
         ("nginx.conf", "file"),
         ("billing/tax_rates.py", "file"),
         ("InvoiceMapper", "class"),
+        ("Dockerfile", "image"),
         ("lib/Makefile.am", "bare"),
     ] {
         assert_eq!(titles(&db, query).await?, [title], "{query}");

@@ -41,6 +41,21 @@ async fn code_links_its_sender_once() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_code_that_was_sent_to_a_group_is_void() -> Result<()> {
+    let it = Alerting::start().await?;
+    let _bridge = it.bridge().await?;
+    let code = it.link_code(it.db.person("admin").await?).await?;
+    it.telegram.tell(json!({"message": {
+        "message_id": 1, "text": format!("/link {code}"), "from": {"id": it.stranger().number},
+        "chat": {"id": -100, "type": "supergroup"},
+    }}));
+    it.message(-100, "the bot replies", |_| true).await;
+    let reply = it.stranger().ask(&format!("/link {code}")).await;
+    assert!(reply.starts_with("invalid or expired code"), "{reply}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn code_from_another_user_cannot_switch_a_linked_account() -> Result<()> {
     let it = Alerting::start().await?;
     let _bridge = it.bridge().await?;

@@ -130,13 +130,10 @@ fn pdf_pages(pdf: &[u8]) -> usize {
 /// The unit in which the input is reserved. A request that asks for caching may write all of its
 /// input to the cache.
 pub fn input_unit(body: &str) -> &'static str {
-    let marks = [
-        "\"cache_control\"",
-        "\"prompt_cache_options\"",
-        "\"prompt_cache_breakpoint\"",
-    ];
-    match marks.iter().any(|it| body.contains(it)) {
-        true if body.contains("\"12h\"") => "cache_write_12h_token",
+    let openai = ["\"prompt_cache_options\"", "\"prompt_cache_breakpoint\""];
+    let is_openai = openai.iter().any(|it| body.contains(it));
+    match is_openai || body.contains("\"cache_control\"") {
+        true if is_openai && body.contains("\"12h\"") => "cache_write_12h_token",
         true if body.contains("\"1h\"") => "cache_write_1h_token",
         true => "cache_write_token",
         false => "input_token",

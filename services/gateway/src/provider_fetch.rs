@@ -131,6 +131,7 @@ mod tests {
             mcp {"items":[{"tools":{"remove":[],"new":[{"type":"mcp"}]}}]}
             mcp {"input":[{"tools":{"type":"mcp"}}]}
             - {"input":[{"tools":{"remove":[{"type":"mcp"}]}}]}
+            - {"input":[{"text":{"format":{"schema":{"properties":{"tool":{"type":"string"}}}}}}]}
             - {"input":[{"tools":{"add":[{"definition":{"type":"function","parameters":{"type":"object"}}}]}}]}
         "#;
         assert_causes(cases, false);

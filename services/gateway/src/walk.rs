@@ -90,7 +90,7 @@ impl Place {
     fn in_content(name: &str) -> Self {
         match name {
             "input" | "args" | "arguments" | "action" | "response" => Self::Data,
-            "citations" | "annotations" => Self::Data,
+            "citations" | "annotations" | "schema" => Self::Data,
             // The state of a browser that the client runs.
             "tabs" | "statechanges" | "currenturl" => Self::Data,
             // A conversation can add tools as it goes.

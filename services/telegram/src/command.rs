@@ -49,8 +49,12 @@ pub fn read(text: &str) -> Command {
 pub fn in_group(text: &str) -> Option<Command> {
     let name = first_word(text).0.strip_prefix('/')?.split('@').next()?;
     let name = name.to_lowercase();
-    (name == "help" || usage::has(&name))
-        .then(|| ("help", json!({"about": name, "is_in_group": true})))
+    let mut arguments = json!({"about": name, "is_in_group": true});
+    let (command, linking) = read(text);
+    if command == "link" {
+        arguments["exposed_code"] = linking["code"].clone();
+    }
+    (name == "help" || command == "link" || usage::has(&name)).then_some(("help", arguments))
 }
 
 /// The bot's name in `/command@name`.

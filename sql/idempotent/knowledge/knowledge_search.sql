@@ -331,7 +331,8 @@ begin
     where l.lexeme ~ '^[\u0E00-\U0003FFFF]{1,2}$';
     -- Identifiers are words such as ADR-142, max_rows, cart.py and 40001. Mixed case counts only in
     -- a query of one word, since the names of products have it too.
-    select '\m(' || string_agg(replace(i.word, '.', '\.'), '|') || ')\M' into v_identifiers
+    select '(?<![A-Za-z0-9_])(' || string_agg(replace(i.word, '.', '\.'), '|')
+        || ')(?![A-Za-z0-9_])' into v_identifiers
     from (
         select m.word[1] as word
         from regexp_matches(
@@ -347,11 +348,12 @@ begin
         select w.id, row_number() over (order by w.score desc, w.id)::int as rank
         from devart.knowledge_with_words(search_knowledge.query, filter, v_depth) w
     ), exact as (
-        select w.id, 2.0 / 61 as score from words w
-        where v_identifiers is not null and (
+        -- An identifier is incidental once a better keyword match lacks it.
+        select w.id, case when bool_and((
             select concat_ws(' ', k.title, k.headings, k.content) ~* v_identifiers
-            from devart.knowledge_base k where k.id = w.id)
-        order by w.rank limit 3
+            from devart.knowledge_base k where k.id = w.id
+        )) over (order by w.rank) then 2.0 / 61 end as score
+        from words w where v_identifiers is not null and w.rank <= 3
     ), vectors as (
         -- Similarities of two models cannot be compared, ranks can.
         select n.id, n.similarity, e.model,

@@ -16,10 +16,12 @@ $$;
 -- as src and com, say little about a passage.
 create or replace function devart_private.terms_with_parts(p_text text)
 returns tsvector language sql immutable strict parallel safe
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select w.terms || ts_delete(to_tsvector('english', array_to_string(array(
         select substring(t.term from '/([^/]+[.][^/]+)$')
         from unnest(tsvector_to_array(w.terms)) t (term) where strpos(t.term, '/') > 0
+        union
+        select m.name[1] from regexp_matches(p_text, '/([A-Z][a-z]+file)\M', 'g') m (name)
         union
         select coalesce(m.part[1], m.part[2])
         from regexp_matches(

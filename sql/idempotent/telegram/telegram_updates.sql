@@ -203,6 +203,12 @@ begin
         return jsonb_build_object('command', 'link', 'did', devart_private.link_telegram(
             p_telegram_user_id, p_arguments ->> 'code'));
     end if;
+    -- Any member of the group could use a code that was sent there.
+    if p_arguments ? 'exposed_code' then
+        delete from devart_private.telegram_link_codes c
+        where c.code_hash = devart_private.telegram_code_hash(p_arguments ->> 'exposed_code');
+        p_arguments := p_arguments - 'exposed_code';
+    end if;
     if v_person is null then
         -- A button press must get a reply. Messages get one at most once an hour.
         return case when p_chat_id is null

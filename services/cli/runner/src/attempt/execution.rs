@@ -148,8 +148,9 @@ impl Attempt<'_> {
             )
             .await?;
         let (status, mut printed) = (ended.status.map_err(Outcome::Failed)?, ended.printed);
-        if let Some(events) = launcher.events().filter(|_| status.success())
+        if let Some(events) = launcher.events()
             && let Some(message) = events.last_message(&printed.result)
+            && (status.success() || !message.is_empty())
         {
             printed.result = output::readable(message.as_bytes(), &shell.secrets);
         }

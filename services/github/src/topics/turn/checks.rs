@@ -64,8 +64,8 @@ pub(super) async fn failures(
     });
     if runs.is_empty() && statuses.is_empty() {
         return Err(Refusal::invalid(
-            "No check fails any more, or devart lacks the permission \"Checks: read\" or \"Commit \
-             statuses: read\".",
+            "No check fails any more, or the job was cancelled within its time, or devart lacks the \
+             permission \"Checks: read\" or \"Commit statuses: read\".",
         ));
     }
     let workflow_runs = match runs.iter().any(|it| is_job(&it.0)) {
