@@ -32014,8 +32014,7 @@ $$;
 -- Returns the responses of a turn that was interrupted before p_next began, given its first call.
 -- Empty if the turn continued, finished with a text or a final-output tool, or still ran its tools.
 -- One that ended with its tools' results may have reached a limit of turns. The exception is a
--- single response whose calls have no arguments, as in a loop over closures. A question would
--- suspend that loop, and its replay could not tell the items apart.
+-- single response whose calls have no arguments, as in a loop over closures.
 create or replace function devart_private.broken_turn(
     p_start devart.model_calls, p_next devart.model_calls
 )
@@ -44522,6 +44521,23 @@ set search_path = pg_catalog, pg_temp as $$
             else s.attempt = p_call.attempt and s.hold_id is null end)
 $$;
 
+-- Whether a conversation that seems to have started over may be the next item of a loop, since
+-- nothing has failed. The replay of such a loop may not tell its items apart.
+create or replace function devart_private.may_be_next_item(
+    p_call devart.tool_calls, p_decision jsonb
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_decision @> '{"reason": "restarted"}' and not exists (
+        select from devart.model_calls m
+        where m.task_id = p_call.task_id and m.attempt = p_call.attempt
+          and m.outcome not in ('running', 'succeeded')
+    ) and not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+          and c.outcome in ('failed', 'unknown'))
+$$;
+
 -- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
 -- and in turns of its conversation that did not finish or were replaced.
 drop function if exists devart_private.described_tool_request(devart.tool_calls, jsonb);
@@ -44614,6 +44630,8 @@ begin
             -- A task cannot be suspended inside a step, and its program cannot foresee the guard
             -- or a policy.
             when v_unused < 2 and v_is_inside_step then greatest(v_wait, 3600)
+            when v_unused < 2 and v_wait is not null
+                and devart_private.may_be_next_item(p_call, p_decision) then greatest(v_wait, 3600)
             when v_unused = 0 then v_wait
             when v_unused = 1 and v_wait is not null then greatest(v_wait, 3600) end;
         -- A fifth of the attempt's timeout is left for its work.
@@ -45265,7 +45283,10 @@ declare
     ), (
         select 'The same goes for: ' || string_agg(coalesce(c ->> 'field', c ->> 'tool'), ', ')
         from jsonb_path_query(p_approval.detail, '$.changed[3 to last]') c
-    ), case v_kind when 'field'
+    ), case when v_first ->> 'field' like 'self.%'
+        then 'Its values are not stored. If it does not name the item, as a counter does not, list '
+            'it in the SDK''s option volatile.'
+        when v_kind = 'field'
         then 'Its values are not stored. A change in the prompt may have another cause.' end));
 begin
     if not p_shows_prompts then
@@ -49879,10 +49900,12 @@ $$;
 -- as src and com, say little about a passage.
 create or replace function devart_private.terms_with_parts(p_text text)
 returns tsvector language sql immutable strict parallel safe
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select w.terms || ts_delete(to_tsvector('english', array_to_string(array(
         select substring(t.term from '/([^/]+[.][^/]+)$')
         from unnest(tsvector_to_array(w.terms)) t (term) where strpos(t.term, '/') > 0
+        union
+        select m.name[1] from regexp_matches(p_text, '/([A-Z][a-z]+file)\M', 'g') m (name)
         union
         select coalesce(m.part[1], m.part[2])
         from regexp_matches(
@@ -51006,7 +51029,8 @@ begin
     where l.lexeme ~ '^[\u0E00-\U0003FFFF]{1,2}$';
     -- Identifiers are words such as ADR-142, max_rows, cart.py and 40001. Mixed case counts only in
     -- a query of one word, since the names of products have it too.
-    select '\m(' || string_agg(replace(i.word, '.', '\.'), '|') || ')\M' into v_identifiers
+    select '(?<![A-Za-z0-9_])(' || string_agg(replace(i.word, '.', '\.'), '|')
+        || ')(?![A-Za-z0-9_])' into v_identifiers
     from (
         select m.word[1] as word
         from regexp_matches(
@@ -51022,11 +51046,12 @@ begin
         select w.id, row_number() over (order by w.score desc, w.id)::int as rank
         from devart.knowledge_with_words(search_knowledge.query, filter, v_depth) w
     ), exact as (
-        select w.id, 2.0 / 61 as score from words w
-        where v_identifiers is not null and (
+        -- An identifier is incidental once a better keyword match lacks it.
+        select w.id, case when bool_and((
             select concat_ws(' ', k.title, k.headings, k.content) ~* v_identifiers
-            from devart.knowledge_base k where k.id = w.id)
-        order by w.rank limit 3
+            from devart.knowledge_base k where k.id = w.id
+        )) over (order by w.rank) then 2.0 / 61 end as score
+        from words w where v_identifiers is not null and w.rank <= 3
     ), vectors as (
         -- Similarities of two models cannot be compared, ranks can.
         select n.id, n.similarity, e.model,
@@ -64707,6 +64732,12 @@ begin
     if p_command = 'link' then
         return jsonb_build_object('command', 'link', 'did', devart_private.link_telegram(
             p_telegram_user_id, p_arguments ->> 'code'));
+    end if;
+    -- Any member of the group could use a code that was sent there.
+    if p_arguments ? 'exposed_code' then
+        delete from devart_private.telegram_link_codes c
+        where c.code_hash = devart_private.telegram_code_hash(p_arguments ->> 'exposed_code');
+        p_arguments := p_arguments - 'exposed_code';
     end if;
     if v_person is null then
         -- A button press must get a reply. Messages get one at most once an hour.

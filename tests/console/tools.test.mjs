@@ -456,8 +456,14 @@ test("a changed request is marked, and its task is run again and forked", NIGHTL
   await page.goto("/inbox");
   await page.getByRole("button", { name: "Request a standing approval for this change" }).click();
   assert.match(await page.getByRole("dialog").getByLabel("Action pattern").inputValue(), /^prompt change \w{16}$/);
-  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").getByRole("button", { name: "Request approval" }).click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
+  await page.getByText("The change to the system prompt in task").first().click();
+  await page.getByRole("heading", { name: "The change to the system prompt", exact: true }).waitFor();
+  await page.getByRole("definition").getByText("Be polite.").waitFor();
+  await inspect(page, "inbox-prompt-grant");
+  sql("select devart.end_grant(id) from devart.approval_grants where pattern like 'prompt change %'");
+  await page.goto("/inbox");
   await decide("It is the same work");
   await isQueued(task);
   const second = claim();

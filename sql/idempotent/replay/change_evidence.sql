@@ -102,7 +102,10 @@ declare
     ), (
         select 'The same goes for: ' || string_agg(coalesce(c ->> 'field', c ->> 'tool'), ', ')
         from jsonb_path_query(p_approval.detail, '$.changed[3 to last]') c
-    ), case v_kind when 'field'
+    ), case when v_first ->> 'field' like 'self.%'
+        then 'Its values are not stored. If it does not name the item, as a counter does not, list '
+            'it in the SDK''s option volatile.'
+        when v_kind = 'field'
         then 'Its values are not stored. A change in the prompt may have another cause.' end));
 begin
     if not p_shows_prompts then

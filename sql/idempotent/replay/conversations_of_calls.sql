@@ -97,8 +97,7 @@ $$;
 -- Returns the responses of a turn that was interrupted before p_next began, given its first call.
 -- Empty if the turn continued, finished with a text or a final-output tool, or still ran its tools.
 -- One that ended with its tools' results may have reached a limit of turns. The exception is a
--- single response whose calls have no arguments, as in a loop over closures. A question would
--- suspend that loop, and its replay could not tell the items apart.
+-- single response whose calls have no arguments, as in a loop over closures.
 create or replace function devart_private.broken_turn(
     p_start devart.model_calls, p_next devart.model_calls
 )

@@ -128,6 +128,23 @@ set search_path = pg_catalog, pg_temp as $$
             else s.attempt = p_call.attempt and s.hold_id is null end)
 $$;
 
+-- Whether a conversation that seems to have started over may be the next item of a loop, since
+-- nothing has failed. The replay of such a loop may not tell its items apart.
+create or replace function devart_private.may_be_next_item(
+    p_call devart.tool_calls, p_decision jsonb
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_decision @> '{"reason": "restarted"}' and not exists (
+        select from devart.model_calls m
+        where m.task_id = p_call.task_id and m.attempt = p_call.attempt
+          and m.outcome not in ('running', 'succeeded')
+    ) and not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+          and c.outcome in ('failed', 'unknown'))
+$$;
+
 -- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
 -- and in turns of its conversation that did not finish or were replaced.
 drop function if exists devart_private.described_tool_request(devart.tool_calls, jsonb);
@@ -220,6 +237,8 @@ begin
             -- A task cannot be suspended inside a step, and its program cannot foresee the guard
             -- or a policy.
             when v_unused < 2 and v_is_inside_step then greatest(v_wait, 3600)
+            when v_unused < 2 and v_wait is not null
+                and devart_private.may_be_next_item(p_call, p_decision) then greatest(v_wait, 3600)
             when v_unused = 0 then v_wait
             when v_unused = 1 and v_wait is not null then greatest(v_wait, 3600) end;
         -- A fifth of the attempt's timeout is left for its work.

@@ -119,3 +119,30 @@ def test_a_node_can_skip_a_paid_item_that_identified_by_names(runs: Runs) -> Non
 
     result = runs.finish(chain(node), answer=lambda *_: 1)
     assert (result, runs.paid) == ([None], ["Ada", "Bob"])
+
+
+@pytest.mark.parametrize("has_step", [False, True])
+def test_a_method_gets_no_result_of_another_object(runs: Runs, has_step: bool) -> None:
+    class Invoice:
+        def __init__(self, number: int) -> None:
+            self.number, self.is_paid = number, number in runs.paid
+
+        @runs.sdk.tool(effect="once")
+        def pay(self) -> None:
+            self.is_paid = True
+            runs.paid.append(self.number)
+
+    def unpaid() -> list[int]:
+        return [it for it in range(4) if it not in runs.paid]
+
+    def node() -> None:
+        for number in runs.sdk.step("list")(unpaid) if has_step else unpaid():
+            if number == 2:
+                interrupt("Go?")
+            Invoice(number).pay()
+
+    result = runs.finish(chain(node), answer=lambda *_: 1)
+    if has_step:
+        assert (result, runs.paid) == ([None], [0, 1, 2, 3])
+    else:
+        assert ("with another self.number" in result, runs.paid) == (True, [0, 1])

@@ -168,6 +168,22 @@ async fn a_run_that_starts_over_after_its_limit_of_turns_asks() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_loop_that_stops_at_its_tool_is_not_suspended_by_the_question() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    attempt.wait = Some(0);
+    let plan = "call send_email {\"text\": \"We are sorry.\"}";
+    attempt.run(&mut Conversation::new(plan), 1).await?;
+    let next = Conversation::new(plan).ask(&attempt).await?;
+    let permit = attempt.begin("send_email", &next.arguments).await?;
+    assert_eq!(permit["verdict"], "pending");
+    attempt.vote("run_again").await?;
+    let permit = attempt.begin("send_email", &next.arguments).await?;
+    assert_eq!(permit["verdict"], "run");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_parallel_run_with_the_same_message_has_not_started_over() -> Result<()> {
     let world = start().await?;
     let mut attempt = Attempt::first(&world, false).await?;

@@ -200,6 +200,8 @@ export const texts = {
   consequences: "What each answer does",
   alwaysSame: "If a field varies in every attempt, as a request ID does, a standing approval answers “the same work” for it in other tasks too.",
   grantPrompt: "Request a standing approval for this change",
+  grantedChange: "The change to the system prompt",
+  unknownChange: "None of the longest-waiting tasks has this change, so it cannot be shown. Ask the requester what it is.",
   grantField: (field: string) => `Request a standing approval for ${field}`,
   tool: "Tool",
   lastError: "Last error",

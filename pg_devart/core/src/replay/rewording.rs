@@ -77,7 +77,7 @@ fn read(text: &str, times: &Times) -> Vec<Word> {
         "+#<>=%$&£¥".contains(it) || matches!(it, '\u{20A0}'..='\u{2BFF}' | '\u{10000}'..)
     };
     let mut spaced = String::new();
-    for part in text.split_inclusive(is_symbol) {
+    for part in with_signs(text).split_inclusive(is_symbol) {
         spaced.push_str(&words::as_words(part));
         spaced.extend(part.chars().next_back().filter(|it| is_symbol(*it)));
     }
@@ -94,6 +94,22 @@ fn read(text: &str, times: &Times) -> Vec<Word> {
         }
     };
     (0..all.len()).map(word).collect()
+}
+
+/// Makes a minus sign a part of its number, since -5 is not 5.
+fn with_signs(text: &str) -> String {
+    let mut signed = String::new();
+    for (at, character) in text.char_indices() {
+        let is_sign = matches!(character, '-' | '\u{2212}')
+            && (at == 0
+                || text[..at].ends_with(|it: char| it.is_whitespace() || "(=:".contains(it)))
+            && text[at + character.len_utf8()..].starts_with(|it: char| it.is_ascii_digit());
+        match is_sign {
+            true => signed.push_str("minus"),
+            false => signed.push(character),
+        }
+    }
+    signed
 }
 
 /// Two times are the same word if they have the same format and zone.
@@ -140,6 +156,8 @@ mod tests {
             ("на русский", "на белорусский"),
             ("翻译成法语", "翻译成德语"),
             ("Pay invoice 31", "Pay invoice 1"),
+            ("Adjust it by 5", "Adjust it by -5"),
+            ("change=\u{2212}5", "change=5"),
             ("Meet at 8:20 AM", "Meet at 8:20 PM"),
             ("Due 2026-12-20", "Due 2026-12-21"),
             ("2026-12-31: pay Ada", "2027-01-01: pay Bob"),
@@ -167,6 +185,7 @@ mod tests {
                 "Thu Dec 31 09:30:00 UTC 2026",
                 "Fri Jan  1 14:10:00 UTC 2027",
             ),
+            ("31 Dec 2026 04:30:00 -0500", "1 Jan 2027 09:10:00 -0500"),
             ("now=1798709400.25", "now=1798812600.5"),
             ("1798709400123456789", "1798812600987654321"),
         ] {

@@ -45,6 +45,7 @@ class Attempt(_Numbering):
         interruption: an error from a tool that ends the attempt, even if a framework catches it.
         replayed_steps: the keys of the steps that were replayed.
         journals: what tools changed in each of a framework's contexts, by the context's id.
+        changed_in_owners: the fields of `self` that tools have changed, such as `self.count`.
         has_older_api: whether the API is too old for tool calls that wait in place.
         compares_contexts: whether the API is new enough to compare the contexts of tool calls.
         is_draining: returns whether the worker is shutting down.
@@ -66,6 +67,7 @@ class Attempt(_Numbering):
         self.interruption: Exception | None = None
         self.replayed_steps: list[str] = []
         self.journals: dict[int, Any] = {}
+        self.changed_in_owners: set[str] = set()
         self.has_older_api = False
         self.compares_contexts = True
         self.is_draining: Callable[[], bool] = lambda: False

@@ -77,12 +77,12 @@ class ToolCall:
         self._work = permit.work
         self._attempt = permit.task.attempt_state
         self._fields = Fields(injected.contexts, values.home, volatile, self._attempt.started)
-        self._read_owner = partial(
-            owner_digests, injected.owner, values.home, volatile, self._attempt.started
+        self._digests_of = partial(
+            owner_digests, home=values.home, volatile=volatile, started=self._attempt.started
         )
         self._owner: dict[str, str] = {}
         if permit.replay:
-            self._owner = self._read_owner()
+            self._owner = self._digests_of(injected.owner)
             permit.context = self._fields.digests() | (self._owner if permit.is_once else {})
         self._changed_fields: dict[str, str] = {}
         self._contexts = Contexts(self._attempt, self._work, injected.contexts, values.home)
@@ -244,7 +244,9 @@ class ToolCall:
         # A replay lacks these changes, which must not look like another object to a `once` call.
         if before := self._owner:
             self._owner = {}
-            self._changed_fields.update(self._read_owner().items() - before.items())
+            changes = dict(self._digests_of(self._injected.owner).items() - before.items())
+            self._changed_fields.update(changes)
+            self._attempt.changed_in_owners.update(changes)
 
     def _restore(self) -> Iterator[float]:
         result = self._permit.response.get("result") or ""

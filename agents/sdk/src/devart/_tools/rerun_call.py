@@ -33,6 +33,25 @@ class RerunCall(ToolCall):
         with self._keeping_error():
             return self._keep(await super().run_async(function, in_thread))
 
+    def check_owner(self, owner: object) -> None:
+        """Refuse to give a `once` method's outcome to a later run that has another object.
+
+        The API cannot see that run, since it makes no new call.
+        """
+        if not self._permit.is_once or owner is self._injected.owner:
+            return
+        for name, digests in self._digests_of(owner).items():
+            earlier = self._permit.context.get(name, digests)
+            is_same = not set(earlier.split()).isdisjoint(digests.split())
+            if not is_same and name not in self._attempt.changed_in_owners:
+                raise self._attempt.interrupt(
+                    StepRefused(
+                        f"a node ran again after interrupt(), and called the once method "
+                        f"{self._name} with another {name}, which would get the earlier object's "
+                        "result: read the node's list in a step, or list the field in volatile"
+                    )
+                )
+
     def _keep(self, result: Any) -> Any:
         self._outcome = _copied(result), None
         if self._permit.is_once:

@@ -272,7 +272,7 @@ class _Tool:
             if self._identified_by:
                 request["identified_by"] = self._identified_by
             kind = RerunCall if reruns.get() else ToolCall
-            return recall(
+            call = recall(
                 ("tool", self._name, texts["arguments"]),
                 lambda: kind(
                     self._permit(task, request),
@@ -284,6 +284,9 @@ class _Tool:
                 ),
                 self._effect_of(texts["arguments"]) if kind is RerunCall else None,
             )
+            if isinstance(call, RerunCall):
+                call.check_owner(injected.owner)
+            return call
         if self._client._is_consuming():
             raise RuntimeError(
                 f"tool {self._name} was called in a thread that has no current task: wrap it "

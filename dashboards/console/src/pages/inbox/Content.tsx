@@ -4,6 +4,7 @@ import { texts } from "@/texts/inbox";
 import { ErrorText, KeyValues, Skeleton } from "@/ui";
 import { ExactText } from "@/ui/exact-text";
 import { callLimitOf, type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
+import { GrantedChange } from "./GrantedChange";
 import { isAboutTask, stopOf } from "./matters";
 import { MoneyAsked } from "./MoneyAsked";
 import { QuestionAsked } from "./QuestionAsked";
@@ -44,8 +45,10 @@ function Asked({ approval }: { approval: Schemas["Approval"] }) {
   if (tool) return <ToolAsked approval={approval} {...tool} />;
   const callLimit = callLimitOf({ approval });
   if (callLimit) return <p className="text-base">{texts.atCallLimit(callLimit)} {texts.rejectCancels}</p>;
+  const change = approval.subject === "grant" && /^prompt change \w+$/m.exec(approval.action ?? "")?.[0];
   return (
     <>
+      {change && <GrantedChange pattern={change} />}
       {approval.subject === "budget" && <MoneyAsked approval={approval} />}
       {approval.subject === "step" && <Step approval={approval} />}
       {approval.action != null && (

@@ -30,7 +30,7 @@ export function ReplayAsked({ question, approval }: { question: ReplayQuestion; 
 }
 
 /** Unlike in KeyValues, labels can repeat and be long, and texts are untrusted and keep their lines. */
-function Entries({ entries }: { entries: ReplayQuestion["evidence"] }) {
+export function Entries({ entries }: { entries: ReplayQuestion["evidence"] }) {
   return (
     <dl className="grid grid-cols-1 gap-x-4 text-sm sm:grid-cols-[10rem_minmax(0,1fr)] sm:gap-y-2">
       {entries.map(({ label, text }, at) => (
