@@ -8355,9 +8355,9 @@ set local role devart_owner;
 
 alter table devart_private.issue_turns
     -- How many of them the agent does not get.
-    add column unfetched_attachments int;
+    add column unfetched_attachments int check (unfetched_attachments >= 0);
 reset role;
-insert into devart_private.migrations (name, sha256) values ('1110_turn_attachments.sql', 'd7a03499ee10a0187545ac561ba497811d8abf87f3e1b03fa4c04b87da184924');
+insert into devart_private.migrations (name, sha256) values ('1110_turn_attachments.sql', '6c133b7e1c32f384871754663e91209f406afcfc023ff47b8124f91de680242b');
 commit;
 
 -- ---- sql/incremental/1120_weak_signs.sql ----

@@ -29,7 +29,12 @@ class Shell:
         self._client = client
         self.run = client.tool(self.plain, name="run")
         self.run_async = client.tool(self.awaited, name="run")
-        self.push = client.tool(self.plain, name="push", approval=True)
+
+        # Not a method, whose replay would compare `ran` and ask about it.
+        def push(command: str) -> str:
+            return self.plain(command)
+
+        self.push = client.tool(push, approval=True)
 
     def plain(self, command: str) -> str:
         self.ran.append(command)
