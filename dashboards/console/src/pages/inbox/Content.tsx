@@ -45,7 +45,8 @@ function Asked({ approval }: { approval: Schemas["Approval"] }) {
   if (tool) return <ToolAsked approval={approval} {...tool} />;
   const callLimit = callLimitOf({ approval });
   if (callLimit) return <p className="text-base">{texts.atCallLimit(callLimit)} {texts.rejectCancels}</p>;
-  const change = approval.subject === "grant" && /^prompt change \w+$/m.exec(approval.action ?? "")?.[0];
+  const terms = approval.subject === "grant" && typeof approval.action === "string" ? approval.action : "";
+  const change = /^prompt change \w+$/m.exec(terms)?.[0];
   return (
     <>
       {change && <GrantedChange pattern={change} />}
