@@ -458,7 +458,7 @@ test("a changed request is marked, and its task is run again and forked", NIGHTL
   assert.match(await page.getByRole("dialog").getByLabel("Action pattern").inputValue(), /^prompt change \w{16}$/);
   await page.getByRole("dialog").getByRole("button", { name: "Request approval" }).click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  await page.getByText("The change to the system prompt in task").first().click();
+  await page.goto(`/inbox?item=${sql("select id from devart.approvals where subject = 'grant' and status = 'PENDING'")}`);
   await page.getByRole("heading", { name: "The change to the system prompt", exact: true }).waitFor();
   await page.getByRole("definition").getByText("Be polite.").waitFor();
   await inspect(page, "inbox-prompt-grant");
