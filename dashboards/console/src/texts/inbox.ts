@@ -201,6 +201,8 @@ export const texts = {
   alwaysSame: "If a field varies in every attempt, as a request ID does, a standing approval answers “the same work” for it in other tasks too.",
   grantPrompt: "Request a standing approval for this change",
   grantedChange: "The change to the system prompt",
+  /** The lines of the API's evidence that show the change. */
+  labelsOfChange: ["Before", "Now", "Not shown"] as string[],
   unknownChange: "None of the longest-waiting tasks has this change, so it cannot be shown. Ask the requester what it is.",
   grantField: (field: string) => `Request a standing approval for ${field}`,
   tool: "Tool",

@@ -13,7 +13,7 @@ export function GrantedChange({ pattern }: { pattern: string }) {
       <Async query={inbox} skeleton={<Skeleton height={60} />}>
         {({ items }) => {
           const asking = items.find((it) => (it.approval?.detail as { changed?: Difference[] } | null)?.changed?.[0]?.grant === pattern);
-          const lines = asking?.replay_question?.evidence.filter((it) => ["Before", "Now", "Not shown"].includes(it.label));
+          const lines = asking?.replay_question?.evidence.filter((it) => texts.labelsOfChange.includes(it.label));
           return lines ? <Entries entries={lines} /> : <Callout tone="person" title={texts.unknownChange} />;
         }}
       </Async>
