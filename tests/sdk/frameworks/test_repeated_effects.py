@@ -33,6 +33,11 @@ def test_a_run_that_starts_over_after_max_turns_sends_once(shop: Shop) -> None:
     assert (shop.runs, shop.asked()) == ({ADA: 1, "close_ticket": 1}, ["restarted"])
 
 
+def test_a_hint_in_the_system_prompt_after_max_turns_sends_once(shop: Shop) -> None:
+    shop.run("converse", tools=["send_email", "close_ticket"], max_turns=1, hint="Be brief.")
+    assert (shop.runs, shop.asked()) == ({ADA: 1, "close_ticket": 1}, ["restarted"])
+
+
 def test_a_renamed_tool_sends_once(shop: Shop) -> None:
     shop.run("converse", tools=["send_email"], new_tools=["email_customer"], crash=True)
     assert shop.runs == {ADA: 1}

@@ -103,6 +103,8 @@ async def converse() -> object:
     try:
         run = await Runner.run(agent, message, context=context, max_turns=option("max_turns", 10))
     except (InternalServerError, MaxTurnsExceeded):
+        if option("hint"):
+            agent = agent.clone(instructions=f"{agent.instructions} {option('hint')}")
         run = await Runner.run(agent, message, context=context)
     crash_once()
     return run.final_output
