@@ -88,8 +88,8 @@ async fn budgets() -> Result<()> {
 }
 
 #[test]
-fn issues_guide_quotes_the_sample_repository_files() -> Result<()> {
-    let guide = include_str!("../../docs/guides/issues.md");
+fn repositories_guide_quotes_the_sample_repository_files() -> Result<()> {
+    let guide = include_str!("../../docs/guides/repositories.md");
     let samples = concat!(env!("CARGO_MANIFEST_DIR"), "/real/repositories");
     for name in ["go", "maven", "node", "python", "rust"] {
         let file = std::fs::read_to_string(format!("{samples}/{name}/.github/devart.yml"))?;
