@@ -1,13 +1,8 @@
-//! Agents with tools in ten frameworks, and the examples of the frameworks guide.
+//! Agents with tools in the frameworks that need large downloads.
 
 use anyhow::Result;
 
 use crate::sdk::frameworks::passes;
-
-#[tokio::test]
-async fn openai_agents_pays_once_and_acts_once() -> Result<()> {
-    passes("openai_agents").await
-}
 
 #[tokio::test]
 async fn pydantic_ai_pays_once_and_acts_once() -> Result<()> {
