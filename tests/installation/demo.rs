@@ -7,7 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use devart_stack::realtime;
+use devart_stack::{ports, realtime};
 use sqlx::{Connection, PgConnection};
 use tokio::time::{sleep, timeout};
 
@@ -19,13 +19,6 @@ const AGENT: &str = "demo-agent";
 
 #[tokio::test]
 async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
-    let clone = Clone::make(0o755)?;
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("..")
-        .canonicalize()?;
-    for folder in ["agents", "docs"] {
-        symlink(repository.join(folder), clone.path(folder))?;
-    }
     // As much as our services say. Others may tell their own secrets at such a level.
     let services = [
         "api", "gateway", "github", "kit", "notify", "openai", "rabbitmq", "realtime", "sandbox",
@@ -35,12 +28,7 @@ async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
     let level = format!("RUST_LOG='info,{}'\n", services.join(","));
     // A browser's clock goes through this half hour.
     let settings = format!("{level}API_CONSOLE_IDLE_MINUTES=30\n");
-    std::fs::write(clone.path(".env"), settings)?;
-    let welcome = clone.up("")?;
-    symlink(
-        repository.join(".devart/venv").canonicalize()?,
-        clone.path(".devart/venv"),
-    )?;
+    let (clone, welcome) = start(&settings)?;
     assert!(clone.part(AGENT)?.is_null(), "nobody has asked for it yet");
     let mut said = String::new();
     for time in ["first", "second"] {
@@ -120,6 +108,49 @@ async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
     }
     said.push_str(&clone.must("devart status; devart inbox; devart doctor || true; devart down")?);
     no_secret_is_written(&clone, &welcome, &said)
+}
+
+#[test]
+fn first_start_prints_the_address_then_the_scenes_then_advice() -> Result<()> {
+    let token = format!(
+        "GITHUB_BRIDGE_TOKEN=github_pat_x\nGITHUB_API_URL=http://127.0.0.1:{}\n",
+        ports::any_free()?
+    );
+    for (settings, scene, advice) in [
+        ("", "becomes a diff", "has a coding agent's diff"),
+        (
+            token.as_str(),
+            "Coding agents: skipped",
+            "for you to decide",
+        ),
+    ] {
+        let (clone, _) = start(settings)?;
+        let told = clone.must("\"$PROGRAMS/devart\" up --no-setup")?;
+        let address = clone.recorded("API_URL")?;
+        let expected = [&address, "Tools: ", scene, "Try this first", advice];
+        let places = expected.map(|it| told.find(it));
+        assert!(places[0].is_some() && places.is_sorted(), "{told}");
+        assert!(!told.contains("a supervisor approves"), "{told}");
+    }
+    Ok(())
+}
+
+/// Starts a clone that can run the demo, with this `.env`. Also returns what `devart up` printed.
+fn start(settings: &str) -> Result<(Clone, String)> {
+    let clone = Clone::make(0o755)?;
+    let repository = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("..")
+        .canonicalize()?;
+    for folder in ["agents", "docs"] {
+        symlink(repository.join(folder), clone.path(folder))?;
+    }
+    std::fs::write(clone.path(".env"), settings)?;
+    let welcome = clone.up("")?;
+    symlink(
+        repository.join(".devart/venv").canonicalize()?,
+        clone.path(".devart/venv"),
+    )?;
+    Ok((clone, welcome))
 }
 
 /// What the demo shows of sandboxes. Where the machine lets nobody make one, it says so.

@@ -50,6 +50,7 @@ use devart_operator::people::Role;
 use sqlx::Connection;
 
 use alerts::Alerts;
+use github::MockGithub;
 
 /// Runs the main job, the research, the stories about money, a sandbox and the marketplace and a
 /// search once, prints each step, and leaves work that goes on.
@@ -112,16 +113,21 @@ pub async fn first_start(layout: &Layout, database_url: &str) -> Result<()> {
     let outcome = run(layout).await;
     output::divert(None);
     outcome.with_context(|| format!("the demo failed; its steps are in {}", log.display()))?;
+    let installation = Installation::open(layout)?;
+    let waiting = match MockGithub::find(layout, &installation)? {
+        Some(_) => "a coding agent's diff for you to review",
+        None => "requests for you to decide",
+    };
     say!(
         "
 Try this first:
 
-  1. Open {} and log in as above. The inbox has a coding agent's diff for you to review.
+  1. Open {} and log in as above. The inbox has {waiting}.
   2. Write an agent of your own in ten minutes: docs/guides/first-agent.md
   3. Or have a coding agent change your repository: docs/guides/assignments.md
 
 `make demo` runs the demo again and prints every step.",
-        Installation::open(layout)?.get("API_URL")?
+        installation.get("API_URL")?
     );
     Ok(())
 }

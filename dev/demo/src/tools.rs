@@ -24,7 +24,7 @@ mock:reword"#;
 /// Runs the scene once, and prints each step. Returns the last agent, which is still running.
 pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<ExampleAgent> {
     let steps = &Steps::begin(
-        "Tools: an agent asks before it sends an email, is redeployed, and is killed.",
+        "Tools: an agent asks before it sends an email, and sends it once despite a crash.",
     );
     let task = json!({
         "title": "Tell Ada that her order has shipped",

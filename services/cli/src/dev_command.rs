@@ -91,6 +91,7 @@ fn about_logs() -> String {
     ]
     .into_iter()
     .chain(bridges)
+    .chain(["github-mock", "telegram-mock"])
     .collect();
     let parts = parts.join(", ");
     format!("Show the log of a part: {parts}, supervisor, setup, or setup-STAGE")

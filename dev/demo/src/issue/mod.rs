@@ -43,7 +43,7 @@ struct Turn {
 pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     let installation = Installation::open(layout)?;
     let Some(github) = MockGithub::find(layout, &installation)? else {
-        say!("Coding agents: skipped, because GitHub is configured. See docs/guides/issues.md.");
+        Steps::begin("Coding agents: skipped, because GitHub is configured.");
         return Ok(());
     };
     let steps = &Steps::begin("Coding agents: a labelled issue becomes a diff in your inbox.");
