@@ -23,6 +23,8 @@ const SANDBOXES: usize = 500;
 /// So many come between two disturbances.
 const BATCH: usize = 50;
 
+/// After an outage of the API server, Kubernetes' own controllers can take over a minute to resume.
+/// Deleted volume claims remain until then.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
 fn number(variable: &str) -> Option<u64> {
@@ -121,8 +123,10 @@ impl World<'_> {
     /// Checks that every live sandbox is running, and that the cluster has exactly their objects: a
     /// pod, a volume claim and, with egress, a policy.
     async fn check_the_cluster(&self) -> Result<()> {
-        let live = "select id::text, status::text, egress <> '{}' from devart.agent_sandboxes
-                    where ended_at is null";
+        let live = "select id::text,
+                        concat_ws(': ', status, case when status <> 'RUNNING' then phase_reason end),
+                        egress <> '{}'
+                    from devart.agent_sandboxes where ended_at is null";
         let live: Vec<(String, String, bool)> =
             sqlx::query_as(live).fetch_all(&self.db.owner).await?;
         let mut statuses = BTreeMap::<String, usize>::new();
