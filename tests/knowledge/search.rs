@@ -295,6 +295,7 @@ async fn a_passage_with_the_querys_identifier_comes_first_whatever_its_vector() 
     for (query, first, vector_rank) in [
         ("ADR-142", "Runbook 142", Some(42)),
         ("What does adr-160 say?", "Runbook 160", None),
+        ("ADR-158の手順", "Runbook 158", None),
         ("job_155 fails", "Runbook 155", None),
         ("error 40156", "Runbook 156", None),
         ("job157.py", "Runbook 157", None),

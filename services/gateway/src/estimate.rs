@@ -145,6 +145,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_openais_cache_is_held_for_12_hours() {
+        let openai = r#"{"prompt_cache_options": {"ttl": "12h"}}"#;
+        assert_eq!(input_unit(openai), "cache_write_12h_token");
+        let anthropic = r#"{"cache_control": {"type": "ephemeral"}, "enum": ["12h"]}"#;
+        assert_eq!(input_unit(anthropic), "cache_write_token");
+        assert_eq!(input_unit(r#"{"enum": ["12h"]}"#), "input_token");
+    }
+
+    #[test]
     fn an_inline_image_counts_the_same_whatever_its_size() {
         let image = "QUJD".repeat(100_000);
         for mark in ["\"url\":\"data:image/png;base64,", "\"data\": \""] {

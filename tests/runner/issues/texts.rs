@@ -70,6 +70,25 @@ async fn a_presets_commit_title_and_last_message_reach_github() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_failed_preset_is_reported_by_its_last_message() -> Result<()> {
+    let team = Team::start().await?;
+    let script = r#"echo '{"type": "text", "text": "Not logged in."}'; exit 1"#;
+    let preset = format!(
+        "command = ['sh', '-c', {}]\nevents = {{arguments = [], type = 'text', text = '/text'}}",
+        json!(script)
+    );
+    let preset = team.world.folder.write("own.toml", preset)?;
+    let mut runner = team.world.command(&[ISOLATION, "--preset", &preset])?;
+    let _runner = runner.spawn()?;
+    team.label("It crashes.").await?;
+    let failed = team.reaches(team.task(1).await, "FAILED").await;
+    let error = failed.last_error.unwrap_or_default();
+    assert_has(&error, &["Not logged in."]);
+    assert!(!error.contains("\"type\""), "{error}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_waiting_reply_survives_a_question_but_not_an_approvers_objection() -> Result<()> {
     let team = Team::start().await?;
     let script = r#"
