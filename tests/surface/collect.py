@@ -1,13 +1,16 @@
-"""Prints the public surface of devart, one line per object: `kind name: member | member`.
+"""Compares the names of this version with those that the last release documented.
 
-Usage: collect.py PSQL DATABASE_URL PROGRAMS_DIRECTORY REPOSITORY, with a Python that has the SDK.
-A release records its output as `<version>.txt`.
+Usage: collect.py record|check PSQL DATABASE_URL PROGRAMS_DIRECTORY REPOSITORY, with a Python that
+has the SDK. `record` prints the documented names, one line per object:
+`kind name: member | member`. A release stores them as `released.txt`. `check` prints those of that
+file that are gone without an upgrade step.
 """
 
 from __future__ import annotations
 
 import importlib
 import inspect
+import itertools
 import json
 import re
 import subprocess
@@ -19,6 +22,9 @@ from typing import Any
 Entry = tuple[str, str]
 
 _SDK_MODULES = ("devart", "devart.testing")
+_USER_DOCS = ("README.md", ".env.example", "docs/guides/*", "docs/operations/*", "docs/reference/*")
+# Their reference is the OpenAPI document, from which they are read.
+_ALWAYS_DOCUMENTED = ("route ", "schema ")
 
 
 def _output(*command: str | Path) -> str:
@@ -96,19 +102,60 @@ def _arguments(thing: Any) -> list[str]:
     return [name for name in names if name != "self" and not name.startswith("_")]
 
 
-def main(psql: str, url: str, programs: str, repository: str) -> None:
-    """Print the surface in a stable order."""
-    surface: dict[str, set[str]] = {}
-    for name, member in (
+def _words(text: str) -> set[str]:
+    return set(re.findall(r"[\w-]+", text))
+
+
+def _names(entry: Entry) -> tuple[str, str]:
+    """Return the words by which a reader knows an object and its member."""
+    name, member = entry
+    of_object = re.findall(r"[\w-]+", name)[-1]
+    if name.startswith("function "):
+        argument = re.match(r"\$\d+ (\w+)", member)
+        return of_object, argument[1] if argument else of_object
+    of_member = re.findall(r"[\w-]+", member)[-1]
+    is_group = name == "settings" or " variables " in name or name[7:] in _SDK_MODULES
+    return of_member if is_group else of_object, of_member
+
+
+def documented(surface: set[Entry], repository: Path) -> Iterator[str]:
+    """List the entries whose names the user docs show, in the format of `released.txt`."""
+    pages = (page for pattern in _USER_DOCS for page in repository.glob(pattern))
+    words = _words(" ".join(page.read_text() for page in pages))
+    shown = (
+        it for it in surface if it[0].startswith(_ALWAYS_DOCUMENTED) or words.issuperset(_names(it))
+    )
+    for name, entries in itertools.groupby(sorted(shown), key=lambda it: it[0]):
+        yield f"{name}: {' | '.join(member for _, member in entries)}"
+
+
+def removed_without_a_step(surface: set[Entry], repository: Path) -> Iterator[str]:
+    """List the released entries that are gone, unless the newest upgrade steps name them."""
+    page = (repository / "docs/operations/upgrade.md").read_text()
+    steps = page.split("\n## From ")[1]
+    announced = _words(" ".join(re.findall(r"`([^`]+)`", steps)))
+    objects = {name for name, _ in surface}
+    for line in Path(__file__).with_name("released.txt").read_text().splitlines():
+        name, _, members = line.partition(": ")
+        for member in members.split(" | "):
+            of_object, of_member = _names((name, member))
+            is_announced = (of_member if name in objects else of_object) in announced
+            if (name, member) not in surface and not is_announced:
+                yield f"{name}: {member}"
+
+
+def main(action: str, psql: str, url: str, programs: str, repository: str) -> None:
+    """Print the lines of `action`."""
+    surface = {
         *database(psql, url),
         *routes(Path(programs)),
         *commands(Path(programs, "devart")),
         *variables(Path(repository)),
         *sdk(),
-    ):
-        surface.setdefault(name, set()).add(member)
-    for name, members in sorted(surface.items()):
-        print(f"{name}: {' | '.join(sorted(members))}")
+    }
+    lines = {"record": documented, "check": removed_without_a_step}[action]
+    for line in lines(surface, Path(repository)):
+        print(line)
 
 
 if __name__ == "__main__":

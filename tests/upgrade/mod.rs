@@ -8,6 +8,7 @@
 mod bodies;
 mod dumps;
 mod from_0_10;
+mod from_0_11;
 mod from_0_5;
 mod from_0_6;
 mod from_0_7;
