@@ -1,4 +1,4 @@
-//! Events: the first under a name and key counts, whoever comes first, it or who waits for it.
+//! Events: the first under a name and key counts, and without a key the first after a task's creation.
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
@@ -11,22 +11,25 @@ use crate::support::{Database, refusal, sqlstate};
 #[tokio::test]
 async fn first_event_wakes_waiters_and_is_stored_for_later_ones() -> Result<()> {
     let (db, agent, held) = at_work().await?;
+    let order = "'paid', key => 'order 1'";
+    let emit = async |payload: Value, key: &str| -> sqlx::Result<Value> {
+        let emit = sqlx::query_scalar("select devart.emit_event('paid', $1, $2)");
+        emit.bind(payload).bind(key).fetch_one(&db.owner).await
+    };
     assert_eq!(
-        wait_for(&db.owner, &held, "await_event", "'paid'").await?,
+        wait_for(&db.owner, &held, "await_event", order).await?,
         None
     );
     assert_eq!(status(&db.owner, held.task_id).await?, "WAITING");
     // Of another key it is another event.
-    sqlx::query("select devart.emit_event('paid', '0', 'other')")
-        .execute(&db.owner)
-        .await?;
+    emit(json!(0), "other").await?;
     assert_eq!(status(&db.owner, held.task_id).await?, "WAITING");
-    let first = emit(&db.owner, "paid", json!({"usd": 5})).await?;
+    let first = emit(json!({"usd": 5}), "order 1").await?;
     assert_eq!(first, json!({"first": true, "woken": 1}));
-    let second = emit(&db.owner, "paid", json!({"usd": 6})).await?;
+    let second = emit(json!({"usd": 6}), "order 1").await?;
     assert_eq!(second, json!({"first": false, "woken": 0}));
     let again = next(&db, &agent).await?;
-    let outcome = wait_for(&db.owner, &again, "await_event", "'paid'")
+    let outcome = wait_for(&db.owner, &again, "await_event", order)
         .await?
         .context("it is over")?;
     assert_eq!(
@@ -36,15 +39,42 @@ async fn first_event_wakes_waiters_and_is_stored_for_later_ones() -> Result<()> 
     assert_eq!(wake_of(&db.owner, held.task_id).await?, Some(outcome));
     create(&db.owner, json!({"title": "late"})).await?;
     let late = next(&db, &agent).await?;
-    let outcome = wait_for(&db.owner, &late, "await_event", "'paid'")
+    let outcome = wait_for(&db.owner, &late, "await_event", order)
         .await?
         .context("it is there")?;
     assert_eq!(outcome["payload"], json!({"usd": 5}));
     let repeats: i32 =
-        sqlx::query_scalar("select repeats from devart.events where name = 'paid' and key = ''")
+        sqlx::query_scalar("select repeats from devart.events where key = 'order 1'")
             .fetch_one(&db.owner)
             .await?;
     assert_eq!(repeats, 1, "what changes nothing is counted");
+    Ok(())
+}
+
+#[tokio::test]
+async fn without_a_key_a_task_gets_the_first_event_after_its_creation() -> Result<()> {
+    let (db, agent, oldest) = at_work().await?;
+    let by_oldest = async |order: i32| -> sqlx::Result<Value> {
+        let emit = "select devart.emit_event('paid', to_jsonb($1), task_id => $2)";
+        let emit = sqlx::query_scalar(emit).bind(order).bind(oldest.task_id);
+        emit.fetch_one(&db.owner).await
+    };
+    by_oldest(1).await?;
+    create(&db.owner, json!({"title": "waits"})).await?;
+    let waiting = next(&db, &agent).await?;
+    create(&db.owner, json!({"title": "is still busy"})).await?;
+    let busy = next(&db, &agent).await?;
+    let paid = async |held| wait_for(&db.owner, held, "await_event", "'paid'").await;
+    assert_eq!(paid(&waiting).await?, None);
+    // A handler that runs again emits its event again.
+    assert_eq!(by_oldest(1).await?, json!({"first": false, "woken": 0}));
+    assert_eq!(by_oldest(2).await?, json!({"first": true, "woken": 1}));
+    emit(&db.owner, "paid", json!(3)).await?;
+
+    let woken = next(&db, &agent).await?;
+    for (held, order) in [(&oldest, 1), (&woken, 2), (&busy, 2)] {
+        assert_eq!(paid(held).await?.context("an event")?["payload"], order);
+    }
     Ok(())
 }
 

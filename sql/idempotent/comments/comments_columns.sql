@@ -68,6 +68,10 @@ comment on column devart.charges.kind is
     'hold) or adjustment (a correction).';
 comment on column devart.events.task_id is
     'The task that emitted it, if known. Erasing that task erases the event.';
+comment on column devart.holds.unheld_usd is
+    'Null, except in old holds, whose margin did not cover this much of their input.';
+comment on column devart.events.number is
+    '0, except for the later events of a name without a key.';
 comment on column devart.events.is_waking is
     'Whether the scheduler still has waiting tasks to wake.';
 comment on column devart.github_rules.event is

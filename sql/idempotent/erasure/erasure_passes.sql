@@ -160,10 +160,7 @@ begin
         where {batch}
           and (devart_private.is_erased(($1).id, devart_private.event_digest(r.name, r.key))
                or ($1).kind <> 'retention' and devart_private.is_erased(($1).id, r.task_id))
-          and not exists (
-              select from devart.task_waits w
-              where w.kind = 'event'
-                and (w.event_name, w.event_key, w.project_id) = (r.name, r.key, r.project_id))
+          and not exists (select from devart_private.waiters_of_event(r))
         $sql$),
     ('alerts', v_has_ids, 'devart.alerts', 'id', 'true', $sql$
         delete from {source} r

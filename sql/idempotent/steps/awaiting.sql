@@ -29,7 +29,37 @@ begin
 end
 $$;
 
--- Waits for the first event with this name and key, which may already have been emitted.
+-- The event that a task gets: the first with this name and key. An event without a key names no
+-- task, so it counts only if it was emitted after the task was created.
+create or replace function devart_private.event_for(p_task_id uuid, p_name text, p_key text)
+returns setof devart.events language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select e.* from devart.tasks t, lateral (
+        select k.* from devart.events k
+        where p_key <> '' and (k.name, k.key, k.project_id) = (p_name, p_key, t.project_id)
+          and k.at is not null
+        union all
+        (select n.* from devart.events n
+         where p_key = '' and (n.name, n.key, n.project_id) = (p_name, '', t.project_id)
+           and n.at >= t.created_at
+         order by n.at limit 1)) e
+    where t.id = p_task_id
+$$;
+
+-- The waiting tasks that are to get this event, or that hold its row until it is emitted.
+create or replace function devart_private.waiters_of_event(p_event devart.events)
+returns setof uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select w.task_id from devart.task_waits w
+    where w.kind = 'event'
+      and (w.event_name, w.event_key, w.project_id)
+          = (p_event.name, p_event.key, p_event.project_id)
+      and (p_event.key <> '' or p_event.at is null
+           or p_event.at >= (select t.created_at from devart.tasks t where t.id = w.task_id))
+$$;
+
+-- Waits for the task's event with this name and key, which may already have been emitted.
 -- `otherwise` is the payload to return if none arrives before expires_at.
 -- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
 -- invalid argument, 55000 one of the task's steps is running, 53400 the agent has reached
@@ -56,12 +86,14 @@ begin
     if v_outcome is not null then
         return v_outcome;
     end if;
+    -- The row with the number 0 is the lock of its name and key.
     insert into devart.events as e (project_id, name, key)
     select t.project_id, await_event.name, await_event.key
     from devart.tasks t where t.id = await_event.task_id
-    on conflict on constraint events_pkey do update set touched_at = excluded.touched_at
-    returning e.* into v_event;
-    if v_event.at is null then
+    on conflict on constraint events_pkey do update set touched_at = excluded.touched_at;
+    select e.* into v_event
+    from devart_private.event_for(await_event.task_id, await_event.name, await_event.key) e;
+    if not found then
         perform devart_private.begin_wait(
             await_event.task_id, await_event.lease_token, 'event', v_step, await_event.expires_at,
             await_event.otherwise, await_event.name, await_event.key);
@@ -114,10 +146,11 @@ $$;
 
 drop function if exists devart.emit_event(text, jsonb, text);
 
--- Emits an event. The first emit with a name and key wakes the tasks that wait for it, and is kept
--- for 30 days for later waits. Repeats are only counted. Returns whether it was the first, and how
--- many tasks it woke within seven seconds. maintain() wakes the rest. An event from an agent that
--- works on untrusted input is external, and so is every task that receives it.
+-- Emits an event, which wakes the tasks that wait for it, and is kept for 30 days for later waits.
+-- A repeat is only counted. It has the name and key of an earlier event, or without a key also its
+-- task and payload. Returns whether the event was the first, and how many tasks it woke within
+-- seven seconds. maintain() wakes the rest. An event from an agent that works on untrusted input is
+-- external, and so is every task that receives it.
 --
 -- Agents and callers who can write tasks may emit events. Agents cannot emit names that begin with
 -- "people.", so a waiting task knows that no agent sent such an event.
@@ -129,6 +162,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_until timestamptz := devart_private.leaves_off_at();
+    v_new devart.events;
     v_event devart.events;
     v_task_id uuid;
     v_woken int := 0;
@@ -141,11 +175,11 @@ begin
     if emit_event.task_id is not null then
         perform devart_private.visible_task(emit_event.task_id);
     end if;
+    select o.trust, o.repository, coalesce(devart.my_task_id(), emit_event.task_id)
+    into v_new.trust, v_new.repository, v_new.task_id from devart_private.origin_of_agent() o;
     insert into devart.events as e (name, key, payload, at, emitted_by, trust, repository, task_id)
-    select emit_event.name, emit_event.key, emit_event.payload, clock_timestamp(),
-           devart_private.actor(), o.trust, o.repository,
-           coalesce(devart.my_task_id(), emit_event.task_id)
-    from devart_private.origin_of_agent() o
+    values (emit_event.name, emit_event.key, emit_event.payload, clock_timestamp(),
+        devart_private.actor(), v_new.trust, v_new.repository, v_new.task_id)
     on conflict on constraint events_pkey do update
         set payload = case when e.at is null then excluded.payload else e.payload end,
             emitted_by = coalesce(e.emitted_by, excluded.emitted_by),
@@ -156,24 +190,29 @@ begin
             at = coalesce(e.at, excluded.at), touched_at = excluded.touched_at
     returning e.* into v_event;
     if v_event.repeats > 0 then
-        return '{"first": false, "woken": 0}';
+        if v_event.key <> '' or exists (
+            select from devart.tasks t join devart.events e on e.at >= t.created_at
+            where t.id = v_new.task_id and e.task_id = t.id
+              and (e.name, e.key, e.project_id) = (v_event.name, '', v_event.project_id)
+              and e.payload is not distinct from emit_event.payload
+        ) then
+            return '{"first": false, "woken": 0}';
+        end if;
+        insert into devart.events as e (
+            name, number, payload, at, emitted_by, trust, repository, task_id)
+        values (emit_event.name, nextval('devart_private.event_numbers'), emit_event.payload,
+            clock_timestamp(), devart_private.actor(), v_new.trust, v_new.repository, v_new.task_id)
+        returning e.* into v_event;
     end if;
-    for v_task_id in
-        select w.task_id from devart.task_waits w
-        where w.kind = 'event' and w.event_name = v_event.name and w.event_key = v_event.key
-          and w.project_id = v_event.project_id
-        order by w.task_id
+    for v_task_id in select w.id from devart_private.waiters_of_event(v_event) w (id) order by 1
     loop
         if clock_timestamp() > v_until then
             update devart.events e set is_waking = true
-            where e.name = v_event.name and e.key = v_event.key
-              and e.project_id = v_event.project_id;
+            where (e.name, e.key, e.project_id, e.number)
+                = (v_event.name, v_event.key, v_event.project_id, v_event.number);
             exit;
         end if;
-        if devart_private.wake_task(v_task_id, devart_private.event_outcome(v_event)) then
-            perform devart_private.mark_by_event(v_task_id, v_event);
-            v_woken := v_woken + 1;
-        end if;
+        v_woken := v_woken + devart_private.wake_for_events(array[v_task_id]);
     end loop;
     return jsonb_build_object('first', true, 'woken', v_woken);
 end
@@ -407,10 +446,8 @@ declare
 begin
     for v_wait in
         select w.task_id, e as event
-        from devart.task_waits w
-        join devart.events e
-            on e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
-        where w.task_id = any (p_ids) and w.kind = 'event' and e.at is not null
+        from devart.task_waits w, devart_private.event_for(w.task_id, w.event_name, w.event_key) e
+        where w.task_id = any (p_ids) and w.kind = 'event'
         order by w.task_id
     loop
         if devart_private.wake_task(v_wait.task_id, devart_private.event_outcome(v_wait.event)) then
@@ -433,22 +470,16 @@ begin
         return 0;
     end if;
     update devart.events e set is_waking = false
-    where (e.name, e.key, e.project_id) in (
-        select o.name, o.key, o.project_id from devart.events o
-        where o.is_waking and not exists (
-            select from devart.task_waits w
-            where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key
-              and w.project_id = o.project_id)
+    where (e.name, e.key, e.project_id, e.number) in (
+        select o.name, o.key, o.project_id, o.number from devart.events o
+        where o.is_waking and not exists (select from devart_private.waiters_of_event(o))
         for no key update skip locked);
     return devart_private.do_rows('wake_for_events', array(
         select t.id
-        from devart.events e
-        join devart.task_waits w
-            on w.kind = 'event' and w.event_name = e.name and w.event_key = e.key
-            and w.project_id = e.project_id
-        join devart.tasks t on t.id = w.task_id
+        from devart.events e cross join devart_private.waiters_of_event(e) w (id)
+        join devart.tasks t on t.id = w.id
         where e.is_waking
-          and w.task_id <> all ((select devart_private.put_off('wake_for_events'))::uuid[])
+          and w.id <> all ((select devart_private.put_off('wake_for_events'))::uuid[])
         limit p_limit
         for no key update of t skip locked));
 end
@@ -482,7 +513,7 @@ begin
           and not exists (
               select from devart.events e
               where e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
-                and e.is_waking)
+                and e.is_waking and (e.key <> '' or e.at >= t.created_at))
         order by w.expires_at limit p_limit
         for no key update of t skip locked));
 end
@@ -497,13 +528,10 @@ declare
     v_count int;
 begin
     delete from devart.events e
-    where (e.name, e.key, e.project_id) in (
-        select o.name, o.key, o.project_id from devart.events o
+    where (e.name, e.key, e.project_id, e.number) in (
+        select o.name, o.key, o.project_id, o.number from devart.events o
         where o.touched_at < now() - interval '30 days'
-          and not exists (
-              select from devart.task_waits w
-              where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key
-                and w.project_id = o.project_id)
+          and not exists (select from devart_private.waiters_of_event(o))
         order by o.touched_at limit p_limit
         for update skip locked);
     get diagnostics v_count = row_count;
