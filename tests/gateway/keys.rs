@@ -4,7 +4,8 @@ use super::*;
 use crate::support::api::Api;
 use crate::support::budget::{amount, usd};
 use crate::support::gateway::listed_models;
-use crate::support::http;
+use crate::support::projects::{Project, email_of};
+use crate::support::{http, statements};
 
 /// A gateway and an API, with a viewer, an admin and an ample budget per member.
 struct Team {
@@ -106,7 +107,7 @@ async fn a_key_works_at_the_gateway_only_and_its_secret_is_not_stored() -> Resul
 }
 
 #[tokio::test]
-async fn a_secret_ends_by_rotation_expiry_revocation_or_its_owner_leaving() -> Result<()> {
+async fn a_secret_ends_by_rotation_expiry_revocation_or_its_owners_suspension() -> Result<()> {
     let team = Team::start().await?;
     let status = async |key: &Http| chat(key, "Hi").await.map(|it| it.status);
     let first = team.key(&team.member, "create laptop").await?;
@@ -132,9 +133,9 @@ async fn a_secret_ends_by_rotation_expiry_revocation_or_its_owner_leaving() -> R
         .key(&team.member, "create laptop --expires 90d")
         .await?;
     assert_eq!(status(&again).await?, 200);
-    team.world
-        .sql("delete from devart.user_roles where role = 'viewer'")
-        .await?;
+    let suspend = "insert into devart_private.suspended_users (user_id)
+        select user_id from devart.user_roles where role = 'viewer'";
+    team.world.sql(suspend).await?;
     assert_eq!(status(&again).await?, 401);
     assert!(
         devart(&team.admin, "key list")
@@ -163,6 +164,38 @@ async fn a_viewer_of_default_spends_only_with_a_budget_from_an_admin() -> Result
 
     devart(&team.admin, &command).await?;
     chat(&key, "Hi").await?.expect(200);
+    Ok(())
+}
+
+#[tokio::test]
+async fn in_any_project_a_viewer_needs_a_budget_and_a_removal_revokes_keys() -> Result<()> {
+    let team = Team::start().await?;
+    let db = &team.world.db;
+    let viewer = Project::create(db, "sales")
+        .await?
+        .member(db, "viewer")
+        .await?;
+    let (email, client) = (email_of(db, viewer).await?, team.api.client(viewer));
+    let set_role = async |project: &str, role: &str| {
+        let set = format!("select devart.set_project_member('{project}', '{email}', {role})");
+        statements::sql(db, &set).await
+    };
+    let in_sales = client.in_project("sales");
+    let response = in_sales.post("/api/keys", json!({"name": "a"})).await?;
+    refused(response, 409, "members 50/month --project sales");
+    devart(&team.admin, "budget set members 50/month --project sales").await?;
+    set_role("default", "'viewer'").await?;
+    let of_sales = team.key(&client, "create a --project sales").await?;
+    let of_default = team.key(&client, "create a --project default").await?;
+    set_role("sales", "'supervisor'").await?;
+    chat(&of_sales, "Hi").await?.expect(200);
+
+    for (project, key) in [("sales", &of_sales), ("default", &of_default)] {
+        chat(key, "Hi").await?.expect(200);
+        set_role(project, "null").await?;
+        set_role(project, "'viewer'").await?;
+        chat(key, "Hi").await?.expect(401);
+    }
     Ok(())
 }
 

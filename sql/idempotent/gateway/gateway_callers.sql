@@ -64,25 +64,27 @@ begin
 end
 $$;
 
--- Returns why a member cannot use personal keys, or null. Viewers of the project "default" need a
--- budget, because they may predate gateway keys, when their role was read-only. A key's own budget
--- does not count, since its owner sets it.
+-- Returns why a member cannot use personal keys, or null. A viewer needs a budget, because that
+-- role could otherwise spend without a limit. A key's own budget does not count, since its owner
+-- sets it.
 create or replace function devart_private.personal_key_refusal(
     p_project_id uuid, p_user_id uuid, p_role devart.app_role
 )
 returns text language plpgsql stable strict
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_role <> 'viewer' or p_project_id <> devart.default_project() then
+    if p_role <> 'viewer' then
         return null;
     end if;
     return (
         select format(
-            'a viewer of the project "default" needs a budget to use personal keys. Ask an admin '
-            'to run `devart budget set user %s 50/month`, or for all members '
-            '`devart budget set members 50/month`',
+            'a viewer of the project "%1$s" needs a budget to use personal keys. Ask an admin '
+            'to run `devart budget set user %2$s 50/month%3$s`, or for all members '
+            '`devart budget set members 50/month%3$s`',
+            p.name,
             coalesce((select nullif(u.email, '') from auth.users u where u.id = p_user_id),
-                p_user_id::text))
+                p_user_id::text),
+            case when p.id <> devart.default_project() then ' --project ' || p.name end)
         from devart.projects p
         where p.id = p_project_id and p.member_budget_usd is null and not exists (
             select from devart.budgets b

@@ -230,6 +230,28 @@ begin
 end
 $$;
 
+-- Revokes a user's keys in the projects that they have left, so that a key which has leaked in the
+-- meantime does not work again if they rejoin. A suspension only pauses keys.
+create or replace function devart_private.revoke_keys_of_former_member()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.end_gateway_key(k)
+    from devart.gateway_keys k join devart.projects p on p.id = k.project_id
+    where k.user_id = old.user_id and k.revoked_at is null
+      and not exists (
+          select from devart.user_roles r
+          where r.user_id = k.user_id and (r.role = 'admin' or p.id = devart.default_project()))
+      and not exists (
+          select from devart.project_members m where m.user_id = k.user_id and m.project_id = p.id);
+    return null;
+end
+$$;
+create or replace trigger user_roles_revoke_keys after delete or update of role on devart.user_roles
+    for each row execute function devart_private.revoke_keys_of_former_member();
+create or replace trigger project_members_revoke_keys after delete on devart.project_members
+    for each row execute function devart_private.revoke_keys_of_former_member();
+
 -- Errors: P0002, 42501.
 create or replace function devart.revoke_gateway_key(key_id uuid)
 returns void language plpgsql security definer
