@@ -186,7 +186,7 @@ async fn missed_starts_and_queued_messages_wait_for_the_resume() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_restore_pauses_work_revokes_again_and_lists_erasures() -> Result<()> {
+async fn a_restore_pauses_work_revokes_again_and_waits_for_erasures() -> Result<()> {
     let server = cluster::own(ClusterOptions {
         durable: false,
         ..ClusterOptions::default()
@@ -215,7 +215,7 @@ async fn a_restore_pauses_work_revokes_again_and_lists_erasures() -> Result<()> 
         "{said}"
     );
     assert!(
-        said.contains("1 task(s)") && said.contains("recovery resume"),
+        said.contains("1 erasure(s)") && said.contains("recovery resume"),
         "{said}"
     );
     let state = "select jsonb_build_array(
@@ -225,6 +225,21 @@ async fn a_restore_pauses_work_revokes_again_and_lists_erasures() -> Result<()> 
         (select count(*) from devart.stops))";
     let restored = value(&mut connect(&url).await?, state).await?;
     assert_eq!(restored, json!([["stays"], 1, "viewer", 1]));
+
+    // A second restore replaces a database that has not repeated the erasure either.
+    devart(&url, &["restore", "--replace", &backup])?.ok();
+    devart(&url, &["recovery", "resume"])?.refused("waive-erasures");
+    devart(&url, &["recovery", "release", "--all"])?.refused("waive-erasures");
+    let erase = "select devart.erase(task => id::text) from devart.tasks;
+        select devart_private.continue_erasures() from generate_series(1, 50)";
+    run_sql(&mut connect(&url).await?, erase.to_owned()).await?;
+    devart(&url, &["recovery", "resume"])?.ok();
+
+    devart(&url, &["restore", "--replace", &backup])?.ok();
+    devart(&url, &["recovery", "resume"])?.refused("erased data");
+    let said = devart(&url, &["recovery", "waive-erasures"])?.ok().stdout;
+    assert!(said.contains("1 task(s)"), "{said}");
+    devart(&url, &["recovery", "resume"])?.ok();
 
     devart(
         &url,

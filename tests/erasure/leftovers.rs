@@ -17,7 +17,7 @@ async fn an_erasure_that_matches_nothing_says_so_and_suggests_what_was_meant() -
     world.sql(others).await?;
 
     let said = world
-        .devart("erase --customer acme --yes")
+        .devart("erase --customer acme --yes --if-exists")
         .await?
         .ok()
         .stdout;
@@ -31,14 +31,12 @@ async fn an_erasure_that_matches_nothing_says_so_and_suggests_what_was_meant() -
     }
     let audited = "select summary from devart.audit_report(only_table => 'erasures') limit 1";
     assert!(world.text(audited).await?.ends_with("but nothing matched"));
-    let strict = async |subject| {
-        world
-            .devart(&format!("erase {subject} -y --require-match"))
-            .await
-    };
+    let strict = async |subject| world.devart(&format!("erase {subject} -y")).await;
+    strict("--task 0123abcd").await?.refused("No task");
+    strict("--task 0123abcd --if-exists").await?.ok();
     strict("--customer acme").await?.refused("nothing matched");
 
-    strict("--tag customer=acme").await?.ok();
+    strict("--tag customer=acme --require-match").await?.ok();
     assert!(!world.text(audited).await?.contains("nothing"));
     let budget = json!({"scope": "customer", "customer": "idle", "budget_usd": 1});
     world.admin.post("/api/budgets", budget).await?.expect(201);

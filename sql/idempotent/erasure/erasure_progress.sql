@@ -134,6 +134,13 @@ begin
         from devart_private.erasures e
         where e.id = v_id and e.counts - 'budgets' = '{}'
           and l.table_name = 'erasures' and l.row_id = v_id::text;
+        -- It repeats one that a restore has undone. Which customer or tag that had is not stored.
+        delete from devart_private.undone_erasures d where d.id = (
+            select u.id from devart_private.undone_erasures u
+            join devart_private.erasures e on (e.project_id, e.kind) = (u.project_id, u.kind)
+            where e.id = v_id
+              and coalesce(e.subject_id = u.subject_id, e.counts - 'budgets' <> '{}')
+            order by u.id limit 1);
     end if;
     return 1;
 end

@@ -123,7 +123,36 @@ begin
 end
 $$;
 
+-- Records an erasure of the replaced database, unless this one has it too or lacks its subject.
+create or replace function devart_private.note_undone_erasure(
+    p_id uuid, p_project_id uuid, p_kind text, p_subject_id uuid, p_description text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.undone_erasures
+    select p_id, p.id, p_kind, p_subject_id, p_description from devart.projects p
+    where p.id = p_project_id
+      and not exists (select from devart_private.erasures e where e.id = p_id)
+      and case p_kind
+          when 'task' then exists (select from devart.task_events e where e.task_id = p_subject_id)
+          when 'call' then exists (select from devart.model_calls c where c.id = p_subject_id)
+              or exists (select from devart.tool_calls c where c.id = p_subject_id)
+          else true end
+    on conflict do nothing
+$$;
+
+create or replace function devart_private.waive_undone_erasures()
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    with waived as (delete from devart_private.undone_erasures u where u.id is not null returning *)
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
+    select devart_private.actor(), 'waive', 'recovery', w.id::text,
+        jsonb_build_object('erasure', w.description), w.project_id
+    from waived w
+$$;
+
 -- Ends the pauses of begin_recovery, and sends its messages. Effects still need a decision.
+-- Errors: 55000 erased data is back, which the work could use or send.
 create or replace function devart_private.resume_restored_work()
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -131,6 +160,11 @@ declare
     v_ids bigint[];
 begin
     lock table devart.stops in exclusive mode;
+    if exists (select from devart_private.undone_erasures) then
+        perform devart_private.refuse_argument('erasures', 'The restore has brought erased data '
+            'back. Repeat the erasures that `devart recovery status` lists, or run: devart '
+            'recovery waive-erasures', '55000');
+    end if;
     perform devart_private.audit_recovery('resume', null);
     delete from devart.stops s where s.reason = devart_private.restore_reason();
     loop

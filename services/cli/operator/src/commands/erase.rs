@@ -8,7 +8,7 @@ use clap::Args;
 use devart_common::output::one_line;
 use serde_json::{Value, json};
 
-use crate::remote::Remote;
+use crate::remote::{Refusal, Remote};
 use crate::table::plain;
 
 const PATH: &str = "/api/erasures";
@@ -30,8 +30,11 @@ pub struct Erase {
     /// Keep the values of other tags that only the erased calls have
     #[arg(long)]
     keep_tags: bool,
-    /// Exit with an error if nothing matched
+    /// Succeed even if nothing matched
     #[arg(long)]
+    if_exists: bool,
+    /// Exit with an error if nothing matched (the default)
+    #[arg(long, conflicts_with = "if_exists")]
     require_match: bool,
     /// Do not ask for confirmation
     #[arg(long, short)]
@@ -66,7 +69,13 @@ pub async fn run(command: Erase) -> Result<()> {
         "user_email": subject.user, "tag": subject.tag, "keep_tags": command.keep_tags,
     });
     let remote = Remote::to_change().await?;
-    let preview = remote.post(&format!("{PATH}/preview"), &body).await?;
+    let preview = match remote.post(&format!("{PATH}/preview"), &body).await {
+        Err(error) if command.if_exists && Refusal::status_of(&error) == Some(404) => {
+            say!("{error:#} Nothing was erased.");
+            return Ok(());
+        }
+        preview => preview?,
+    };
     describe(&preview);
     if !command.yes {
         confirm()?;
@@ -83,8 +92,8 @@ pub async fn run(command: Erase) -> Result<()> {
         say!("The user may also have data in {project}. Repeat this with --project {project}.");
     }
     ensure!(
-        erased.is_some() || !command.require_match,
-        "nothing matched"
+        erased.is_some() || command.if_exists,
+        "nothing matched. Check the spelling and --project, or add --if-exists"
     );
     Ok(())
 }

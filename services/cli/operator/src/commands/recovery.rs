@@ -16,6 +16,8 @@ pub enum Recovery {
     Status,
     /// Resume the paused work and messages; each irreversible action then needs a decision
     Resume,
+    /// Keep the erased data that the restore has brought back, instead of erasing it again
+    WaiveErasures,
     /// Let restored work run without decisions, once you have checked that it had no effect
     #[group(required = true, multiple = false)]
     Release {
@@ -36,13 +38,17 @@ pub struct Status {
     messages: i64,
     /// Whether a policy of any project has a total.
     has_totals: bool,
+    /// Descriptions of the erasures that must be repeated.
+    erasures: Vec<String>,
 }
 
 impl Status {
     /// Reads the status from the database.
     pub async fn of(db: &mut PgConnection) -> sqlx::Result<Self> {
         let sql = "
-            select *, exists (select from devart.policies where definition ? 'total') as has_totals
+            select *, exists (select from devart.policies where definition ? 'total') as has_totals,
+                array(select description from devart_private.undone_erasures order by id)
+                    as erasures
             from devart_private.recovery_status()";
         sqlx::query_as(sql).fetch_one(db).await
     }
@@ -50,6 +56,11 @@ impl Status {
     /// A description of the waiting work and the command that resumes it, or `None` if nothing
     /// waits.
     pub fn waiting(&self) -> Option<(String, &'static str)> {
+        if !self.erasures.is_empty() {
+            let what = format!("The restore has undone {} erasure(s)", self.erasures.len());
+            let next = "repeat them with devart erase, and run devart recovery resume";
+            return Some((what, next));
+        }
         let work = format!("{} task(s) and {} run(s)", self.tasks, self.runs);
         if self.pauses + self.messages > 0 {
             let what = format!(
@@ -70,6 +81,9 @@ impl Status {
 
     /// Prints the status and the next command to run.
     pub fn print(&self) {
+        for erasure in &self.erasures {
+            say!("Erase again: {erasure}");
+        }
         match self.waiting() {
             Some((what, next)) => say!("{what}.\nTo continue: {next}"),
             None => say!("No restored work is waiting."),
@@ -101,6 +115,9 @@ pub async fn run(it: Recovery) -> Result<()> {
         Recovery::Begin => begin(&mut db).await?,
         Recovery::Resume => {
             execute(&mut db, "select devart_private.resume_restored_work()").await?
+        }
+        Recovery::WaiveErasures => {
+            execute(&mut db, "select devart_private.waive_undone_erasures()").await?
         }
         Recovery::Release { task, .. } => {
             let id = match task {

@@ -65,16 +65,24 @@ const REVOKED: [(&str, &str); 11] = [
     ),
 ];
 
+/// The erasures that found something, as the arguments of `devart_private.note_undone_erasure`.
 const ERASURES: &str = "
-    select l.row_id, format('%s in the project %s, erased at %s by %s',
-        concat_ws(' ', l.after ->> 'kind', l.after ->> 'subject_id'), p.name,
-        date_trunc('second', l.at), l.actor)
-    from devart.audit_log l left join devart.projects p on p.id = l.project_id
-    where l.table_name = 'erasures' order by l.id";
+    select l.row_id::uuid, l.project_id, l.after ->> 'kind', (l.after ->> 'subject_id')::uuid,
+        format('%s in the project %s, erased at %s by %s',
+            concat_ws(' ', l.after ->> 'kind', l.after ->> 'subject_id'), p.name,
+            date_trunc('second', l.at), l.actor)
+    from devart.audit_log l join devart.projects p on p.id = l.project_id
+    where l.table_name = 'erasures' and not l.after ? 'matched'";
 
+/// Those that an earlier restore has undone, and that have not been repeated.
+const UNDONE: &str =
+    "select id, project_id, kind, subject_id, description from devart_private.undone_erasures";
+
+type Erasure = (Uuid, Uuid, String, Option<Uuid>, String);
 type Revocation = (String, Option<Uuid>, Option<String>);
 
-/// Repeats the revocations of `old` in `new`. Returns the lines of a report.
+/// Repeats the revocations of `old` in `new`, and notes its erasures there. Returns the lines of a
+/// report.
 pub(super) async fn carry_over(
     old: &mut PgConnection,
     new: &mut PgConnection,
@@ -92,15 +100,26 @@ pub(super) async fn carry_over(
             Err(error) => lines.push(format!("Check each {kind} by hand: {error}")),
         }
     }
-    let erasures = sqlx::query_as::<_, (String, String)>(ERASURES);
-    match erasures.fetch_all(old).await {
-        Ok(erasures) => {
-            let sql = "select row_id from devart.audit_log where table_name = 'erasures'";
-            let known: Vec<String> = sqlx::query_scalar(sql).fetch_all(new).await?;
-            let undone = erasures.iter().filter(|(id, _)| !known.contains(id));
-            lines.extend(undone.map(|(_, what)| format!("Erase again: {what}")));
-        }
+    let mut erasures: Vec<Erasure> = Vec::new();
+    match sqlx::query_as(ERASURES).fetch_all(&mut *old).await {
+        Ok(found) => erasures.extend(found),
         Err(error) => lines.push(format!("Check the erasures by hand: {error}")),
+    }
+    // A database that has not been migrated lacks the table.
+    erasures.extend(
+        sqlx::query_as(UNDONE)
+            .fetch_all(old)
+            .await
+            .unwrap_or_default(),
+    );
+    for (id, project, kind, subject, description) in erasures {
+        let sql = "select devart_private.note_undone_erasure($1, $2, $3, $4, $5)";
+        let query = sqlx::query(sql).bind(id).bind(project).bind(kind);
+        query
+            .bind(subject)
+            .bind(description)
+            .execute(&mut *new)
+            .await?;
     }
     Ok(lines)
 }
