@@ -60,19 +60,13 @@ async fn refusal(db: &Database, settings: &[(&str, &str)]) -> Result<String> {
 
 #[tokio::test]
 async fn a_missing_setting_does_not_replace_stored_vectors() -> Result<()> {
-    let openai = StandIn::start().await?;
-    let (url, small) = (openai.url(), "text-embedding-3-small");
+    let small = "text-embedding-3-small";
     for (stored, settings, fallback) in [
         (MINI_LM, vec![], "feature-hashing"),
         (
             small,
             vec![("OPENAI_EMBEDDING_MODEL", small)],
             "feature-hashing",
-        ),
-        (
-            small,
-            vec![("OPENAI_BASE_URL", url.as_str())],
-            "text-embedding-ada-002",
         ),
     ] {
         let db = embedded_with(stored).await?;
@@ -105,7 +99,31 @@ async fn a_named_model_replaces_stored_vectors_if_it_is_available() -> Result<()
 }
 
 #[tokio::test]
-async fn a_provider_replaces_the_local_model() -> Result<()> {
+async fn a_key_alone_sends_no_document_and_keeps_the_model_of_stored_vectors() -> Result<()> {
+    let small = "text-embedding-3-small";
+    for (stored, texts) in [("feature-hashing", vec![]), (small, vec!["new\ntext"])] {
+        let (db, openai) = (database().await?, StandIn::start().await?);
+        let url = openai.url();
+        let provider = [("OPENAI_API_KEY", "key"), ("OPENAI_BASE_URL", url.as_str())];
+        add(&db, "old", "text").await?;
+        let named = [&provider[..], &[("OPENAI_EMBEDDING_MODEL", stored)]].concat();
+        let bridge = Embedder::start_with(&db, &named).await?;
+        until_embedded(&db).await;
+        drop(bridge);
+
+        let before = openai.served().texts.len();
+        let bridge = Embedder::start_with(&db, &provider).await?;
+        add(&db, "new", "text").await?;
+        until_embedded(&db).await;
+        until_vectors_are_of(&db, stored).await;
+        assert_eq!(openai.served().texts[before..], texts);
+        bridge.ask_to_stop();
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_providers_model_that_is_named_replaces_the_local_model() -> Result<()> {
     let (db, openai) = (embedded_with(MINI_LM).await?, StandIn::start().await?);
     let _bridge = Embedder::outside(&db, &openai.url()).await?;
     until_vectors_are_of(&db, "text-embedding-ada-002").await;

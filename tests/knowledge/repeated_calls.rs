@@ -304,6 +304,7 @@ async fn vectors_survive_a_database_outage() -> Result<()> {
     let variables = [
         ("OPENAI_API_KEY", key),
         ("OPENAI_BASE_URL", base.as_str()),
+        ("OPENAI_EMBEDDING_MODEL", "text-embedding-ada-002"),
         ("BRIDGE_DATABASE_URL", through.as_str()),
         ("OUTBOX_LEASE_SECONDS", "5"),
     ];

@@ -24,7 +24,11 @@ impl Embedder {
 
     /// A bridge that sends texts to a server like OpenAI's.
     pub async fn outside(database: &Database, url: &str) -> Result<Self> {
-        let variables = [("OPENAI_API_KEY", "key"), ("OPENAI_BASE_URL", url)];
+        let variables = [
+            ("OPENAI_API_KEY", "key"),
+            ("OPENAI_BASE_URL", url),
+            ("OPENAI_EMBEDDING_MODEL", "text-embedding-ada-002"),
+        ];
         Self::start_with(database, &variables).await
     }
 

@@ -14,17 +14,16 @@ use crate::local;
 /// The fallback model, which needs no files.
 pub(crate) const HASHING: &str = "feature-hashing";
 
+/// These models run in this process, even if a provider is configured.
+pub(crate) const LOCAL: [&str; 2] = [local::NAME, HASHING];
+
 /// OpenAI's API.
 const OFFICIAL: &str = "https://api.openai.com/v1";
 
-const MODEL: &str = "text-embedding-ada-002";
 const SERVICE: &str = "embeddings";
 
 /// The known prices, in US dollars per million tokens.
-const PRICES: [(&str, &str); 5] = [
-    // These models run in this process, even if a provider is configured.
-    (local::NAME, "0"),
-    (HASHING, "0"),
+const PRICES: [(&str, &str); 3] = [
     ("text-embedding-ada-002", "0.10"),
     ("text-embedding-3-small", "0.02"),
     ("text-embedding-3-large", "0.13"),
@@ -34,8 +33,8 @@ const PRICES: [(&str, &str); 5] = [
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-openai", version)]
 pub struct Config {
-    /// API key for OpenAI or for the provider at OPENAI_BASE_URL. If neither is set, a local model
-    /// is used.
+    /// API key for OpenAI or for the provider at OPENAI_BASE_URL. Documents are sent there only
+    /// if OPENAI_EMBEDDING_MODEL names one of its models.
     #[arg(long, env = "OPENAI_API_KEY", hide_env_values = true)]
     pub openai_api_key: Option<SecretString>,
 
@@ -47,9 +46,9 @@ pub struct Config {
     #[arg(long, env = "OPENAI_PROXY_URL", hide_env_values = true)]
     pub openai_proxy_url: Option<SecretString>,
 
-    /// The embedding model: a provider's model, all-MiniLM-L6-v2 or feature-hashing. Default:
-    /// text-embedding-ada-002 with a provider, otherwise the best local model. Setting a model
-    /// other than the current one re-embeds the knowledge base.
+    /// The embedding model: a provider's model, all-MiniLM-L6-v2 or feature-hashing. Default: the model
+    /// of the stored vectors, otherwise the best local model. Setting a model other than the
+    /// current one re-embeds the knowledge base.
     #[arg(long, env = "OPENAI_EMBEDDING_MODEL", default_value = "")]
     pub openai_embedding_model: String,
 
@@ -81,11 +80,12 @@ pub struct Outside {
     pub url: String,
     pub key: Option<SecretString>,
     pub proxy: Option<SecretString>,
-    pub model: String,
-    /// The vector length to request from that model.
+    /// Its model that the operator has named, if any.
+    pub model: Option<String>,
+    /// The vector length to request from that model, or without one from that of the stored vectors.
     pub dimensions: Option<usize>,
-    /// A decimal number.
-    pub usd_per_million_tokens: String,
+    /// The price of the named model, as a decimal number.
+    pub usd_per_million_tokens: Option<String>,
 }
 
 impl Config {
@@ -103,13 +103,13 @@ impl Config {
         if let Some(key) = &key {
             require_token("OPENAI_API_KEY", key.expose_secret(), url)?;
         }
-        let model = self.named_model().unwrap_or(MODEL).to_owned();
-        let usd_per_million_tokens = self.price(&model)?;
+        let model = self.named_model().filter(|it| !LOCAL.contains(it));
+        let usd_per_million_tokens = model.map(|it| self.price(it)).transpose()?;
         Ok(Some(Outside {
             url: url.to_owned(),
             key,
             proxy: given(&self.openai_proxy_url),
-            model,
+            model: model.map(str::to_owned),
             dimensions: self.dimensions()?,
             usd_per_million_tokens,
         }))
@@ -199,15 +199,16 @@ mod tests {
 
     #[test]
     fn prices_are_known_for_the_models_of_openai_and_must_be_given_for_others() {
-        let config = parse(&["--openai-api-key", KEY]);
+        let ada = "--openai-embedding-model=text-embedding-ada-002";
+        let config = parse(&["--openai-api-key", KEY, ada]);
         let outside = config.outside().expect("usable").expect("a provider");
         assert_eq!(outside.url, OFFICIAL);
-        assert_eq!(outside.usd_per_million_tokens, "0.10");
+        assert_eq!(outside.usd_per_million_tokens.as_deref(), Some("0.10"));
         // As `.env` files have what is left out.
         let blank = ["--openai-embedding-model=", "--openai-service="];
         let config = parse(&[&["--openai-api-key", KEY][..], &blank].concat());
         let outside = config.outside().expect("usable").expect("a provider");
-        assert_eq!((outside.model.as_str(), config.service()), (MODEL, SERVICE));
+        assert_eq!((outside.model, config.service()), (None, SERVICE));
         let own = [
             "--openai-embedding-model",
             "own",
@@ -224,7 +225,7 @@ mod tests {
             let price = format!("--openai-usd-per-million-tokens={price}");
             let config = parse(&[&own[..], &[price.as_str()]].concat());
             let outside = config.outside().ok().flatten();
-            outside.map(|it| it.usd_per_million_tokens)
+            outside.and_then(|it| it.usd_per_million_tokens)
         };
         assert_eq!(price("0").as_deref(), Some("0"));
         for nonsense in ["much", "nan", "-1", "1e3", "1e9"] {

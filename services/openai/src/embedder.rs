@@ -7,7 +7,7 @@ use devart_core::feature_hashing::{self, DIMENSIONS};
 use tokio::task::spawn_blocking;
 
 use crate::batch::{Batch, Input, Outcome, PutOff};
-use crate::config::{Config, HASHING};
+use crate::config::{Config, HASHING, LOCAL};
 use crate::local::{self, Model};
 use crate::provider::Provider;
 use crate::store::Offer;
@@ -25,6 +25,7 @@ pub struct Embedder {
     provider: Option<Provider>,
     local: Local,
     offer: Offer,
+    is_outside: OnceLock<bool>,
 }
 
 /// The in-process model, loaded on first use.
@@ -56,32 +57,31 @@ impl Embedder {
             files,
             model: OnceLock::new(),
         };
-        let free_models = vec![local::NAME.to_owned(), HASHING.to_owned()];
+        let free_models = LOCAL.map(str::to_owned).to_vec();
         let named = config.named_model();
         anyhow::ensure!(
             named != Some(local::NAME) || local.model().is_some(),
             "OPENAI_EMBEDDING_MODEL is {}, but OPENAI_MODEL_DIR does not contain its files",
             local::NAME
         );
-        let (model, models) = match &outside {
-            // A provider can serve any model, including those used earlier.
-            Some(outside) => (outside.model.clone(), None),
-            None if local.model().is_some() => {
-                let model = named.filter(|it| *it == HASHING).unwrap_or(local::NAME);
-                (model.to_owned(), Some(free_models.clone()))
-            }
-            None => (HASHING.to_owned(), Some(vec![HASHING.to_owned()])),
+        // A key alone selects no model, since it may be meant only for the gateway.
+        let model = match outside.as_ref().and_then(|it| it.model.as_deref()) {
+            Some(model) => model,
+            None if named == Some(HASHING) || local.model().is_none() => HASHING,
+            None => local::NAME,
         };
-        // A model chosen by default replaces only weaker ones: any model replaces placeholder
-        // vectors, and a provider's model also replaces the local model's vectors.
-        let replaces = (named != Some(model.as_str())).then(|| {
-            let local = outside.is_some().then_some(local::NAME);
-            let models = [HASHING, MOCK].into_iter().chain(local);
-            models.map(str::to_owned).collect::<Vec<_>>()
-        });
+        let models = match &outside {
+            // A provider can serve any model, including those used earlier.
+            Some(_) => None,
+            None if local.model().is_some() => Some(free_models.clone()),
+            None => Some(vec![HASHING.to_owned()]),
+        };
+        // A model chosen by default replaces only placeholder vectors.
+        let replaces = (named != Some(model)).then(|| [HASHING, MOCK].map(str::to_owned).to_vec());
         let usd_per_million_tokens = outside
             .as_ref()
-            .map(|outside| outside.usd_per_million_tokens.clone());
+            .and_then(|outside| outside.usd_per_million_tokens.clone());
+        let model = model.to_owned();
         Ok(Self {
             offer: Offer {
                 model,
@@ -93,6 +93,7 @@ impl Embedder {
             },
             provider: outside.map(Provider::new).transpose()?,
             local,
+            is_outside: OnceLock::new(),
         })
     }
 
@@ -101,11 +102,16 @@ impl Embedder {
         self.offer.clone()
     }
 
+    /// Records the model that the database has selected.
+    pub fn select(&self, model: &str) {
+        self.is_outside.get_or_init(|| !LOCAL.contains(&model));
+    }
+
     /// The number of texts to claim at once.
     pub fn batch_size(&self) -> u16 {
-        match self.provider {
-            Some(_) => MOST_OUTSIDE,
-            None => MOST_LOCAL,
+        match self.is_outside.get() {
+            Some(true) => MOST_OUTSIDE,
+            _ => MOST_LOCAL,
         }
     }
 

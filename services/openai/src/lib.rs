@@ -1,6 +1,6 @@
-//! The embedding bridge for the knowledge base. It uses OpenAI or a compatible provider and charges
-//! the cost. Without a provider it runs a small model in this process, and without that model's
-//! files it uses feature hashing.
+//! The embedding bridge for the knowledge base. It runs a small model in this process, or without
+//! that model's files uses feature hashing. If a provider's model is named, or has made the stored
+//! vectors, it uses OpenAI or a compatible provider instead, and charges the cost.
 //!
 //! An outbox message wakes `handler`, which claims a batch with a budget hold through `store` and
 //! passes it to `embedder`. It then stores the vectors, their cost and any rejected texts.
@@ -26,7 +26,7 @@ use devart_kit::sidecar::Sidecar;
 use config::Config;
 use embedder::Embedder;
 use handler::Embeddings;
-use store::{Offer, Store};
+use store::Store;
 
 /// The retry interval for registering the model in the database.
 const BETWEEN_ATTEMPTS: Duration = Duration::from_secs(1);
@@ -47,9 +47,9 @@ pub async fn main() -> anyhow::Result<()> {
 /// Embeds until the process is asked to stop. Needs neither a provider nor the database to be up.
 async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     let embedder = Arc::new(Embedder::new(config)?);
-    let (offer, store) = (embedder.offer(), Store::new(sidecar.database.pool.clone()));
+    let store = Store::new(sidecar.database.pool.clone());
     let handler = Arc::new(Embeddings::new(
-        embedder,
+        Arc::clone(&embedder),
         store.clone(),
         sidecar.shutdown.clone(),
     ));
@@ -63,7 +63,7 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     // previous one.
     let selected = sidecar
         .shutdown
-        .run_until_cancelled(select_model(&store, &offer));
+        .run_until_cancelled(select_model(&store, &embedder));
     selected.await.transpose()?;
     sidecar.deliver(handler).await
 }
@@ -72,18 +72,22 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// When the database refuses the model or a setting.
-async fn select_model(store: &Store, offer: &Offer) -> anyhow::Result<()> {
+async fn select_model(store: &Store, embedder: &Embedder) -> anyhow::Result<()> {
+    let offer = embedder.offer();
     let model = offer.model.as_str();
     let mut attempts = 0_u64;
-    while let Err(error) = store.use_embedder(offer).await {
+    let model = loop {
+        let error = match store.use_embedder(&offer).await {
+            Ok(selected) => break selected,
+            Err(error) => error,
+        };
         if let Some(refusal) = error.as_database_error() {
             let (code, reason) = (refusal.code().unwrap_or_default(), refusal.message());
             match &*code {
                 "55000" => anyhow::bail!(
                     "{reason}. To keep the stored vectors, restore the settings of their model \
-                     (OPENAI_MODEL_DIR for {}, otherwise OPENAI_API_KEY, OPENAI_BASE_URL and \
-                     OPENAI_EMBEDDING_MODEL). To re-embed everything, set \
-                     OPENAI_EMBEDDING_MODEL={model}",
+                     (OPENAI_MODEL_DIR for {}, otherwise OPENAI_API_KEY or OPENAI_BASE_URL). To \
+                     re-embed everything, set OPENAI_EMBEDDING_MODEL={model}",
                     local::NAME
                 ),
                 // The login belongs to another bridge. The outbox worker reports that.
@@ -99,7 +103,8 @@ async fn select_model(store: &Store, offer: &Offer) -> anyhow::Result<()> {
             tracing::warn!(%error, "cannot select the embedding model yet: {error}");
         }
         tokio::time::sleep(BETWEEN_ATTEMPTS).await;
-    }
+    };
+    embedder.select(&model);
     tracing::info!(model, "knowledge is embedded by {model}");
     Ok(())
 }

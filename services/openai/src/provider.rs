@@ -36,7 +36,7 @@ pub struct Provider {
     api: HttpClient,
     /// Empty for a server that needs no key.
     key: SecretString,
-    model: String,
+    model: Option<String>,
     /// The vector length to request from that model.
     dimensions: Option<usize>,
     /// A model whose vectors were too long, and the error. Further requests would be billed and
@@ -105,7 +105,8 @@ impl Provider {
     /// The `dimensions` of a request. Most models reject the parameter, so it is sent only if
     /// needed.
     fn dimensions(&self, model: &str) -> Option<usize> {
-        let configured = self.dimensions.filter(|_| model == self.model);
+        let is_chosen = self.model.as_deref().is_none_or(|it| it == model);
+        let configured = self.dimensions.filter(|_| is_chosen);
         // Proxies add prefixes, as in openai/text-embedding-3-large.
         configured.or(model
             .contains("text-embedding-3-large")

@@ -46,18 +46,18 @@ impl Store {
         Self { pool }
     }
 
-    /// Registers the offered model as the current one.
-    pub async fn use_embedder(&self, offer: &Offer) -> Result<()> {
-        sqlx::query("select devart_private.use_embedder($1, $2, $3, $4, $5::numeric / 1000000, $6)")
+    /// Registers the offered model as the current one. Returns the model that is used.
+    pub async fn use_embedder(&self, offer: &Offer) -> Result<String> {
+        let sql = "select devart_private.use_embedder($1, $2, $3, $4, $5::numeric / 1000000, $6)";
+        sqlx::query_scalar(sql)
             .bind(&offer.model)
             .bind(&offer.models)
             .bind(&offer.free_models)
             .bind(&offer.service)
             .bind(&offer.usd_per_million_tokens)
             .bind(&offer.replaces)
-            .execute(OneTrip::Alone(&self.pool))
+            .fetch_one(OneTrip::Alone(&self.pool))
             .await
-            .map(drop)
     }
 
     /// Claims a batch of queries or passages. Returns `None` if none are waiting.

@@ -127,23 +127,25 @@ begin
 end
 $$;
 
--- Registers the bridge's embedding model.
+-- Registers the bridge's embedding model, and returns the model that is used.
 --
 -- - models: all models that the bridge supports, or null for any.
 -- - free_models: the models that cost nothing.
 -- - service, usd_per_token: the service charged for the others, and its price.
 -- - replaces: the models whose vectors this one may replace, or null for any, when the operator has
---   named the model. A missing setting must not re-embed the knowledge base.
+--   named the model. A missing setting must not re-embed the knowledge base. A bridge that has a
+--   provider therefore keeps the provider's model of the stored vectors.
 --
 -- A model change recreates all vectors in the background, and searches use the old ones until then
 -- (renew_vectors). Rejected texts are retried once, since a wrong setting may have been the cause.
 -- Errors: 42501 another login, 55000 it would replace the vectors of another model.
-drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric);
-create or replace function devart_private.use_embedder(
+drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric),
+    devart_private.use_embedder(text, text[], text[], text, numeric, text[]);
+create function devart_private.use_embedder(
     model text, models text[], free_models text[], service text, usd_per_token numeric,
     replaces text[] default null
 )
-returns void language plpgsql security definer
+returns text language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_before devart_private.embedder;
@@ -157,7 +159,12 @@ begin
             use_embedder.service, use_embedder.usd_per_token);
     end if;
     select s.* into v_before from devart_private.embedder s for update;
-    if v_before.model <> use_embedder.model and use_embedder.replaces is not null then
+    if use_embedder.models is null and use_embedder.replaces is not null
+        and v_before.model <> all (use_embedder.replaces || use_embedder.free_models)
+        and exists (select from devart.knowledge_base k where k.embedding_model = v_before.model)
+    then
+        use_embedder.model := v_before.model;
+    elsif v_before.model <> use_embedder.model and use_embedder.replaces is not null then
         select k.embedding_model into v_stored from devart.knowledge_base k
         where k.embedding is not null
           and k.embedding_model <> all (use_embedder.replaces || use_embedder.model)
@@ -178,6 +185,7 @@ begin
     update devart_private.embeddings e set due_at = now()
     where e.embedding is null and not e.is_query and e.due_at = 'infinity'
       and e.model = use_embedder.model;
+    return use_embedder.model;
 end
 $$;
 
