@@ -43,6 +43,10 @@ def check_values():
         "database.cloudnativepg.instances=1": "instances",
     }.items():
         assert error in run(helm, "template", CHART, IMAGE, f"--set={values}", check=False), values
+    ingress = (helm, "template", CHART, IMAGE, *EVERYTHING)
+    assert "https://a.example.org" in run(*ingress)
+    assert "ingress.tls=false" in run(*ingress, "--set=ingress.tlsSecret=", check=False)
+    assert "http://a.example.org" in run(*ingress, "--set=ingress.tlsSecret=,ingress.tls=false")
 
 
 def kubectl(*arguments, **options):

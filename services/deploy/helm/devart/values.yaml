@@ -55,6 +55,8 @@ ingress:
   gatewayHost: ""
   # A TLS Secret for both hosts.
   tlsSecret: ""
+  # Set to false instead if TLS ends before the Ingress, or to serve plain HTTP.
+  tls: true
 
 # The proxy for outbound requests. See docs/operations/network.md.
 proxy:
@@ -112,7 +114,7 @@ services:
   # SLACK_BOT_TOKEN, SLACK_APP_TOKEN and OTEL_EXPORTER_OTLP_HEADERS into existingSecret.
   notify:
     enabled: true
-  # Computes embeddings with the model in the image, unless it has OPENAI_API_KEY.
+  # Computes embeddings with the model in the image, unless OPENAI_EMBEDDING_MODEL names another.
   openai:
     enabled: true
     resources:

@@ -42,7 +42,7 @@ http://{{ include "devart.name" (first .) }}-{{ last . }}.{{ (first .).Release.N
 {{- if index . 1 -}}
 {{ index . 1 }}
 {{- else if and $ingress.enabled (index . 2) -}}
-http{{ if $ingress.tlsSecret }}s{{ end }}://{{ index . 2 }}
+http{{ if ne (toString $ingress.tls) "false" }}s{{ end }}://{{ index . 2 }}
 {{- else -}}
 {{ include "devart.serviceUrl" (list (first .) (last .)) }}
 {{- end -}}

@@ -24,9 +24,9 @@ spec:
   {{- with $ingress.className }}
   ingressClassName: {{ quote . }}
   {{- end }}
-  {{- with $ingress.tlsSecret }}
+  {{- if ne (toString $ingress.tls) "false" }}
   tls:
-    - secretName: {{ quote . }}
+    - secretName: {{ required "set ingress.tlsSecret, or ingress.tls=false for an Ingress without TLS" $ingress.tlsSecret | quote }}
       hosts: {{ values $hosts | sortAlpha | toJson }}
   {{- end }}
   rules:
