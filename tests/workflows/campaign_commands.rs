@@ -71,8 +71,7 @@ async fn assign_previews_and_starts_a_campaign_through_the_api() -> Result<()> {
     let template = json!({"key": "k", "assign": {"prompt": "p", "repositories": selection}});
     let definition = json!({"name": "typo", "templates": [template]});
     let file = home.write("typo.json", definition.to_string())?;
-    let warned = cli(&["workflow", "apply", &file])?.ok().stderr;
-    assert!(warned.contains("\"acme/3r\"") && !warned.contains("r3"));
+    cli(&["workflow", "apply", &file])?.refused("names acme/3r, which");
     let started = cli(&[&ASSIGN[..], &["--except=acme/r3"]].concat())?.ok();
     assert_has(
         &started.stderr,
@@ -134,5 +133,50 @@ async fn a_printed_campaign_is_scheduled_and_followed_through_the_database() -> 
         &followed,
         &["$0 of $5 spent", "Only users can move this campaign on"],
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_repository_stays_excepted_after_a_rename() -> Result<()> {
+    let db = installation().await?;
+    allow(&db).await?;
+    let apply = async |name: &str, except: &str| {
+        let selection = json!({"match": ["acme/*"], "except": [except]});
+        let template = json!({"key": "k", "assign": {"prompt": "p", "repositories": selection}});
+        let definition = json!({"name": name, "templates": [template]});
+        read(&db, &format!("(devart.create_workflow('{definition}')).id")).await
+    };
+    let selected = async |name: &str| {
+        let run = format!(
+            "devart.trigger_workflow((select id from devart.workflows where name = '{name}'
+                order by version desc limit 1))"
+        );
+        let run = read(&db, &run).await?;
+        let run = run.as_str().unwrap_or_default();
+        let names = format!(
+            "select string_agg(payload ->> 'repository', ' ' order by payload ->> 'repository')
+             from devart.tasks where workflow_run_id = '{run}'"
+        );
+        let names = read(&db, &names).await;
+        read(&db, &format!("select 1 from devart.cancel_run('{run}')")).await?;
+        names
+    };
+    apply("named", "acme/R3").await?;
+    apply("pattern", "acme/*3").await?;
+    let rename = "select devart_private.report_repositories(
+        '[{\"id\": 1, \"name\": \"acme/r1\"}, {\"id\": 3, \"name\": \"acme/renamed\"}]')";
+    sqlx::raw_sql(rename).execute(&db.owner).await?;
+    // The file is applied again, with the name that the repository had. acme/r2 was deleted.
+    apply("named", "acme/r3").await?;
+    apply("deleted", "acme/r2").await?;
+    apply("written-later", "acme/*3").await?;
+    for (workflow, repositories) in [
+        ("named", "acme/r1"),
+        ("pattern", "acme/r1"),
+        ("deleted", "acme/r1 acme/renamed"),
+        ("written-later", "acme/r1 acme/renamed"),
+    ] {
+        assert_eq!(selected(workflow).await?, repositories, "{workflow}");
+    }
     Ok(())
 }

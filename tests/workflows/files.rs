@@ -21,7 +21,7 @@ templates:
     key: b
     depends_on: [a]
     title_template: "{{ tasks.a.result.files | join(', ') }} {{ tasks.a.result.x | default('none') }}"
-    description_template: "{% if x %}{{ '{{' }}"
+    description_template: "{{ '{%' }} if x %}{{ '{{' }}"
     payload_template:
       first: "{{ tasks.a.result.files[0] }}"
       ticket: "{{ variables.ticket }}"
@@ -34,13 +34,10 @@ async fn a_file_from_windows_with_merges_and_expressions_runs() -> Result<()> {
         |arguments: &[&str]| devart(&world.db.url(), &[&["workflow"], arguments].concat());
     let text = format!("\u{feff}{}", WORKFLOW.replace('\n', "\r\n"));
     let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let warning = workflow(&["apply", &folder.write("fees.yaml", utf16)?])?
-        .ok()
-        .stderr;
-    assert!(
-        warning.contains("line 16: {% if x %} in description_template"),
-        "{warning}"
-    );
+    workflow(&["apply", &folder.write("fees.yaml", utf16)?])?.ok();
+    let statement = folder.write("if.yaml", WORKFLOW.replace("{{ '{%' }}", "{%"))?;
+    let refused = workflow(&["apply", &statement])?.refused("{% if x %}");
+    assert!(refused.stderr.contains("line 16"), "{}", refused.stderr);
 
     let started = workflow(&["run", "fees", "--var", "ticket=4711"])?
         .ok()

@@ -13,11 +13,57 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
         from jsonb_array_elements_text(p_patterns) p where strpos(p, '*') > 0))
 $$;
 
+-- The repositories that were renamed, and that these names or patterns matched before. A pattern
+-- matches only the names that they had after p_since, when it was written.
+create or replace function devart_private.repositories_formerly_like(
+    p_patterns jsonb, p_since timestamptz
+)
+returns table (id bigint) language sql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select f.repository_id
+    from jsonb_array_elements_text(p_patterns) p, devart_private.former_repository_names f
+    where f.name like replace(replace(lower(p), '_', '\_'), '*', '%')
+      and (strpos(p, '*') = 0 or f.ended_at > p_since)
+$$;
+
+-- The names without * in a selection's `except` that no listed repository has ever had.
+create or replace function devart_private.unknown_exceptions(p_selection jsonb)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select e from jsonb_array_elements_text(nullif(p_selection -> 'except', 'null')) e
+        where strpos(e, '*') = 0
+          and not exists (
+              select from devart_private.github_repositories g where lower(g.name) = lower(e))
+          and not exists (
+              select from devart_private.former_repository_names f where f.name = lower(e)))
+$$;
+
+-- After a typo, a campaign would change the repository that it was to leave out. Nothing can be
+-- checked before the bridge has listed the repositories. Errors: 22023 for p_field.
+create or replace function devart_private.require_known_exceptions(p_field text, p_selection jsonb)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_unknown constant text[] := devart_private.unknown_exceptions(p_selection);
+begin
+    if v_unknown <> '{}' and exists (
+        select from devart_private.github_bridge b where b.repositories_listed_at is not null
+    ) then
+        perform devart_private.refuse_argument(p_field, format(
+            'The list `except` names %s, which the GitHub bridge has never listed. Correct the '
+            'name. For a repository that does not exist yet, end it with *.',
+            array_to_string(v_unknown[:10], ', ')));
+    end if;
+end
+$$;
+
 -- p_selection has match, except and topic. left_out is archived, not_assignable or null. A name
--- without * is never left out, so that its assignment can fail with the cause.
--- Errors: 55000 there is no list yet.
+-- without * is never left out, so that its assignment can fail with the cause. p_since is when the
+-- selection was first stored. Errors: 55000 there is no list yet.
+drop function if exists devart_private.selected_repositories(uuid, jsonb);
 create or replace function devart_private.selected_repositories(
-    p_project_id uuid, p_selection jsonb
+    p_project_id uuid, p_selection jsonb, p_since timestamptz default 'infinity'
 )
 returns table (name text, left_out text) language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = on set enable_hashjoin = on as $$
@@ -37,6 +83,9 @@ begin
         select l.id from devart_private.repositories_like(p_selection -> 'match') l
         except
         select l.id from devart_private.repositories_like(p_selection -> 'except') l
+        except
+        select f.id
+        from devart_private.repositories_formerly_like(p_selection -> 'except', p_since) f
     )
     select g.name, case when lower(g.name) in (select n.name from named n) then null
         when (r.project_id = p_project_id and r.assignable) is not true then 'not_assignable'
@@ -98,11 +147,7 @@ begin
             ) order by lower(s.name) collate "C") filter (where s.left_out is null), '[]'),
             'archived', count(*) filter (where s.left_out = 'archived'),
             'not_assignable', count(*) filter (where s.left_out = 'not_assignable'),
-            'unknown_except', array(
-                select e from jsonb_array_elements_text(v_selection -> 'except') e
-                where strpos(e, '*') = 0 and not exists (
-                    select from devart_private.github_repositories g
-                    where lower(g.name) = lower(e))),
+            'unknown_except', devart_private.unknown_exceptions(v_selection),
             'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
         from devart_private.selected_repositories(v_project_id, v_selection) s
         left join open_work o on o.name = lower(s.name));

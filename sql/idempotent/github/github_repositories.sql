@@ -27,6 +27,11 @@ begin
             id bigint, name text, default_branch text, topics text[], is_archived boolean,
             installation_id bigint)
         order by l.id, l.installation_id
+    ), remembered as (
+        insert into devart_private.former_repository_names (name, repository_id)
+        select lower(r.name), r.id from devart_private.github_repositories r
+        where not exists (select from listed l where l.id = r.id and lower(l.name) = lower(r.name))
+        on conflict (name, repository_id) do update set ended_at = now()
     ), removed as (
         delete from devart_private.github_repositories r
         where not exists (select from listed l where l.id = r.id)

@@ -35,8 +35,12 @@ begin
             return next;
             continue;
         end if;
+        perform devart_private.require_known_exceptions('repositories', v_selection);
         v_names := array(
-            select s.name from devart_private.selected_repositories(p_run.project_id, v_selection) s
+            select s.name from devart_private.selected_repositories(p_run.project_id, v_selection, (
+                select min(v.created_at) from devart.workflows w
+                join devart.workflows v on (v.project_id, v.name) = (w.project_id, w.name)
+                where w.id = p_run.workflow_id)) s
             where s.left_out is null order by lower(s.name) collate "C");
         if v_names = '{}' then
             perform devart_private.refuse_argument('repositories', 'No repository matches that the '

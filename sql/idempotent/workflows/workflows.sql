@@ -150,6 +150,10 @@ begin
     end if;
     -- check_workflow limits the definition's size, so call it before converting any part to text.
     v_templates := devart_private.check_workflow(create_workflow.definition);
+    perform devart_private.require_known_exceptions(
+        format('templates.%s.assign.repositories.except', t ->> 'key'),
+        t #> '{assign,repositories}')
+    from jsonb_array_elements(v_templates) t where t #> '{assign,repositories,except}' <> '[]';
     v_name := create_workflow.definition ->> 'name';
     v_version := (create_workflow.definition ->> 'version')::int;
     -- The lock keeps concurrent calls from choosing the same version number.

@@ -105,5 +105,4 @@ templates:
       who: "{{ variables.who }}"
 `,
   notAMapping: "Enter a definition with a name and templates.",
-  hasStatement: "{% … %} is not evaluated and stays literal text. Use {{ a if condition else b }} instead.",
 };

@@ -360,6 +360,13 @@ fn check_texts(
             let problem = ArgumentError::from(error).problem.into_owned();
             mistake(&template.key, part, problem)
         };
+        if let Some(statement) = template::statement(text) {
+            let problem = format!(
+                "has {statement:.60}, but statements are not evaluated. Use an expression, such as \
+                 {{{{ 'a' if condition else 'b' }}}}, or for this text write {{{{ '{{%' }}}}"
+            );
+            return Err(mistake(&template.key, part, problem));
+        }
         for text in template::paths(text).map_err(told)? {
             check_paths(
                 part,

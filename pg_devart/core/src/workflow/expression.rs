@@ -5,13 +5,13 @@
 //!
 //! The functions in this file are the entry points. They use the files in `expression/`:
 //!
-//! 1. `syntax.rs` parses the text and rejects unsupported constructs.
+//! 1. `syntax.rs` parses the text and rejects unsupported constructs, and `parameters.rs` the
+//!    arguments that would be ignored.
 //! 2. `kinds.rs` infers the result types when a workflow is validated.
 //! 3. `evaluation.rs` evaluates at run time. It calls `filter.rs`, `test.rs`, `number.rs` and
 //!    `date.rs` on the values of `operand.rs`.
 //!
-//! Policies use `strict_value`, for which `strict.rs` turns missing values into errors, and
-//! `parameters.rs` rejects arguments that would be ignored.
+//! Policies use `strict_value`, for which `strict.rs` turns missing values into errors.
 //!
 //! Invariants:
 //!
@@ -101,9 +101,7 @@ pub fn paths(text: &str) -> Result<BTreeSet<String>, ExpressionError> {
 /// When the expression is invalid or too long.
 pub fn strict_paths(text: &str) -> Result<BTreeSet<Vec<String>>, ExpressionError> {
     let mut paths = BTreeSet::new();
-    let expression = syntax::parse(text)?;
-    parameters::check(&expression).map_err(ExpressionError::Syntax)?;
-    syntax::paths(&expression, &mut paths);
+    syntax::paths(&syntax::parse(text)?, &mut paths);
     Ok(paths)
 }
 
@@ -407,7 +405,7 @@ mod tests {
             "'c' not in variables.labels and variables.labels is sequence and 0.1 + 0.2 == 0.3",
             "tasks.find.items | unique(attribute='status') | join(' ', 'status') == 'DONE FAILED'",
             "tasks.find.items | unique(attribute='other') | length == 3",
-            "[] | last != 'high' and '7' != 7 and '7' | int(base=10) == 7",
+            "[] | last != 'high' and '7' != 7 and '7' | int == 7",
             "1 < 2 <= 2 and not 1 > 2 and (5 if true else 6) == 5",
         ] {
             assert_eq!(condition(text, &context), Ok(true), "{text}");

@@ -156,6 +156,9 @@ mod tests {
             "tasks.a.result | jion",
             "tasks.a.result.n +",
             "item.split(',')",
+            "item.name | replace('a', 'b', 1)",
+            "tasks.a.result.files | join(d=', ')",
+            "variables.n | int(0)",
         ] {
             assert!(
                 matches!(paths(text), Err(TemplateError::Expression(..))),

@@ -61,7 +61,6 @@ export function DefinitionForm({ workflow, onClose }: DefinitionFormProps) {
           form.set({ text: next });
         }}
       />
-      {text.includes("{%") && <p className="text-sm text-person">{texts.hasStatement}</p>}
     </FormDialog>
   );
 }

@@ -123,10 +123,8 @@ fn of_text<'c>(
         "split" => {
             let parts: Vec<&str> = match argument(0, "separator") {
                 Ok(separator) if !separator.is_empty() => value.split(&separator).collect(),
-                Ok(_) if scope.is_strict => {
-                    return Err(ExpressionError::Fails("the separator is empty".to_owned()));
-                }
-                _ => value.split_whitespace().collect(),
+                Ok(_) => return valid(None, "the separator is empty"),
+                Err(_) => value.split_whitespace().collect(),
             };
             work.spend(VISIT * parts.len())?;
             Operand::List(parts.into_iter().map(text).collect())
@@ -157,21 +155,13 @@ fn of_number<'c>(
         "round" => {
             let digits = arguments.take(0, "precision");
             let digits = digits.map_or(Some(0), |it| it.number()?.as_u64());
-            let digits = scope.or_lenient(
-                digits,
-                0,
-                "precision must be a whole number, and not negative",
-            )?;
+            let digits = valid(digits, "precision must be a whole number, and not negative")?;
             let method = arguments.take(1, "method");
             let strategy = match method.as_ref().map_or(Some("common"), Operand::text) {
                 Some("ceil") => RoundingStrategy::ToPositiveInfinity,
                 Some("floor") => RoundingStrategy::ToNegativeInfinity,
-                other if scope.is_strict && other != Some("common") => {
-                    return Err(ExpressionError::Fails(
-                        "method must be common, ceil or floor".to_owned(),
-                    ));
-                }
-                _ => RoundingStrategy::MidpointAwayFromZero,
+                Some("common") => RoundingStrategy::MidpointAwayFromZero,
+                _ => return valid(None, "method must be common, ceil or floor"),
             };
             number::round(&number, u32::try_from(digits).unwrap_or(28), strategy)
         }
@@ -259,7 +249,7 @@ fn of_list<'c>(
         "batch" => {
             let size = arguments.require(0, "count")?;
             let size = size.number().and_then(Number::as_u64).filter(|it| *it > 0);
-            let size = scope.or_lenient(size, 1, "count must be a positive whole number")?;
+            let size = valid(size, "count must be a positive whole number")?;
             let size = usize::try_from(size).unwrap_or(usize::MAX);
             work.spend(VISIT * items.len())?;
             let mut items = items.into_iter().peekable();
@@ -299,6 +289,11 @@ fn flat<'c>(scope: &Evaluation<'c>, mut all: List<'c>, items: List<'c>) -> Given
         }
     }
     Ok(Operand::List(all))
+}
+
+/// An argument's value, or the error for one that the filter cannot use.
+fn valid<T>(value: Option<T>, problem: &str) -> Result<T, ExpressionError> {
+    value.ok_or_else(|| ExpressionError::Fails(problem.to_owned()))
 }
 
 /// Takes an argument that is true or false.

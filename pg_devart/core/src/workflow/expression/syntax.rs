@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use minijinja::machinery::ast::{CallArg, Expr};
 use minijinja::machinery::parse_expr;
 
-use super::{ExpressionError, filter, test};
+use super::{ExpressionError, filter, parameters, test};
 
 /// The maximum length of an expression. The parser can use a few hundred bytes of stack per
 /// character.
@@ -14,7 +14,7 @@ pub const MAX_CHARS: usize = 2_000;
 /// The maximum nesting depth, which bounds stack use.
 const MAX_DEPTH: usize = 300;
 
-/// Parses an expression, and rejects function calls and unknown filters or tests.
+/// Parses an expression, and rejects function calls, and unknown filters, tests or arguments.
 pub fn parse(text: &str) -> Result<Expr<'_>, ExpressionError> {
     if text.chars().nth(MAX_CHARS).is_some() {
         return Err(ExpressionError::TooLong);
@@ -24,6 +24,7 @@ pub fn parse(text: &str) -> Result<Expr<'_>, ExpressionError> {
         ExpressionError::Syntax(detail.to_owned())
     })?;
     check(&expression, MAX_DEPTH)?;
+    parameters::check(&expression).map_err(ExpressionError::Syntax)?;
     Ok(expression)
 }
 

@@ -88,7 +88,7 @@ pub struct RepositoryMatches {
     pub archived: i64,
     /// How many are left out because no rule of this project allows assignments there.
     pub not_assignable: i64,
-    /// The names without `*` in `except` that the GitHub bridge does not list.
+    /// The names without `*` in `except` that the GitHub bridge has never listed.
     pub unknown_except: Vec<String>,
     /// When the GitHub bridge last listed the repositories.
     pub listed_at: Timestamp,

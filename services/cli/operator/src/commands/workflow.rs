@@ -11,7 +11,6 @@ use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use clap::{Args, Subcommand};
 use devart_common::{database, output, text_file};
 use devart_core::marketplace::AGENT_SCHEMA;
-use devart_core::template;
 use devart_core::workflow::JSON_SCHEMA;
 use rust_decimal::Decimal;
 use serde_json::{Map, Value};
@@ -177,41 +176,6 @@ pub(super) fn open(file: &Path) -> Result<Document> {
     Ok(document)
 }
 
-/// Warns about Jinja statements. They stay literal text, because stored workflows may rely on that.
-fn warn_of_statements(file: &Path, document: &Document) {
-    let templates = document.value["templates"].as_array().into_iter().flatten();
-    for (number, task_template) in templates.enumerate() {
-        for field in [
-            "title_template",
-            "description_template",
-            "payload_template",
-            "assign.prompt",
-        ] {
-            let value = field.split('.').fold(task_template, |it, name| &it[name]);
-            let Some(statement) = first_statement(value) else {
-                continue;
-            };
-            let line = document.line_of(&format!("templates.{number}.{field}"));
-            warn!(
-                "warning: {}, line {}: {} in {field} is not evaluated and stays literal text. Use \
-                 an expression, such as {{{{ 'a' if condition else 'b' }}}}",
-                file.display(),
-                line.unwrap_or(1),
-                output::one_line(statement),
-            );
-        }
-    }
-}
-
-fn first_statement(value: &Value) -> Option<&str> {
-    match value {
-        Value::String(text) => template::statement(text),
-        Value::Array(items) => items.iter().find_map(first_statement),
-        Value::Object(members) => members.values().find_map(first_statement),
-        _ => None,
-    }
-}
-
 /// Adds the file and line to a validation error from the database.
 pub(super) fn explain(error: sqlx::Error, file: &Path, document: &Document) -> Error {
     let refusal = error.as_database_error();
@@ -230,7 +194,6 @@ pub(super) fn explain(error: sqlx::Error, file: &Path, document: &Document) -> E
 
 async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
     let document = open(file)?;
-    warn_of_statements(file, &document);
     let before = newest(db, &document.value).await?;
     let (name, version, is_active): (String, i32, bool) =
         sqlx::query_as("select name, version, is_active from devart.create_workflow($1)")
@@ -253,34 +216,7 @@ async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
     );
     let schedules = schedules.bind(&name).fetch_all(&mut *db).await;
     warn_of_schedules(schedules.map_err(Error::from));
-    for selection in selections_with_except(&document.value) {
-        let query = sqlx::query_scalar("select devart.match_repositories($1)");
-        let matched = query.bind(selection).fetch_one(&mut *db).await;
-        warn_of_except(matched.map_err(Error::from));
-    }
     Ok(())
-}
-
-fn selections_with_except(definition: &Value) -> impl Iterator<Item = &Value> {
-    let templates = definition["templates"].as_array().into_iter().flatten();
-    let selections = templates.map(|it| &it["assign"]["repositories"]);
-    selections.filter(|it| it["except"][0].is_string())
-}
-
-/// After a typo or a rename, a campaign would change the repository that it was to leave out. It is
-/// no error, because the repository may have been deleted.
-fn warn_of_except(matched: Result<Value>) {
-    match matched {
-        Err(error) => warn!("warning: the names in except were not checked: {error:#}"),
-        Ok(matched) => {
-            for name in matched["unknown_except"].as_array().into_iter().flatten() {
-                warn!(
-                    "warning: except names {name}, which devart does not know. If it is misspelled \
-                     or was renamed, correct it before a run changes that repository"
-                );
-            }
-        }
-    }
 }
 
 /// Warns of the schedules that cannot start an applied workflow. It is stored by now, so a failure
@@ -316,7 +252,6 @@ async fn newest(db: &mut PgConnection, definition: &Value) -> Result<Option<(i32
 /// Reads a file and validates its workflow in the database.
 async fn open_checked(db: &mut PgConnection, file: &Path) -> Result<Document> {
     let document = open(file)?;
-    warn_of_statements(file, &document);
     sqlx::query("select devart_private.check_workflow($1)")
         .bind(Json(&document.value))
         .execute(db)

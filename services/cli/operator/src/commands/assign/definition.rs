@@ -102,7 +102,7 @@ fn name(it: &New, prompt: &str) -> String {
 
 /// A template that renders as exactly this text.
 fn literal(text: &str) -> String {
-    text.replace("{{", "{{ '{{' }}")
+    text.replace("{{", "{{ '{{' }}").replace("{%", "{{ '{%' }}")
 }
 
 fn environment(it: &New) -> Result<Option<Value>> {
@@ -150,6 +150,7 @@ mod tests {
             "{{ x }} $(id) @acme/all",
             "{{",
             "{{{ run.id }}}",
+            "{{% a %} {{{% b %}",
             "{{{{ a }} }} {",
             "}} {{ '{{' }} {% if x %} \\",
         ] {

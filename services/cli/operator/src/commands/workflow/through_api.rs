@@ -6,10 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result, anyhow};
 use serde_json::{Value, json};
 
-use super::{
-    Fork, OfRun, Workflow, follow, open, print_changes, selections_with_except, warn_of_except,
-    warn_of_schedules, warn_of_statements,
-};
+use super::{Fork, OfRun, Workflow, follow, open, print_changes, warn_of_schedules};
 use crate::remote::{Refusal, Remote, without_nulls};
 use crate::table::{self, Column, Format, plain};
 use crate::{api, variables};
@@ -26,7 +23,6 @@ pub(super) async fn run(remote: &Remote, command: Workflow) -> Result<()> {
         Workflow::Apply(it) => apply(remote, &it.file).await?,
         Workflow::Diff(it) => {
             let document = open(&it.file)?;
-            warn_of_statements(&it.file, &document);
             let before = newest(remote, &document.value).await?;
             print_changes(before, &document.value);
         }
@@ -58,7 +54,6 @@ pub(super) async fn run(remote: &Remote, command: Workflow) -> Result<()> {
 
 async fn apply(remote: &Remote, file: &Path) -> Result<()> {
     let document = open(file)?;
-    warn_of_statements(file, &document);
     let before = newest(remote, &document.value).await?;
     let applied = remote.post("/api/workflows", &document.value).await;
     let workflow = applied.map_err(|error| {
@@ -80,9 +75,6 @@ async fn apply(remote: &Remote, file: &Path) -> Result<()> {
     let starts_it = |schedule: &Value| schedule["workflow"] == workflow["name"];
     let schedules = remote.all("/api/schedules").await;
     warn_of_schedules(schedules.map(|all| all.into_iter().filter(starts_it).collect()));
-    for selection in selections_with_except(&document.value) {
-        warn_of_except(remote.post("/api/repositories/match", selection).await);
-    }
     Ok(())
 }
 
