@@ -558,6 +558,14 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'inflate_text_wrapper';
 
+CREATE  FUNCTION devart_private."intended_tool"(
+	"pattern" TEXT, /* & str */
+	"tools" TEXT[] /* Vec < String > */
+) RETURNS TEXT /* Option < String > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'intended_tool_wrapper';
+
 CREATE  FUNCTION devart_private."is_api_caller"() RETURNS bool /* bool */
 STRICT STABLE PARALLEL SAFE
 LANGUAGE c /* Rust */

@@ -52,6 +52,13 @@ mod devart_private {
         Ok(RawJsonb::of(&json!(reads.map_err(Error::from)?)))
     }
 
+    /// The one of `tools` that a pattern without a match was probably meant for, or null.
+    #[pg_extern(immutable, parallel_safe)]
+    fn intended_tool(pattern: &str, tools: Vec<String>) -> Option<String> {
+        let tools = Vec::from_iter(tools.iter().map(String::as_str));
+        policy::spelling::intended(pattern, &tools).map(str::to_owned)
+    }
+
     /// Adds to each policy the members of its `definition`'s `devart_core::policy::Verdict`.
     ///
     /// `facts` has all facts but `args`, `results` and `calls`. The arrays have the fields of each

@@ -56,3 +56,20 @@ async fn the_most_specific_rule_applies_and_denied_tools_are_hidden() -> Result<
     fails(send_email(&client).await?, WAITS);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_tool_that_the_file_turns_off_is_neither_listed_nor_called() -> Result<()> {
+    let world = World::start().await?;
+    world.sql(ALLOW_ALL).await?;
+    let mut file: Value = serde_json::from_slice(&std::fs::read(world.folder.path("mcp.json"))?)?;
+    file["mcpServers"]["mail"]["disabledTools"] = json!(["send_email"]);
+    world.folder.write("mcp.json", file.to_string())?;
+    let gateway = world.replica(&[]).await?;
+    let client = gateway.http.with_token(&world.agent.key);
+    ran(call(&client, "mail/look_up", json!({"echo": "A"})).await?);
+    fails(send_email(&client).await?, "turns it off");
+    let listed = "select array_agg(server order by server) from devart.tools
+        where name = 'send_email'";
+    assert_eq!(world.value(listed).await?, json!(["browser", "web"]));
+    Ok(())
+}

@@ -66,6 +66,8 @@ select jsonb '{
       "properties": {
         "tools": {"type": "array", "items": {"type": "string"},
           "description": "Function tools as NAME and those of servers as SERVER/TOOL, with *."},
+        "new_tools": {"type": "array", "items": {"type": "string"},
+          "description": "Those of `tools` that resemble a known tool, but are not misspelled."},
         "require": {"$ref": "#/definitions/expression"},
         "with": {"type": "object", "additionalProperties": {"$ref": "#/definitions/expression"}},
         "total": {"type": "object", "additionalProperties": false, "required": ["max"],

@@ -75,6 +75,39 @@ begin
 end
 $$;
 
+-- Refuses a pattern that matches no known tool, but nearly matches one that the policy leaves out.
+-- Errors: 22023.
+create or replace function devart_private.check_policy_spelling(
+    p_project_id uuid, p_policy devart.policies
+)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_typo record;
+begin
+    with known as materialized (
+        select coalesce(k.server || '/' || k.tool, k.tool) as name,
+            devart_private.policy_subject(k.server, k.tool) as subject
+        from devart_private.known_tools(p_project_id) k
+        union
+        select 'publish_change', devart_private.policy_subject(null, 'publish_change')
+    )
+    select t as written, i.tool into v_typo
+    from jsonb_array_elements_text(p_policy.definition -> 'tools') t,
+        devart_private.intended_tool(t, array(
+            select k.name from known k where not k.subject like any (p_policy.patterns))) i (tool)
+    where i.tool is not null and (p_policy.definition -> 'new_tools' ? t) is not true
+      and not exists (select from known k where k.subject like devart_private.policy_pattern(t))
+    limit 1;
+    if found then
+        perform devart_private.refuse_argument('tools', format(
+            'No known tool matches %1$s. Did you mean %2$s? If it is another tool that has not '
+            'been called yet, add `new_tools: [%3$s]` to the policy.',
+            v_typo.written, v_typo.tool, to_json(v_typo.written)));
+    end if;
+end
+$$;
+
 -- The log has the fields of the definition, so that an entry shows which of them changed.
 create or replace function devart_private.audit_policy()
 returns trigger language plpgsql security definer
@@ -103,6 +136,7 @@ declare
 begin
     perform devart_private.require_admin('people');
     v_policy := devart_private.checked_policy(set_policy.name, set_policy.definition);
+    perform devart_private.check_policy_spelling(v_project_id, v_policy);
     if (select count(*) from devart.policies p
         where p.project_id = v_project_id and p.name <> v_policy.name) >= 100 then
         perform devart_private.refuse_argument(

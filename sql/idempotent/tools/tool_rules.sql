@@ -39,11 +39,26 @@ returns devart.tool_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_rule devart.tool_rules;
+    v_tools text[];
+    v_intended text;
 begin
     perform devart_private.require_admin('people');
     perform devart_private.check_tool_pattern('pattern', set_tool_rule.pattern);
     if coalesce(set_tool_rule.action, '') not in ('allow', 'ask', 'deny') then
         perform devart_private.refuse_argument('action', 'must be allow, ask or deny');
+    end if;
+    -- A misspelled rule would leave the tool that it was meant for allowed.
+    if set_tool_rule.action <> 'allow' and strpos(set_tool_rule.pattern, '*') = 0 then
+        v_tools := array(
+            select s.name || '/' || t.name
+            from devart.server_tools t join devart.tool_servers s on s.id = t.server_id
+            where devart_private.service_usable(s.id, devart.current_project()));
+        v_intended := devart_private.intended_tool(set_tool_rule.pattern, v_tools);
+        if v_intended is not null and set_tool_rule.pattern <> all (v_tools) then
+            perform devart_private.refuse_argument('pattern', format(
+                'No server offers %s. Did you mean %s? For a tool that does not exist yet, end the '
+                'pattern with *.', set_tool_rule.pattern, v_intended));
+        end if;
     end if;
     insert into devart.tool_rules as r (pattern, action)
     values (set_tool_rule.pattern, set_tool_rule.action)

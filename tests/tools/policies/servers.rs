@@ -13,7 +13,7 @@ async fn a_servers_call_asks_or_is_denied_where_it_cannot_wait() -> Result<()> {
             "require": "results['mail/look_up'] | select('endingwith', args.id) | length > 0",
         },
         "two": {"tools": ["*/send_email"], "total": {"max": 2}, "else": "ask"},
-        "functions": {"tools": ["look_up"], "require": false, "else": "deny"},
+        "functions": {"tools": ["look_up"], "new_tools": ["look_up"], "require": false, "else": "deny"},
     });
     set_policies(&world.db, policies).await?;
     let (_, client) = world.task().await?;
@@ -72,5 +72,42 @@ async fn a_servers_call_asks_or_is_denied_where_it_cannot_wait() -> Result<()> {
     fails(delete(&client).await?, "Policies denied 20");
     let failed = "select count(*) from devart.tasks where status = 'FAILED'";
     assert_eq!(world.value(failed).await?, 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_policy_or_rule_whose_tool_is_misspelled_is_refused() -> Result<()> {
+    let world = World::start().await?;
+    let deny = async |mut policy: Value| {
+        (policy["require"], policy["else"]) = (json!(false), json!("deny"));
+        let set = set_policies(&world.db, json!({"p": policy})).await;
+        set.err().map(|it| it.to_string())
+    };
+    let typo = "mail/send_emial";
+    let refusal = deny(json!({"tools": [typo]})).await.context("a refusal")?;
+    assert!(
+        refusal.contains("Did you mean mail/send_email?"),
+        "{refusal}"
+    );
+    for accepted in [
+        json!({"tools": [typo], "new_tools": [typo]}),
+        json!({"tools": [typo, "*/send_email"]}),
+        json!({"tools": ["mail/forward", "refund_order"]}),
+    ] {
+        assert_eq!(deny(accepted).await, None);
+    }
+
+    let rule = async |pattern: &str| {
+        let set = format!("select devart.set_tool_rule('{pattern}', 'deny')");
+        world.sql(&set).await.err().map(|it| it.to_string())
+    };
+    let refusal = rule(typo).await.context("a refusal")?;
+    assert!(
+        refusal.contains("Did you mean mail/send_email?"),
+        "{refusal}"
+    );
+    for accepted in ["mail/send_email", "mail/send_emial*", "mail/forward"] {
+        assert_eq!(rule(accepted).await, None);
+    }
     Ok(())
 }

@@ -8,8 +8,15 @@ use sha2::{Digest, Sha256};
 
 use crate::argument_error::ArgumentError;
 
-const FIELDS: [&str; 7] = [
-    "tools", "require", "with", "total", "else", "message", "quorum",
+const FIELDS: [&str; 8] = [
+    "tools",
+    "require",
+    "with",
+    "total",
+    "else",
+    "message",
+    "quorum",
+    "new_tools",
 ];
 const TOTAL_FIELDS: [&str; 5] = ["sum", "per", "max", "period", "time_zone"];
 const PERIODS: [&str; 4] = ["day", "week", "month", "none"];
@@ -33,7 +40,7 @@ pub struct Policy {
     pub(super) with: BTreeMap<String, String>,
     pub(super) total: Option<Total>,
     pub(super) action: Action,
-    /// A digest of the fields that an approval covers, which are all but the message.
+    /// A digest of the fields that an approval covers, all but `message` and `new_tools`.
     pub(super) version: String,
 }
 
@@ -52,6 +59,7 @@ impl Policy {
     pub fn read(definition: &Value) -> Result<Self, ArgumentError> {
         let fields = fields_of(definition, "", &FIELDS)?;
         check_patterns(fields.get("tools"))?;
+        check_new_tools(fields.get("new_tools"), &definition["tools"])?;
         let action = match fields.get("else").and_then(Value::as_str) {
             Some("ask") => Action::Ask,
             Some("deny") => Action::Deny,
@@ -65,7 +73,8 @@ impl Policy {
             let problem = "A policy needs require, total or both.";
             return Err(ArgumentError::new("require", problem));
         }
-        let covered = fields.iter().filter(|(name, _)| *name != "message");
+        let is_covered = |name: &str| !matches!(name, "message" | "new_tools");
+        let covered = fields.iter().filter(|(name, _)| is_covered(name));
         let covered: Value = covered.map(|(it, of)| (it.clone(), of.clone())).collect();
         Ok(Policy {
             require: require.transpose()?,
@@ -130,6 +139,18 @@ fn check_patterns(tools: Option<&Value>) -> Result<(), ArgumentError> {
         false => Err(ArgumentError::new(
             "tools",
             format!("must list 1 to {MAX_PATTERNS} patterns, such as [refund, github/create_*]"),
+        )),
+    }
+}
+
+fn check_new_tools(new_tools: Option<&Value>, tools: &Value) -> Result<(), ArgumentError> {
+    let is_listed = |it: &Value| tools.as_array().is_some_and(|tools| tools.contains(it));
+    let are_listed = |all: &Value| all.as_array().is_some_and(|it| it.iter().all(is_listed));
+    match new_tools.is_none_or(are_listed) {
+        true => Ok(()),
+        false => Err(ArgumentError::new(
+            "new_tools",
+            "must list patterns that `tools` has too",
         )),
     }
 }

@@ -16,6 +16,7 @@ mod facts;
 mod history;
 mod older;
 mod reads;
+pub mod spelling;
 #[cfg(test)]
 mod tests;
 mod verdict;

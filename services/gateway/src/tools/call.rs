@@ -72,6 +72,9 @@ impl Call {
         let (mut session, started) = (server.session(caller, None), Instant::now());
         let mut state = self.state().await?;
         state.identified_by = server.config.identified_by.get(&tool).cloned();
+        if !server.config.lists.serves(&tool) {
+            state.connect_error = Some("GATEWAY_MCP_CONFIG turns it off.".to_owned());
+        }
         let error = loop {
             state.abandoned = self.abandoned.is_cancelled();
             state.timed_out = started.elapsed() >= server.timeout;

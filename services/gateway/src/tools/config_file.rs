@@ -9,17 +9,10 @@ use serde_json::Value;
 use super::jsonc;
 use super::oauth::OAuthConfig;
 use super::secrets::Secrets;
+use super::tool_lists::ToolLists;
 
 /// The JSON pointers at which MCP clients list their servers.
 const LISTS: [&str; 3] = ["/mcpServers", "/servers", "/mcp/servers"];
-
-/// Members of other clients that an operator may rely on, and their replacements.
-const UNSUPPORTED: [(&str, &str); 4] = [
-    ("envFile", "env"),
-    ("disabledTools", "`devart tool deny`"),
-    ("excludeTools", "`devart tool deny`"),
-    ("includeTools", "`devart tool deny`"),
-];
 
 /// One server. Members that only other programs know are ignored.
 #[derive(Default, Deserialize)]
@@ -37,6 +30,8 @@ pub struct ServerConfig {
     /// The arguments that identify the effect of each tool.
     #[serde(rename = "identifiedBy")]
     pub identified_by: BTreeMap<String, Vec<String>>,
+    #[serde(skip)]
+    pub lists: ToolLists,
     #[serde(skip)]
     pub oauth: Option<OAuthConfig>,
     r#type: String,
@@ -74,14 +69,6 @@ fn parse(bytes: &[u8], variables: Variables) -> Result<BTreeMap<String, ServerCo
                  to 64 letters, digits, dots, hyphens or underscores"
             );
             continue;
-        }
-        for (member, instead) in UNSUPPORTED {
-            if entry.get(member).is_some() {
-                tracing::warn!(
-                    server = name,
-                    "ignoring {member} in GATEWAY_MCP_CONFIG: use {instead}"
-                );
-            }
         }
         if entry["oauth"].is_object() && entry["oauth"]["account"].is_null() {
             tracing::warn!(
@@ -152,6 +139,11 @@ impl ServerConfig {
             server.r#type != "sse",
             "has the type sse, which is not supported: use the server's streamable HTTP URL"
         );
+        // Without its variables, a server may use another account, or not be read-only.
+        ensure!(
+            entry["envFile"].is_null(),
+            "has envFile, which is not supported: list the variables in env"
+        );
         let mut secrets = Secrets::default();
         for (name, value) in server.env.iter_mut().chain(&mut server.headers) {
             *value = expand(value, variables, &mut secrets)?;
@@ -169,6 +161,7 @@ impl ServerConfig {
                 None => {}
             }
         }
+        server.lists = ToolLists::of(entry)?;
         server.oauth = OAuthConfig::of(&entry["oauth"])?;
         if let Some(oauth) = &mut server.oauth {
             let is_authorization = |name: &String| name.eq_ignore_ascii_case("authorization");
@@ -269,6 +262,7 @@ mod tests {
             "quoted": {"command": "x", "enabled": "false"},
             "asks": {"command": "${input:key}"},
             "text": "x",
+            "with-file": {"command": "x", "envFile": ".env"},
         },}"#;
         let marked = format!("\u{feff}{file}");
         let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -276,7 +270,7 @@ mod tests {
             let servers = servers(&bytes)?;
             assert_eq!(
                 Vec::from_iter(servers.keys()),
-                ["a-b", "asks", "quoted", "team-x", "text"]
+                ["a-b", "asks", "quoted", "team-x", "text", "with-file"]
             );
             assert_eq!(servers["team-x"].args, ["3.10", "from-a-variable", "a//b"]);
             assert_eq!(
@@ -284,7 +278,12 @@ mod tests {
                 ["true", "8080"]
             );
             assert_eq!(servers["a-b"].url.as_deref(), Some("https://a.invalid"));
-            for (name, cause) in [("asks", "editor"), ("quoted", "quotes"), ("text", "type")] {
+            for (name, cause) in [
+                ("asks", "editor"),
+                ("quoted", "quotes"),
+                ("text", "type"),
+                ("with-file", "envFile"),
+            ] {
                 assert!(
                     servers[name]
                         .problem

@@ -20,5 +20,6 @@ mod secrets;
 mod server;
 mod session;
 mod store;
+mod tool_lists;
 
 pub use routes::router;

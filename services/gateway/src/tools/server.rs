@@ -318,8 +318,11 @@ impl Server {
         let mut session = Session::open(&self.name, &self.config, http.as_ref()).await?;
         let mut tools = serde_json::to_value(session.client.list_all_tools().await?)?;
         self.secrets(account.as_deref()).redact_json(&mut tools);
-        let tools: Vec<Tool> =
+        let mut tools: Vec<Tool> =
             serde_json::from_value(tools).context("reading the list of tools")?;
+        let lists = &self.config.lists;
+        lists.check_spelling(&Vec::from_iter(tools.iter().map(|it| &*it.name)))?;
+        tools.retain(|it| lists.serves(&it.name));
         session.tools = tools.into();
         session.account.clone_from(account);
         Ok(session)

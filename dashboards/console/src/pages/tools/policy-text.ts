@@ -2,7 +2,7 @@ import { texts } from "@/texts/policies";
 import { type Mapping, readMapping, writeMapping } from "@/ui/yaml";
 import { type Definition, type Draft, ordered } from "./policy";
 
-const FIELDS = ["tools", "with", "require", "total", "else", "quorum", "message"];
+const FIELDS = ["tools", "new_tools", "with", "require", "total", "else", "quorum", "message"];
 const TOTAL_FIELDS = ["sum", "per", "period", "time_zone", "max"];
 
 /** The text that the editor starts with. It has every field of a stored policy. */

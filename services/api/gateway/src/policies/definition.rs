@@ -18,6 +18,9 @@ pub struct PolicyDefinition {
     /// slash is a function tool, and `*` alone is every tool.
     #[schema(min_items = 1, max_items = 100, example = json!(["refund"]))]
     tools: Vec<String>,
+    /// Those of `tools` that nearly match a known tool, but are not misspelled.
+    #[schema(nullable = false)]
+    new_tools: Option<Vec<String>>,
     /// Anything but true, including an error, takes `else`.
     #[schema(nullable = false)]
     require: Option<PolicyExpression>,
