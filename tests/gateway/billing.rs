@@ -6,6 +6,7 @@ use serde_json::json;
 use super::*;
 use crate::support::api::Api;
 use crate::support::budget::{amount, usd};
+use crate::support::statements;
 
 /// What a call costs whose provider sends this response.
 pub(super) async fn cost(
@@ -341,7 +342,47 @@ async fn a_write_to_the_12_hour_cache_is_held_and_charged_at_its_own_price() -> 
                     .await?;
             let range = usd(least)..usd(least) + usd("0.01");
             assert!(range.contains(&held), "{model} {ttl}: {held}");
+
+            // A stream that is cut before its usage is charged in the unit that was held.
+            let stream = with(streamed(RESPONSES, &text), caching(model, ttl));
+            let created = json!({"type": "response.created", "response": {"id": "resp_cut"}});
+            let delta = json!({"type": "response.output_text.delta", "delta": "a"});
+            world.provider.respond_once(events(&[created, delta]));
+            let _ = world.client.post(RESPONSES, stream).await;
+            let call = world.last_call().await;
+            assert_eq!(call["estimated"], true, "{call}");
+            assert!(call["usage"][unit].as_u64() > Some(70_000), "{call}");
+            assert!(call["usage"]["input_token"].is_null(), "{call}");
         }
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_tool_without_a_price_is_refused_under_a_hard_budget_after_its_first_use() -> Result<()> {
+    let world = World::start().await?;
+    let tools = json!({"tools": [{"type": "file_search", "vector_store_ids": ["vs_1"]}]});
+    let search = with(request(RESPONSES, "Hi"), tools.clone());
+    let usage = json!({"input_tokens": 1, "output_tokens": 0});
+    let response = json!({"usage": usage, "output": [{"type": "file_search_call"}]}).to_string();
+    // Without a budget, the alert is enough.
+    for _ in 0..2 {
+        cost(&world, RESPONSES, tools.clone(), response.clone()).await?;
+    }
+    world.model("smart", json!({"budget_usd": 1})).await?;
+    let served = world.provider.served();
+    let refused = world.client.post(RESPONSES, search).await?;
+    assert_eq!(refused.header("x-devart-error"), "price_unknown");
+    assert_eq!(world.provider.served(), served);
+    chat(&world.client, "Without the tool").await?.expect(200);
+
+    let message = refused.expect(400)["error"]["message"].take();
+    let remedy = message.as_str().and_then(|it| it.split_once("with: "));
+    statements::sql(
+        &world.db,
+        &remedy.context("a remedy")?.1.replace("USD", "0"),
+    )
+    .await?;
+    cost(&world, RESPONSES, tools, response).await?;
     Ok(())
 }

@@ -23,11 +23,14 @@ fn chat_with_file(text: &str) -> Value {
     with_part(CHAT, text, json!({"type": "file", "file": {"file_id": ID}}))
 }
 
-/// Makes a call. Returns the input of its hold in units of 100,000 tokens, and if it had a margin.
+/// Makes a call. Returns the known input of its hold in units of 100,000 tokens, and if it had a
+/// margin.
 async fn held(world: &World, route: &str, body: &Value) -> Result<(i32, bool)> {
     let answer = world.client.post(route, body.clone()).await?;
     assert_eq!(answer.status, 200, "{}", answer.said());
-    let hold = "select (c.usage -> 'input_token')::int / 100000, h.margin_usd is not null
+    let hold =
+        "select floor((c.usage -> 'input_token')::int / 1e5 - coalesce(h.margin_usd, 0) * 10)::int,
+                    h.margin_usd is not null
                 from devart.holds h join devart.charges c on c.id = h.id where h.id = $1::uuid";
     let hold = sqlx::query_as(hold).bind(answer.header("x-devart-call-id"));
     Ok(hold.fetch_one(&world.db.owner).await?)
@@ -68,7 +71,7 @@ async fn named_input_is_held_by_its_record_its_count_or_a_margin() -> Result<()>
         ),
         (CHAT, json!({"file": {"file_id": ID}}), margin),
         (CHAT, json!({"video_url": {"url": URL}}), margin),
-        (CHAT, json!({"image_url": {"url": URL}}), plain),
+        (CHAT, json!({"image_url": {"url": URL}}), margin),
         (
             CHAT,
             json!({"file": {"file_data": "data:text/plain;base64,SGk="}}),
@@ -105,14 +108,14 @@ async fn named_input_is_held_by_its_record_its_count_or_a_margin() -> Result<()>
 }
 
 #[tokio::test]
-async fn at_most_one_of_twenty_concurrent_calls_exceeds_the_budget() -> Result<()> {
+async fn none_of_twenty_concurrent_calls_exceeds_the_budget() -> Result<()> {
     let slow = "mock:tokens=10 mock:delay=10";
     let counted = with_part(
         RESPONSES,
         slow,
         json!({"type": "input_file", "file_id": ID}),
     );
-    for (route, body, calls) in [(RESPONSES, counted, 4), (CHAT, chat_with_file(slow), 5)] {
+    for (route, body, calls) in [(RESPONSES, counted, 4), (CHAT, chat_with_file(slow), 2)] {
         let world = World::start().await?;
         budget::budget(&world.db.owner, "total", Uuid::now_v7(), "1.4").await?;
         try_join_all((0..20).map(|_| world.client.post(route, body.clone()))).await?;
@@ -123,9 +126,37 @@ async fn at_most_one_of_twenty_concurrent_calls_exceeds_the_budget() -> Result<(
 }
 
 #[tokio::test]
+async fn input_whose_upper_bound_does_not_fit_is_counted_refused_or_asked_for() -> Result<()> {
+    let world = World::start().await?;
+    world.model("smart", json!({"budget_usd": 0.02})).await?;
+    let picture = "https://example.org/a.png";
+    let audio = json!({"data": "QUJD".repeat(700_000), "format": "mp3"});
+    for part in [
+        json!({"type": "file", "file": {"file_id": ID}}),
+        json!({"type": "image_url", "image_url": {"url": picture}}),
+        json!({"type": "input_audio", "input_audio": audio}),
+    ] {
+        let refused = world.client.post(CHAT, with_part(CHAT, "Hi", part)).await?;
+        assert!(refused.text.contains("is unknown"), "{}", refused.said());
+        refused.expect(402);
+    }
+    assert_eq!(world.provider.served().calls, 0);
+    let counted = json!({"type": "input_image", "image_url": picture});
+    let counted = with_part(RESPONSES, "Hi", counted);
+    assert_eq!(held(&world, RESPONSES, &counted).await?, (0, false));
+
+    let (_, client) = world.task().await?;
+    client.post(CHAT, chat_with_file("Hi")).await?.expect(402);
+    let asked = "select needed_usd from devart_private.budget_waits";
+    let asked: Decimal = sqlx::query_scalar(asked).fetch_one(&world.db.owner).await?;
+    assert!(asked > usd("1"), "{asked}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn calls_wait_behind_a_margin_and_a_dead_gateway_is_charged_the_estimate() -> Result<()> {
     let mut world = World::start().await?;
-    world.model("smart", json!({"budget_usd": 1})).await?;
+    world.model("smart", json!({"budget_usd": 1.059})).await?;
     budget::budget(&world.db.owner, "total", Uuid::now_v7(), "2").await?;
     let endless = with(
         chat_with_file("mock:tokens=2000 mock:delay=500"),
@@ -173,7 +204,7 @@ async fn a_token_limit_admits_named_input_that_exceeds_it() -> Result<()> {
 async fn model_and_tool_calls_wait_behind_a_margin_that_fills_their_agents_share() -> Result<()> {
     let world = World::start().await?;
     world.model("smart", json!({"budget_usd": 100})).await?;
-    world.db.set("max_held_usd_per_agent", json!(1)).await?;
+    world.db.set("max_held_usd_per_agent", json!(1.059)).await?;
     let server = budget::service(&world.db.owner, "search", "100").await?;
     let price = sqlx::query("select devart.set_service_price($1, 'call', 0.01)").bind(server);
     price.execute(&world.db.owner).await?;
@@ -214,7 +245,8 @@ async fn margin_covers_the_context_window_of_the_model() -> Result<()> {
         let margin: Decimal = sqlx::query_scalar(latest)
             .fetch_one(&world.db.owner)
             .await?;
-        assert_eq!(margin, usd(window_usd), "{upstream}");
+        // The rest of the window is the known input.
+        assert_eq!(margin.round_dp(3), usd(window_usd), "{upstream}");
     }
     Ok(())
 }

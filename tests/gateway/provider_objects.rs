@@ -102,3 +102,59 @@ async fn a_stored_object_is_refused_to_other_projects_and_users() -> Result<()> 
     stranger.post(RESPONSES, old).await?.expect(200);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_file_or_store_belongs_to_the_first_project_that_uses_it() -> Result<()> {
+    let world = World::start().await?;
+    let sales = Project::create(&world.db, "sales").await?;
+    let stranger = sales.agent(&world.db, "seller", &[]).await?;
+    let stranger = world.gateway.http.with_token(&stranger.key);
+    let personal = create_key(&world.db, world.db.person("admin").await?, "'a'").await?;
+    let personal = world.gateway.http.with_token(&personal);
+    let part = |part: Value| json!([{"role": "user", "content": [part]}]);
+    let tool = |tool: Value| json!({"tools": [tool]});
+    let document = json!({"type": "document", "source": {"type": "file", "file_id": "file_c"}});
+    let container = json!({"type": "auto", "file_ids": ["file-d"]});
+    let skills = |id: &str| json!({"container": {"skills": [{"skill_id": id}]}});
+    let uses = [
+        (
+            "file-a",
+            CHAT,
+            json!({"messages": part(json!({"file": {"file_id": "file-a"}}))}),
+        ),
+        (
+            "file-b",
+            RESPONSES,
+            json!({"input": part(json!({"type": "input_file", "file_id": "file-b"}))}),
+        ),
+        ("file_c", MESSAGES, json!({"messages": part(document)})),
+        (
+            "file-d",
+            RESPONSES,
+            tool(json!({"type": "code_interpreter", "container": container})),
+        ),
+        (
+            "vs_e",
+            RESPONSES,
+            tool(json!({"type": "file_search", "vector_store_ids": ["vs_e"]})),
+        ),
+        ("pmpt_f", RESPONSES, json!({"prompt": {"id": "pmpt_f"}})),
+        ("skill_g", MESSAGES, skills("skill_g")),
+    ];
+    for (id, route, members) in uses {
+        let body = with(request(route, "Hi"), members);
+        for client in [&personal, &world.client] {
+            client.post(route, body.clone()).await?.expect(200);
+        }
+        for (shared, error) in [(json!([id]), ""), (json!([]), "object_not_allowed")] {
+            world.db.set("shared_provider_objects", shared).await?;
+            let answer = stranger.post(route, body.clone()).await?;
+            assert_eq!(answer.header("x-devart-error"), error, "{body}");
+        }
+    }
+    for client in [&world.client, &stranger] {
+        let builtin = with(request(MESSAGES, "Hi"), skills("pptx"));
+        client.post(MESSAGES, builtin).await?.expect(200);
+    }
+    Ok(())
+}

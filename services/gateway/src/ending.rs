@@ -47,7 +47,11 @@ pub struct Ending {
     pub response_digest: Option<Uuid>,
     /// The objects that the provider has stored.
     pub objects: Vec<Uuid>,
+    /// The files and stores that the call has used.
+    pub uploads: Vec<Uuid>,
     pub other_models: Vec<OtherModel>,
+    /// If the input is estimated: the unit in which it was held, if that is a cache write.
+    pub cache_unit: Option<&'static str>,
     /// If the input is estimated: the digest of `previous_response_id`.
     pub continues: Option<Uuid>,
     /// If the input is estimated: the digests of the prompt's prefixes, with which the database

@@ -139,6 +139,10 @@ impl GatewayError {
                 );
                 Self::new(StatusCode::BAD_REQUEST, "price_unknown", message)
             }
+            "usage_unpriced" => {
+                let message = format!("The model {model} was not called: {reason}");
+                Self::new(StatusCode::BAD_REQUEST, "price_unknown", message)
+            }
             "rate_limited" | "request_too_large" => Self::over_rate_limit(refusal),
             "service_deferred" => Self::rate_limited(refusal, model),
             "too_much_held" if refusal.scope == "agent" => Self::rate_limited(refusal, model),

@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD_NO_PAD;
 /// English prose has about four bytes per token; code, JSON and other scripts have fewer.
 const BYTES_PER_TOKEN: usize = 3;
 
-/// Providers scale an image down to about this many tokens.
+/// A usual image. `sql/idempotent/gateway/named_input.sql` has the most that one can cost.
 const TOKENS_PER_IMAGE: u64 = 1600;
 
 /// A page of a PDF is billed as its text and as an image.
@@ -34,9 +34,20 @@ pub fn tokens(bytes: usize) -> u64 {
     bytes.div_ceil(BYTES_PER_TOKEN) as u64
 }
 
-/// The input tokens of a request's body.
-pub fn input_tokens(body: &str) -> u64 {
-    let (mut text_bytes, mut attached) = (body.len(), 0);
+/// The estimate of a request's input.
+#[derive(Debug, Default, Clone, Copy)]
+pub struct Input {
+    pub tokens: u64,
+    /// The number of images, which may cost more than their estimate.
+    pub images: u64,
+    /// Whether it has inline audio or video, whose size in bytes says little about its length.
+    pub has_audio: bool,
+    pub has_video: bool,
+}
+
+/// Estimates the input of a request's body.
+pub fn input(body: &str) -> Input {
+    let (mut text_bytes, mut input) = (body.len(), Input::default());
     // `contains` is much faster than `match_indices`, and most requests have no attachment.
     for mark in ATTACHMENT_MARKS.into_iter().filter(|it| body.contains(it)) {
         for (at, _) in body.match_indices(mark) {
@@ -48,7 +59,7 @@ pub fn input_tokens(body: &str) -> u64 {
                 let after = rest[length..].chars().take_while(|it| *it != '}');
                 let around: String = before.chars().chain(after.take(40)).collect();
                 text_bytes = text_bytes.saturating_sub(length);
-                attached += attachment_tokens(&base64, &around);
+                input.add_attachment(&base64, &around);
             }
         }
     }
@@ -59,9 +70,12 @@ pub fn input_tokens(body: &str) -> u64 {
                 .any(|it| it == b"image")
         };
         let images = body.match_indices(mark).filter(|(at, _)| is_image(*at));
-        attached += images.count() as u64 * TOKENS_PER_IMAGE;
+        let images = images.count() as u64;
+        input.images += images;
+        input.tokens += images * TOKENS_PER_IMAGE;
     }
-    tokens(text_bytes) + attached
+    input.tokens += tokens(text_bytes);
+    input
 }
 
 /// Adds what providers bill beside the request: a chat template, often with a default system
@@ -95,19 +109,24 @@ fn read_base64(json: &[u8]) -> (Vec<u8>, usize) {
     }
 }
 
-/// Estimates an attachment's tokens. `around` is the surrounding text, which has its media type.
-fn attachment_tokens(base64: &[u8], around: &str) -> u64 {
-    let bytes = base64.len() / 4 * 3;
-    if base64.starts_with(b"JVBER") {
-        let pdf = STANDARD_NO_PAD.decode(&base64[..base64.len() / 4 * 4]);
-        pdf_pages(&pdf.unwrap_or_default()) as u64 * TOKENS_PER_PAGE
-    } else if around.contains("audio") || around.contains("video") {
-        (bytes / AUDIO_BYTES_PER_TOKEN) as u64
-    } else if around.replace('\\', "").contains("text/") || around.contains("/json") {
-        tokens(bytes)
-    } else {
-        // A tiny image costs less.
-        TOKENS_PER_IMAGE.min(base64.len() as u64)
+impl Input {
+    /// `around` is the surrounding text, which has the attachment's media type.
+    fn add_attachment(&mut self, base64: &[u8], around: &str) {
+        let bytes = base64.len() / 4 * 3;
+        self.tokens += if base64.starts_with(b"JVBER") {
+            let pdf = STANDARD_NO_PAD.decode(&base64[..base64.len() / 4 * 4]);
+            pdf_pages(&pdf.unwrap_or_default()) as u64 * TOKENS_PER_PAGE
+        } else if around.contains("audio") || around.contains("video") {
+            self.has_audio |= around.contains("audio");
+            self.has_video |= around.contains("video");
+            (bytes / AUDIO_BYTES_PER_TOKEN) as u64
+        } else if around.replace('\\', "").contains("text/") || around.contains("/json") {
+            tokens(bytes)
+        } else {
+            self.images += 1;
+            // A tiny image costs less.
+            TOKENS_PER_IMAGE.min(base64.len() as u64)
+        };
     }
 }
 
@@ -157,9 +176,9 @@ mod tests {
     fn an_inline_image_counts_the_same_whatever_its_size() {
         let image = "QUJD".repeat(100_000);
         for mark in ["\"url\":\"data:image/png;base64,", "\"data\": \""] {
-            let tokens = input_tokens(&format!("{{{mark}{image}\"}}"));
+            let tokens = input(&format!("{{{mark}{image}\"}}")).tokens;
             assert!((1600..1620).contains(&tokens), "{tokens}");
         }
-        assert!(input_tokens(&format!("{{\"text\":\"{image}\"}}")) > 130_000);
+        assert!(input(&format!("{{\"text\":\"{image}\"}}")).tokens > 130_000);
     }
 }

@@ -25,6 +25,10 @@ pub struct Call {
     pub other_models: BTreeSet<String>,
     /// The stored objects that it refers to.
     pub objects: Vec<Uuid>,
+    /// Those of `objects` that were created outside the gateway, such as files.
+    pub uploads: Vec<Uuid>,
+    /// The units of its tools that the provider bills for each use.
+    pub billed_tools: BTreeSet<&'static str>,
     pub named_input: Option<NamedInput>,
     pub is_codex: bool,
     /// The client says that it has sent this request before.

@@ -8,6 +8,7 @@
 //! is open while a provider works.
 
 mod batches;
+mod billed_tools;
 mod body;
 mod call;
 pub mod config;

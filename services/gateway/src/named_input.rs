@@ -1,15 +1,19 @@
-//! Input that a request only names, so that its size does not show in the body.
+//! Input whose size does not show in the body: what a request only names, images and recordings.
 
 use serde::Serialize;
 use serde_json::Value;
 use uuid::Uuid;
 
 use crate::endpoint::Endpoint;
+use crate::media::audio;
 use crate::request::ModelRequest;
 use crate::{conversation, gemini, provider_objects, wire};
 
 /// The members of a request that name stored input.
 const STORED: [&str; 4] = ["conversation", "prompt", "cachedContent", "cached_content"];
+
+/// Text in the media type, the member or the URL of a recording.
+const RECORDINGS: [&str; 3] = ["audio", "video", "youtu"];
 
 /// The members that hold content. Tool arguments and schemas are not among them.
 const NESTED: [&str; 6] = [
@@ -30,6 +34,11 @@ pub struct NamedInput {
     items: Vec<Uuid>,
     /// Whether it names input that no recorded call has measured, such as a file.
     has_other: bool,
+    /// Whether that input can be audio, which has a surcharge.
+    may_be_audio: bool,
+    images: u64,
+    /// How many more tokens than their estimate the recordings of Chat Completions can have.
+    audio_tokens: u64,
     /// Whether the provider can still be asked to count the input.
     pub can_count: bool,
     /// The provider's count of the whole input.
@@ -37,7 +46,7 @@ pub struct NamedInput {
 }
 
 impl NamedInput {
-    /// `None` if the request contains all of its input. `has_objects`: it has ids of stored objects.
+    /// `None` if the estimate covers all of the input. `has_objects`: it has ids of stored objects.
     pub fn of(request: &ModelRequest, has_objects: bool) -> Option<Self> {
         let response = conversation::digest(&request.previous_response());
         let items = match has_objects {
@@ -46,11 +55,18 @@ impl NamedInput {
         };
         let has_other = STORED.iter().any(|it| request.has(it))
             || request.value("extra_body")["google"]["cached_content"].is_string()
-            || has_file(request);
-        (response.is_some() || !items.is_empty() || has_other).then(|| Self {
+            || has_file(request)
+            || request.input.has_video
+            || (request.input.has_audio && request.route.is_gemini());
+        let (images, audio_tokens) = (request.input.images, audio::most_further_tokens(request));
+        let is_unsized = has_other || images > 0 || audio_tokens > 0;
+        (response.is_some() || !items.is_empty() || is_unsized).then(|| Self {
             response,
             items,
             has_other,
+            may_be_audio: has_other && RECORDINGS.iter().any(|it| request.contains(it)),
+            images,
+            audio_tokens,
             can_count: counting_route(request).is_some(),
             counted: None,
         })
@@ -83,7 +99,7 @@ fn has_file(request: &ModelRequest) -> bool {
         .any(|raw| signs.iter().any(|it| raw.contains(it)) && names_file(&wire::parse(raw)))
 }
 
-/// An image's URL does not count: providers scale images down, so the estimate covers it.
+/// An image's URL does not count: providers scale images down, so its cost has a bound.
 fn names_file(part: &Value) -> bool {
     let is_link = |url: &Value| {
         let url = url.get("url").unwrap_or(url).as_str();

@@ -1,4 +1,6 @@
-//! The ids of responses, threads, items, conversations and containers that a provider stores.
+//! The ids of responses, threads, items, conversations, containers and files that a provider stores.
+
+use std::collections::BTreeSet;
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -8,7 +10,7 @@ use uuid::Uuid;
 use crate::conversation::digest;
 use crate::request::ModelRequest;
 use crate::usage::items;
-use crate::walk::Place;
+use crate::walk::{Found, Place};
 
 /// An input item, without its content.
 #[derive(Deserialize)]
@@ -39,12 +41,35 @@ fn id(object: &Value) -> Option<Uuid> {
     digest(object.get("id").unwrap_or(object))
 }
 
-/// The objects that a request refers to.
-pub fn in_request(request: &ModelRequest) -> Vec<Uuid> {
+/// The files, stores, caches, skills and prompts that a request refers to. They are created outside
+/// the gateway.
+pub fn uploads_in_request(request: &ModelRequest, found: &[Found]) -> Vec<Uuid> {
+    let upload = |it: &Found| match it.place {
+        // The provider's own skills, such as `pptx`, have names instead of ids.
+        Place::Uploaded if it.name.starts_with("skill") && !it.text().starts_with("skill_") => None,
+        Place::Uploaded => digest(&it.value()),
+        Place::File if it.name.ends_with("ri") => gemini_file(&it.value()),
+        _ => None,
+    };
+    let named = ["prompt", "cachedContent", "cached_content"].map(|it| id(&request.value(it)));
+    let all = found.iter().map(upload).chain(named);
+    Vec::from_iter(all.flatten().collect::<BTreeSet<Uuid>>())
+}
+
+/// Gemini takes a file's name, `files/ID`, or its URL.
+fn gemini_file(uri: &Value) -> Option<Uuid> {
+    let (before, id) = uri.as_str()?.rsplit_once("files/")?;
+    let is_geminis = before.is_empty() || before.contains("//generativelanguage.googleapis.com/");
+    digest(&format!("files/{id}").into()).filter(|_| is_geminis)
+}
+
+/// The other objects that a request refers to.
+pub fn in_request(request: &ModelRequest, found: &[Found]) -> Vec<Uuid> {
     let mut ids = vec![id(&request.previous_response())];
     ids.extend(["conversation", "container"].map(|name| id(&request.value(name))));
     if request.route.is_responses() {
-        ids.extend(request.find(Place::Container).map(|it| id(&it.value())));
+        let containers = found.iter().filter(|it| it.place == Place::Container);
+        ids.extend(containers.map(|it| id(&it.value())));
         for item in request.messages() {
             if let Some(item) = crate::request::read::<Item>(item.get()) {
                 ids.extend([

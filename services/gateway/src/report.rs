@@ -127,6 +127,8 @@ async fn call(gateway: &Arc<Gateway>, test: &ModelTest) -> Result<Response, Gate
     let call = Call {
         other_models: [].into(),
         objects: Vec::new(),
+        uploads: Vec::new(),
+        billed_tools: [].into(),
         named_input: None,
         is_codex: false,
         caller: Credential {

@@ -49,7 +49,7 @@ pub struct ModelRequest {
     pub least_output: u32,
     pub choices: u32,
     pub input_unit: &'static str,
-    pub input_tokens: u64,
+    pub input: estimate::Input,
     body: String,
     /// The byte range of each member's value in the body, in the client's order.
     members: Vec<(String, Range<usize>)>,
@@ -70,7 +70,7 @@ impl ModelRequest {
             least_output: 0,
             choices: 1,
             input_unit: estimate::input_unit(&body),
-            input_tokens: estimate::input_tokens(&body),
+            input: estimate::input(&body),
             members: members(&body).map_err(|error| not_json(&error))?,
             body,
         };
@@ -175,7 +175,12 @@ impl ModelRequest {
 
     /// Its strings in this place, including those of tools that the conversation adds.
     pub fn find(&self, place: Place) -> impl Iterator<Item = Found<'_>> {
-        walk(&self.body, self.route.is_gemini()).filter(move |it| it.place == place)
+        self.walk().filter(move |it| it.place == place)
+    }
+
+    /// All strings and options on which the provider acts.
+    pub fn walk(&self) -> impl Iterator<Item = Found<'_>> {
+        walk(&self.body, self.route.is_gemini())
     }
 
     /// The body as the client sent it.
@@ -190,7 +195,7 @@ impl ModelRequest {
 
     /// The input tokens to hold money for.
     pub fn held_input_tokens(&self) -> u64 {
-        estimate::with_framing(self.input_tokens, self.has("tools"))
+        estimate::with_framing(self.input.tokens, self.has("tools"))
     }
 
     /// The service tiers that it asks for.

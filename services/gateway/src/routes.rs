@@ -109,12 +109,16 @@ async fn serve(
     let (tags, other_models, request) = request?;
     // OpenAI's and Anthropic's libraries send this.
     let retries = head.headers.get("x-stainless-retry-count");
-    let objects = provider_objects::in_request(&request);
+    let found = Vec::from_iter(request.walk());
+    let objects = provider_objects::in_request(&request, &found);
+    let uploads = provider_objects::uploads_in_request(&request, &found);
     let call = Call {
         caller,
         other_models,
         named_input: NamedInput::of(&request, !objects.is_empty()),
-        objects,
+        objects: [objects, uploads.clone()].concat(),
+        uploads,
+        billed_tools: crate::billed_tools::units(&request, &found),
         is_codex: head
             .headers
             .get("originator")

@@ -44,6 +44,7 @@ pub struct Held {
     task_id: Option<Uuid>,
     /// The input tokens, if the provider has counted them in advance.
     counted_input: Option<u32>,
+    uploads: Vec<Uuid>,
     /// Whether a customer is waiting for the call.
     is_urgent: bool,
     started: Instant,
@@ -59,6 +60,7 @@ impl Held {
             prepared: gateway.store.prepare(admission.call_id, &call.request),
             task_id: call.caller.task_id,
             counted_input: call.named_input.as_ref().and_then(|it| it.counted),
+            uploads: call.uploads.clone(),
             admission,
             dropped_thinking: false,
             dropped_cap: false,
@@ -92,16 +94,18 @@ impl Held {
         };
         let continues = conversation::digest(&request.previous_response())
             .filter(|_| reported.is_none() && self.counted_input.is_none());
+        let cache_unit = Some(request.input_unit).filter(|it| *it != INPUT && reported.is_none());
         let mut output_tokens = output_tokens;
         let mut usage = reported.unwrap_or_else(|| {
             let mut usage = Usage::default();
             usage.add(
                 INPUT,
-                self.counted_input.map_or(request.input_tokens, u64::from),
+                self.counted_input.map_or(request.input.tokens, u64::from),
             );
             output_tokens = audio::add_estimate(&mut usage, request, response, output_tokens);
             usage
         });
+        usage.assume_lifetime(request.input_unit, &response["usage"]);
         if estimated {
             let most = cap.map_or(u64::MAX, |it| u64::from(it) * u64::from(request.choices));
             let so_far = usage.units.get(OUTPUT).copied().unwrap_or_default();
@@ -119,11 +123,13 @@ impl Held {
         Ending {
             outcome,
             objects: provider_objects::in_response(request, response),
+            uploads: self.uploads.clone(),
+            cache_unit,
             other_models: std::mem::take(&mut usage.other_models),
             continues,
             prefixes,
             prompt_prefix,
-            input_estimate: prompt_prefix.map(|_| request.input_tokens.max(1)),
+            input_estimate: prompt_prefix.map(|_| request.input.tokens.max(1)),
             reasoning_tokens: usage.reasoning_tokens.and_then(|it| it.try_into().ok()),
             usage: Some(usage),
             estimated,

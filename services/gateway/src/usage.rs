@@ -118,6 +118,24 @@ impl Usage {
         }
     }
 
+    /// Chat Completions reports cache writes without their lifetimes. They get the unit in which
+    /// the input was held.
+    pub fn assume_lifetime(&mut self, held_unit: &'static str, reported: &Value) {
+        let lifetimes = [
+            "/input_tokens_details/cache_write_tokens_details",
+            "/prompt_tokens_details/cache_write_tokens_details",
+            "/cache_creation",
+            "/iterations",
+        ];
+        let is_reported = |it: &str| reported.pointer(it).is_some_and(|it| !it.is_null());
+        if held_unit != INPUT
+            && !lifetimes.into_iter().any(is_reported)
+            && let Some(tokens) = self.units.remove("cache_write_token")
+        {
+            self.add(held_unit, tokens);
+        }
+    }
+
     /// Adds audio in OpenAI's format to its own unit and to the total, `audio_token`. It is also
     /// counted as input or output, so its price is a surcharge.
     pub fn add_audio(&mut self, unit: &'static str, tokens: u64) {
@@ -308,6 +326,24 @@ mod tests {
                 "cache_write_1h_token": 12, "output_token": 105,
             })
         );
+    }
+
+    #[test]
+    fn a_cache_write_without_a_lifetime_has_the_unit_that_was_held() {
+        let long = "cache_write_12h_token";
+        for (lifetimes, held, unit) in [
+            (Value::Null, long, long),
+            (Value::Null, INPUT, "cache_write_token"),
+            (json!({"ttl_30m_tokens": 90}), long, "cache_write_token"),
+        ] {
+            let details =
+                json!({"cache_write_tokens": 90, "cache_write_tokens_details": lifetimes});
+            let response =
+                json!({"usage": {"prompt_tokens": 100, "prompt_tokens_details": details}});
+            let mut usage = Usage::reported(Endpoint::Chat, &response).expect("tokens");
+            usage.assume_lifetime(held, &response["usage"]);
+            assert_eq!(json!(usage.units), json!({"input_token": 10, unit: 90}));
+        }
     }
 
     #[test]

@@ -29,6 +29,10 @@ pub enum Place {
     ToolModel,
     /// The id of a container in which a tool runs.
     Container,
+    /// The id of a file, a store or a skill that was created outside the gateway.
+    Uploaded,
+    /// Settings that can have such ids.
+    Uploads,
     /// A tool whose kind is the name of its member.
     GeminiTool,
     /// Schemas, tool arguments and settings, on which the provider does not act.
@@ -54,6 +58,13 @@ impl Place {
             (Self::Tool, "type") => Self::ToolType,
             (Self::Tool, "model") => Self::ToolModel,
             (Self::Tool, "container" | "containerid") | (Self::Container, "id") => Self::Container,
+            (
+                Self::Tool | Self::Container | Self::Uploads,
+                "fileids" | "vectorstoreids" | "filesearchstorenames" | "skillid",
+            ) => Self::Uploaded,
+            (Self::Tool | Self::Container, "skills")
+            | (Self::GeminiTool, "filesearch")
+            | (Self::Uploads, _) => Self::Uploads,
             (Self::Tool, "tools") => Self::Tools,
             (Self::Tool, "definition" | "environment" | "svg") => Self::Tool,
             (Self::Tool, "reference") => Self::Reference,
@@ -62,10 +73,9 @@ impl Place {
             // Proxies accept Gemini's tools in other formats.
             (Self::Tool, "urlcontext" | "enterprisewebsearch") => Self::Fetch,
             (Self::Tool, _) if name.starts_with("google") => Self::Fetch,
-            (
-                Self::GeminiTool,
-                "functiondeclarations" | "codeexecution" | "computeruse" | "filesearch",
-            ) => Self::Data,
+            (Self::GeminiTool, "functiondeclarations" | "codeexecution" | "computeruse") => {
+                Self::Data
+            }
             (Self::GeminiTool, _) => Self::Fetch,
             _ => Self::Data,
         }
@@ -78,6 +88,7 @@ impl Place {
             "messages" | "input" | "items" | "contents" | "content" => Self::Content,
             "system" | "systeminstruction" | "instructions" => Self::Content,
             "tools" => Self::Tools,
+            "container" => Self::Uploads,
             "mcpservers" | "websearchoptions" => Self::Fetch,
             // The search options of OpenRouter, xAI, Azure and Qwen.
             "plugins" | "searchparameters" | "datasources" | "enablesearch" => Self::Fetch,
@@ -96,6 +107,7 @@ impl Place {
             // A conversation can add tools as it goes.
             "tools" => Self::Tools,
             "tool" => Self::Tool,
+            "fileid" => Self::Uploaded,
             "filedata" | "inputaudio" | "image" | "video" => Self::File,
             _ if name.ends_with("url") || name.ends_with("uri") => Self::File,
             _ => Self::Content,
@@ -164,8 +176,11 @@ pub fn walk(json: &str, is_gemini: bool) -> impl Iterator<Item = Found<'_>> {
                     }
                     (place == Place::Fetch).then_some(value)
                 }
-                None => (!matches!(place, Place::Data | Place::Content | Place::Fetch))
-                    .then_some(quoted),
+                None => (!matches!(
+                    place,
+                    Place::Data | Place::Content | Place::Fetch | Place::Uploads
+                ))
+                .then_some(quoted),
             };
             if let Some(json) = json {
                 let depth = open.len();

@@ -120,7 +120,7 @@ begin
             task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
             digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
             choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb,
-            ticket uuid, objects jsonb, named_customer jsonb, named_input jsonb
+            ticket uuid, objects jsonb, named_customer jsonb, named_input jsonb, billed_tools jsonb
         )) with ordinality r
         order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
     loop
@@ -169,7 +169,12 @@ begin
             v_request.input_tokens :=
                 v_request.input_tokens + devart_private.recorded_context(v_request.named_input);
             continue when v_request.input_tokens is null
-                or v_request.named_input @> '{"has_other": true}';
+                or not v_request.named_input
+                    @> '{"has_other": false, "images": 0, "audio_tokens": 0}';
+        end if;
+        if v_request.billed_tools <> '[]' or v_request.tiers <> '[]' then
+            continue when devart_private.unpriced_unit(
+                v_model, v_request.billed_tools, v_request.tiers) is not null;
         end if;
         -- calls_left does not include the calls planned in this batch.
         continue when v_limits_calls and v_call.task_id is not null

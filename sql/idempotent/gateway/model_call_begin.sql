@@ -274,8 +274,8 @@ $$;
 -- - p_options: tiers (the requested service tiers), tags, is_retry, conversation, turn, offered,
 --   ticket (for release_unsent_calls), objects and other_models (that the request names), test_of
 --   (the model under test; a test needs no key and has no fallback), and request (its text after
---   the verdict send_request, and otherwise null). Also named_input, and withholds_cut_replies
---   (the gateway calls withhold_cut_reply).
+--   the verdict send_request, and otherwise null). Also named_input, billed_tools (the units of
+--   its tools), and withholds_cut_replies (the gateway calls withhold_cut_reply).
 --
 -- Returns an object whose `verdict` is one of:
 -- - admitted: money is held. It has call_id, service_id, model, provider, upstream, output_cap
@@ -306,6 +306,7 @@ declare
     v_test_of constant uuid := p_options ->> 'test_of';
     v_named constant jsonb := nullif(p_options -> 'named_input', 'null');
     v_context bigint;
+    v_is_unbounded boolean := false;
     v_is_size_unknown boolean := false;
     v_cut_at bigint;
     v_full_output int;
@@ -378,7 +379,8 @@ begin
         v_context := greatest(0, (v_named ->> 'counted')::bigint - p_input_tokens);
     elsif v_named is not null then
         v_context := devart_private.recorded_context(v_named);
-        v_is_size_unknown := v_context is null or v_named @> '{"has_other": true}';
+        v_is_unbounded := v_context is null or v_named @> '{"has_other": true}';
+        v_is_size_unknown := v_is_unbounded or not v_named @> '{"images": 0, "audio_tokens": 0}';
     end if;
     -- Only money is held for it. A token limit would refuse a long conversation forever.
     v_context := coalesce(v_context, 0);
@@ -421,7 +423,16 @@ begin
             end if;
             v_call := devart_private.with_media_costs(
                 v_call, v_model, v_deployment.provider, p_options -> 'media');
-            if not v_is_size_unknown then
+            if v_named @> '{"may_be_audio": true}' and v_named ->> 'counted' is not null then
+                v_call.cost_usd := coalesce(v_call.cost_usd, 0)
+                    + (v_named -> 'counted')::bigint * devart_private.audio_surcharge(v_model);
+            end if;
+            v_answer := devart_private.unpriced_refusal(
+                v_call, v_model, p_options -> 'billed_tools', p_options -> 'tiers');
+            if v_answer is not null then
+                v_refusal := coalesce(v_refusal, v_answer);
+                exit;
+            elsif not v_is_size_unknown then
                 v_answer := devart_private.hold_affordable_call(
                     v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
                     p_input_tokens, v_least_output, p_most_output, p_choices, p_may_wait,
@@ -430,7 +441,7 @@ begin
                 v_answer := devart_private.hold_unsized_call(
                     v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
                     p_input_tokens, v_least_output, p_most_output, p_choices, p_may_wait,
-                    p_hold_seconds, v_named @> '{"can_count": true}');
+                    p_hold_seconds, v_named, v_is_unbounded);
                 if v_answer ->> 'verdict' = 'count_input' then
                     return devart_private.admission(v_call, v_model, v_deployment, false, null)
                         || v_answer;
@@ -459,7 +470,8 @@ begin
         v_fallbacks := coalesce(
             v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
         if v_fallbacks = '{}' or v_test_of is not null or v_routing.is_bound
-            or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown') and p_failed = '{}'
+            or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown', 'usage_unpriced')
+                and p_failed = '{}'
         then
             -- A request that is too large for one deployment may fit another later.
             if v_over_limit ->> 'code' = 'rate_limited'

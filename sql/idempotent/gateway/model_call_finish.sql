@@ -36,27 +36,6 @@ set search_path = pg_catalog, pg_temp as $$
     update devart.model_calls c set client_left = true where c.id = p_call_id
 $$;
 
--- Alerts once for each model and unit that has no price.
-create or replace function devart_private.alert_unpriced(p_call devart.model_calls, p_units jsonb)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_unit text;
-begin
-    for v_unit in
-        insert into devart_private.unpriced_units as n (service_id, unit)
-        select m.id, u.unit from devart.models m, jsonb_array_elements_text(p_units) as u (unit)
-        where m.id = p_call.service_id
-        on conflict do nothing
-        returning n.unit
-    loop
-        perform devart_private.alert('usage_unpriced', p_call.service_id::text, jsonb_build_object(
-            'service_id', p_call.service_id, 'service', p_call.model_used, 'unit', v_unit,
-            'call_id', p_call.id));
-    end loop;
-end
-$$;
-
 -- Defers a model whose provider returned 429, for at most max_agent_defer_seconds.
 create or replace function devart_private.defer_model(p_service_id uuid, p_seconds float8)
 returns void language plpgsql
@@ -222,12 +201,19 @@ begin
         if v_result -> 'objects' <> '[]' then
             perform devart_private.own_provider_objects(v_call, v_result -> 'objects');
         end if;
+        if v_result -> 'uploads' <> '[]' then
+            perform devart_private.own_uploads(v_call, v_result -> 'uploads');
+        end if;
         if v_result ->> 'continues' is not null then
             p_usages[v_at] := devart_private.estimate_stored_context(
                 p_usages[v_at], (v_result ->> 'continues')::uuid);
         elsif v_result -> 'prefixes' <> '[]' then
             p_usages[v_at] := devart_private.estimate_from_earlier_turn(
                 v_call, p_usages[v_at], v_result -> 'prefixes');
+        end if;
+        if v_result ->> 'cache_unit' is not null then
+            p_usages[v_at] := devart_private.estimate_cache_write(
+                v_call.id, p_usages[v_at], v_result ->> 'cache_unit');
         end if;
         if v_result -> 'tiers' <> '[]' or v_result ->> 'billed_usd' is not null then
             p_usages[v_at] := devart_private.reprice_model_call(

@@ -46,8 +46,9 @@ begin
     elsif p_objects <> '[]' and devart_private.has_foreign_object(p_call, p_objects) then
         v_plan.verdict := jsonb_build_object(
             'verdict', 'refused', 'code', 'object_not_allowed', 'reason',
-            'the request refers to a stored response, conversation or container of another '
-            'project or user');
+            'the request refers to a response, conversation, container, file or store of another '
+            'project or user. To share it, an admin adds its id to the setting '
+            'shared_provider_objects');
     end if;
     return v_plan;
 end

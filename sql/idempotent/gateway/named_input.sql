@@ -1,4 +1,4 @@
--- Holding money for input that a request only names, such as a file or a stored response
+-- Holding money for input whose size a request does not show, such as a file or a stored response
 -- (docs/design/gateway.md). p_named is a NamedInput (services/gateway/src/named_input.rs).
 
 -- The tokens of the stored response and items that a request names, by the usage of the calls that
@@ -27,21 +27,28 @@ begin
 end
 $$;
 
--- The hard limits on a call to this model, and what each has left.
-create or replace function devart_private.hard_limits_of_call(
-    p_call devart.model_calls, p_model_id uuid
-)
-returns table (id uuid, room_usd numeric) language sql stable
+-- Whether a hard limit applies to a call to this model. A member's or a customer's default budget
+-- is created first, as for a hold.
+drop function if exists devart_private.hard_limits_of_call(devart.model_calls, uuid);
+create or replace function devart_private.has_hard_limit(p_call devart.model_calls, p_model_id uuid)
+returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select l.id, l.room_usd from (
-        select s.id, devart_private.limit_room(devart_private.limit_of(s)) as room_usd
-        from devart.service_registry s where s.id = p_model_id
+begin
+    perform devart_private.member_budget(p_call.project_id, p_call.user_id)
+    where p_call.user_id is not null;
+    perform devart_private.customer_budget(p_call.project_id, p_call.customer)
+    where p_call.customer is not null;
+    return exists (
+        select from devart.service_registry s
+        where s.id = p_model_id
+          and devart_private.limit_room(devart_private.limit_of(s)) < 'infinity'
         union all
-        select b.id, devart_private.limit_room(devart_private.limit_of(b)) from devart.budgets b
+        select from devart.budgets b
         where b.id = any (devart_private.budgets_of(
-            coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
-                devart_private.customer_scope_id(p_call.project_id, p_call.customer))))) l
-    where l.room_usd < 'infinity'
+                coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
+                    devart_private.customer_scope_id(p_call.project_id, p_call.customer))))
+          and devart_private.limit_room(devart_private.limit_of(b)) < 'infinity');
+end
 $$;
 
 -- The open holds with a margin on a service, a budgets row or an agent's share.
@@ -97,72 +104,110 @@ set search_path = pg_catalog, pg_temp as $$
         where d.id = p_deployment_id and not l.is_guess), 1050000)
 $$;
 
--- Adds a margin to the hold that this transaction has made for a call with input of unknown size:
--- the cost of a full context window, or what the limits have left.
--- Errors: DV429 earlier calls of this kind may already exceed one of the limits.
-create or replace function devart_private.hold_margin(
-    p_call devart.model_calls, p_hold_id uuid, p_model devart.models, p_tiers jsonb,
-    p_input_unit text
-)
-returns void language plpgsql
+-- The most tokens that one image can have beyond its estimate of 1,600. These families of models
+-- scale it down to 5,000 at most. GPT-4o mini counts up to 48,200, and the others keep more detail.
+create or replace function devart_private.further_image_tokens(p_upstream text)
+returns int language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_window constant bigint := devart_private.context_window(p_model, p_call.deployment_id);
-    v_prices constant jsonb := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex',
-        devart_private.model_call_prices(p_model.id, p_model.upstream))).prices;
-    v_most_usd constant numeric := devart.round_up_usd(
-        v_window * devart_private.token_price(v_prices, p_input_unit, v_window));
-    v_room_usd numeric;
-    v_is_at_risk boolean;
+    select case when p_upstream ~ 'claude|gemini|gpt-4|gpt-5(-|$|[.][0-3](-|$))|^o[134]'
+        and p_upstream !~ '4o-mini' then 5000 else 48200 end - 1600
+$$;
+
+-- What an input token costs in addition if it is audio.
+create or replace function devart_private.audio_surcharge(p_model devart.models)
+returns numeric language plpgsql
+set search_path = pg_catalog, pg_temp as $$
 begin
-    select min(l.room_usd), bool_or(l.room_usd < (
-        select nullif(sum(h.unheld_usd), 0) from devart_private.margins_on(l.id) h))
-    into v_room_usd, v_is_at_risk
-    from devart_private.hard_limits_of_call(p_call, p_model.id) l;
-    if coalesce(v_most_usd, 0) = 0 then
-        return;
-    elsif v_is_at_risk then
-        raise sqlstate 'DV429';
-    end if;
-    v_room_usd := greatest(0, least(v_most_usd, v_room_usd,
-        (devart_private.share_of_agent(p_model.id, p_call.agent_id)).room_usd));
-    perform devart_private.resize_hold(p_hold_id, v_room_usd);
-    update devart.holds h set margin_usd = v_room_usd, unheld_usd = v_most_usd - v_room_usd
-    where h.id = p_hold_id;
+    return devart_private.first_price(
+        devart_private.model_call_prices(p_model.id, p_model.upstream),
+        '{audio_token,audio_input_token}');
 end
 $$;
 
--- Like hold_affordable_call, for input of unknown size. If a hard limit applies, it returns the
--- verdict count_input if p_can_count, and otherwise adds a margin. The hold is tried first in both
--- cases, so that a stopped or paused call sends nothing to the provider.
+-- The margin of a call with p_known input tokens: how many more it can have, what those cost, and
+-- the part of that which is the surcharge for audio. p_is_unbounded: they can fill the context.
+create or replace function devart_private.margin_of_call(
+    p_model devart.models, p_deployment_id uuid, p_tiers jsonb, p_input_unit text, p_known bigint,
+    p_named jsonb, p_is_unbounded boolean, out tokens bigint, out usd numeric,
+    out audio_usd numeric
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_audio constant bigint := (p_named -> 'audio_tokens')::bigint;
+begin
+    tokens := greatest(0, least(
+        devart_private.context_window(p_model, p_deployment_id) - p_known,
+        case when not p_is_unbounded then v_audio + (p_named -> 'images')::bigint
+            * devart_private.further_image_tokens(p_model.upstream) end));
+    audio_usd := devart_private.audio_surcharge(p_model)
+        * case when p_named @> '{"may_be_audio": true}' then tokens else least(tokens, v_audio) end;
+    usd := audio_usd + tokens * devart_private.token_price(
+        (devart_private.prices_in_tiers(p_model, p_tiers - 'flex',
+            devart_private.model_call_prices(p_model.id, p_model.upstream))).prices,
+        p_input_unit, p_known + tokens);
+end
+$$;
+
+-- Like hold_affordable_call, for input of unknown size. Under a hard limit, the hold includes a
+-- margin for the most that the input can cost. If the provider can count the input, the verdict is
+-- count_input instead where that margin is a whole context window, or does not fit. The hold is
+-- tried first even then, so that a stopped or paused call sends nothing to the provider.
+drop function if exists
+    devart_private.hold_margin(devart.model_calls, uuid, devart.models, jsonb, text),
+    devart_private.hold_unsized_call(
+        devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, boolean,
+        float8, boolean);
 create or replace function devart_private.hold_unsized_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
-    p_may_wait boolean, p_hold_seconds float8, p_can_count boolean
+    p_may_wait boolean, p_hold_seconds float8, p_named jsonb, p_is_unbounded boolean
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_is_limited constant boolean := devart_private.has_hard_limit(p_call, p_model.id);
+    v_can_count constant boolean := v_is_limited and p_named @> '{"can_count": true}';
+    v_has_margin constant boolean := v_is_limited and not (v_can_count and p_is_unbounded);
+    v_context constant bigint := (p_call.usage -> 'named_input_token')::bigint;
+    v_margin record := devart_private.margin_of_call(
+        p_model, p_call.deployment_id, p_tiers, p_input_unit, p_input_tokens + v_context, p_named,
+        p_is_unbounded);
     v_answer jsonb;
 begin
+    if v_has_margin then
+        p_call.usage := p_call.usage
+            || jsonb_build_object('named_input_token', v_context + v_margin.tokens);
+        p_call.cost_usd := coalesce(p_call.cost_usd, 0) + v_margin.audio_usd;
+    end if;
     v_answer := devart_private.hold_affordable_call(
         p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least_output,
         p_most_output, p_choices, p_may_wait, p_hold_seconds);
-    if p_can_count and v_answer ->> 'code' in ('budget_exceeded', 'service_suspended')
-        and p_call.task_id is not null then
-        -- The task must ask for the whole cost.
-        return '{"verdict": "count_input"}';
-    elsif (v_answer ->> 'admitted')::boolean is not true
-        or not exists (select from devart_private.hard_limits_of_call(p_call, p_model.id)) then
-        return v_answer;
-    elsif p_can_count then
+    if (v_answer ->> 'admitted')::boolean then
+        if v_can_count and (p_is_unbounded or v_answer ? 'budget_cap') then
+            raise sqlstate 'DV429';
+        end if;
+        -- A call whose gateway dies is presumed to have cost its hold without the margin.
+        update devart.holds h
+        set margin_usd = least(h.amount_usd, trunc(v_margin.usd, 6)), usage = h.usage || (
+            select jsonb_build_object(u.key, p_input_tokens + v_context) from jsonb_each(h.usage) u
+            where u.key <> 'output_token' limit 1)
+        where h.id = (v_answer ->> 'call_id')::uuid and v_has_margin and v_margin.usd > 0;
+    elsif v_can_count and v_has_margin and v_answer ? 'verdict' then
         raise sqlstate 'DV429';
+    elsif v_answer ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
+        -- A task must ask for the whole cost.
+        if v_can_count and (v_has_margin or p_call.task_id is not null) then
+            raise sqlstate 'DV429';
+        elsif v_has_margin then
+            v_answer := v_answer || jsonb_build_object('reason', format(
+                '%s; the size of its files, images or audio is unknown, and can be %s more tokens',
+                v_answer ->> 'reason', v_margin.tokens));
+        end if;
     end if;
-    perform devart_private.hold_margin(
-        p_call, (v_answer ->> 'call_id')::uuid, p_model, p_tiers, p_input_unit);
     return v_answer;
 exception when sqlstate 'DV429' then
     return jsonb_build_object(
-        'verdict', case when p_can_count then 'count_input' else 'wait_for_response' end);
+        'verdict', case when v_can_count then 'count_input' else 'wait_for_response' end);
 end
 $$;

@@ -1,5 +1,5 @@
--- Responses, conversations and containers that a provider stores. All callers share the provider's
--- key, so only devart can keep them apart. p_digests is a JSON array.
+-- Responses, conversations, containers and files that a provider stores. All callers share the
+-- provider's key, so only devart can keep them apart. p_digests is a JSON array.
 
 create or replace function devart_private.own_provider_objects(
     p_call devart.model_calls, p_digests jsonb
@@ -15,6 +15,34 @@ begin
 end
 $$;
 
+-- Files and stores are created outside the gateway, so the first project to use one owns it. That
+-- holds for a personal key too, or else a member's trial would lock the team out of its own store.
+create or replace function devart_private.own_uploads(p_call devart.model_calls, p_digests jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.provider_objects as o (digest, call_id, owner_id)
+    select d.digest::uuid, p_call.id, p_call.project_id
+    from jsonb_array_elements_text(p_digests) as d (digest)
+    where not exists (
+        select from devart_private.provider_objects k
+        where k.digest = d.digest::uuid
+          and (k.owner_id <> p_call.project_id or k.created_at > now() - interval '30 days'))
+    order by 1
+    -- One that is in use is never forgotten.
+    on conflict (digest, owner_id) do update set created_at = now();
+end
+$$;
+
+-- Whether an admin has shared the object with all projects.
+create or replace function devart_private.is_shared_object(p_digest uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from jsonb_array_elements_text(devart_private.setting('shared_provider_objects')) s
+        where left(encode(sha256(convert_to(s, 'UTF8')), 'hex'), 32)::uuid = p_digest)
+$$;
+
 -- Whether one of the objects belongs to another project or user. An unknown object does not.
 create or replace function devart_private.has_foreign_object(
     p_call devart.model_calls, p_digests jsonb
@@ -28,7 +56,7 @@ begin
         group by o.digest
         having bool_or(o.owner_id in (
             p_call.project_id, devart_private.member_scope_id(p_call.project_id, p_call.user_id))
-        ) is not true);
+        ) is not true and not devart_private.is_shared_object(o.digest));
 end
 $$;
 

@@ -48,6 +48,22 @@ begin
 end
 $$;
 
+-- Counts the uncached input of a call that asked for caching as written to the cache, as its hold
+-- did. The 12-hour cache always has a price (token_price).
+create or replace function devart_private.estimate_cache_write(
+    p_call_id uuid, p_usage jsonb, p_unit text
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select p_usage - 'input_token' || jsonb_build_object(p_unit, p_usage -> 'input_token')
+        from devart.holds h
+        where h.id = p_call_id and p_usage ? 'input_token'
+          and (p_unit = 'cache_write_12h_token' or h.prices ? p_unit)), p_usage);
+end
+$$;
+
 -- Releases the calls that were admitted with these tickets in the last p_seconds, although their
 -- gateway got an error and never sent them. Calls that were presumed spent are corrected.
 create or replace function devart_private.release_unsent_calls(p_tickets uuid[], p_seconds float8)

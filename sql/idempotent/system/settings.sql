@@ -182,6 +182,11 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
     ('sandbox_max_disk_mib', '20480',
      'The most storage per sandbox.',
      '{"type": "integer", "unit": "MiB", "minimum": 1, "maximum": 16777216}'),
+    ('shared_provider_objects', '[]',
+     'The ids of files, vector stores and other objects at a model provider that all projects may '
+     'use. Any other belongs to the first project that uses it.',
+     '{"type": "array", "maxItems": 200,
+       "items": {"type": "string", "pattern": "^[!-~]{1,200}$"}}'),
     ('outbox_topics', '[]',
      'The outbox topics that a bridge delivers. Messages for other topics are not written.',
      '{"type": "array", "maxItems": 100, "items": {"type": "string",

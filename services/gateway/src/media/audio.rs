@@ -15,11 +15,17 @@ const OUTPUT_TOKENS_PER_SECOND: u64 = 20;
 /// Compressed speech rarely has less than 32 kbit/s.
 const COMPRESSED_BYTES_PER_SECOND: u64 = 4000;
 
+/// The lowest bit rate of MP3 is 8 kbit/s.
+const FEWEST_BYTES_PER_SECOND: u64 = 1000;
+
 /// Streamed audio has 16 bits at 24 kHz.
 const STREAMED_BYTES_PER_SECOND: u64 = 48_000;
 
 /// The assumed length of an earlier reply that a request names by its id.
 const EARLIER_REPLY_SECONDS: u64 = 60;
+
+/// A reply has at most 16,384 tokens.
+const MOST_REPLY_TOKENS: u64 = 16_384;
 
 /// Whether the request asks for a spoken reply.
 pub fn is_requested(request: &ModelRequest) -> bool {
@@ -28,6 +34,16 @@ pub fn is_requested(request: &ModelRequest) -> bool {
 
 /// The audio tokens in a request's messages.
 pub fn input_tokens(request: &ModelRequest) -> u64 {
+    let reply = EARLIER_REPLY_SECONDS * OUTPUT_TOKENS_PER_SECOND;
+    tokens_at(request, COMPRESSED_BYTES_PER_SECOND, reply)
+}
+
+/// How many more audio tokens than [`input_tokens`] the messages can have.
+pub fn most_further_tokens(request: &ModelRequest) -> u64 {
+    tokens_at(request, FEWEST_BYTES_PER_SECOND, MOST_REPLY_TOKENS) - input_tokens(request)
+}
+
+fn tokens_at(request: &ModelRequest, bytes_per_second: u64, reply_tokens: u64) -> u64 {
     if request.route != Endpoint::Chat || !request.contains("audio\"") {
         return 0;
     }
@@ -38,10 +54,10 @@ pub fn input_tokens(request: &ModelRequest) -> u64 {
         }
         let message = wire::parse(message.get());
         if message["audio"]["id"].is_string() {
-            tokens += EARLIER_REPLY_SECONDS * OUTPUT_TOKENS_PER_SECOND;
+            tokens += reply_tokens;
         }
         for data in items(&message["content"]).filter_map(|it| it["input_audio"]["data"].as_str()) {
-            tokens += seconds(data, COMPRESSED_BYTES_PER_SECOND) * INPUT_TOKENS_PER_SECOND;
+            tokens += seconds(data, bytes_per_second) * INPUT_TOKENS_PER_SECOND;
         }
     }
     tokens

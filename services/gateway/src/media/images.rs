@@ -22,7 +22,8 @@ pub fn expected(request: &ModelRequest) -> Option<OtherModel> {
     let tool = offered(request).filter(|_| request.value("tool_choice") != "none")?;
     let model = tool["model"].as_str().unwrap_or(DEFAULT_MODEL);
     let input = request
-        .input_tokens
+        .input
+        .tokens
         .clamp(LEAST_HELD_INPUT, MOST_HELD_INPUT);
     let mut usage = Usage::default();
     usage.add(INPUT, input);

@@ -47,6 +47,7 @@ impl Begin {
             "most_output": request.cap, "choices": request.choices, "tiers": request.tiers(),
             "tags": call.tags, "conversation": conversation, "ticket": ticket,
             "objects": call.objects, "named_input": call.named_input,
+            "billed_tools": call.billed_tools,
             "named_customer": crate::tags::named_customer(request, &call.tags),
             "turn": identity.map(|it| &it.turn), "offered": identity.map(|it| &it.turn.offered),
         })

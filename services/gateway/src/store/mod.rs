@@ -215,6 +215,7 @@ impl Store {
             "tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of,
             "tags": call.tags, "conversation": conversation, "ticket": ticket,
             "objects": call.objects, "other_models": call.other_models,
+            "billed_tools": call.billed_tools,
             "named_customer": crate::tags::named_customer(request, &call.tags),
             "turn": identity.map(|it| &it.turn), "offered": identity.map(|it| &it.turn.offered),
         });
