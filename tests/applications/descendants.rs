@@ -80,9 +80,9 @@ async fn an_edit_cancels_the_descendants_unless_one_has_a_once_step() -> Result<
 }
 
 #[tokio::test]
-async fn a_backend_cancels_descendants_only_if_it_asks_to() -> Result<()> {
+async fn a_backend_cancels_descendants_unless_it_keeps_them() -> Result<()> {
     let world = World::start().await?;
-    for body in [json!({}), json!({"descendants": true})] {
+    for body in [json!({"descendants": false}), json!({})] {
         let task = world.running().await?;
         let child = child_of(&world, &task.id).await?;
         child.ok("/tool-calls", refund(1)).await?;

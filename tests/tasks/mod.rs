@@ -2,6 +2,7 @@
 
 mod backlog;
 mod batches;
+mod cancellation;
 mod claim_race;
 mod claim_recall;
 mod concurrency_keys;

@@ -109,7 +109,12 @@ async fn the_waiting_diffs_are_published_and_all_are_merged(
         let approve = format!("select devart.decide_approval('{approval}', 'approve')");
         sql(db, &approve).await?;
     }
-    until_states(db, name, &["in_review", "in_review", rest, "in_review", rest]).await;
+    until_states(
+        db,
+        name,
+        &["in_review", "in_review", rest, "in_review", rest],
+    )
+    .await;
     for repository in ["billing", "cart", "search"] {
         let merged = act(hosted, repository, json!({"action": "merge", "number": 1}))?;
         hosted.deliver(merged).await?;

@@ -14,8 +14,8 @@ use pgrx::prelude::*;
 
 use super::events::{self, Event};
 use super::{
-    batch, concurrency_keys, customers, dependents, finished, next_mover, reports, runs, sandboxes,
-    trust, waits,
+    batch, concurrency_keys, customers, dependents, descendants, finished, next_mover, reports,
+    runs, sandboxes, trust, waits,
 };
 use crate::direct_writes;
 use crate::money::retried;
@@ -230,6 +230,10 @@ fn follow_up(session: &Session, old: &NewRow, new: &NewRow, (from, to): (TaskSta
         trust::remember(session, old, to);
         sandboxes::end(session, new.required(c"id"));
     }
+    // Tasks come first in the lock order, so this precedes the run and the holds.
+    if to == TaskStatus::Cancelled {
+        descendants::cancel(session, new.required(c"id"));
+    }
     let has_service = new.get::<Uuid>(c"service_id").is_some();
     apply(
         session,
@@ -237,6 +241,12 @@ fn follow_up(session: &Session, old: &NewRow, new: &NewRow, (from, to): (TaskSta
         &consequences(from, to, has_service),
         (from, to),
     );
+    if from == TaskStatus::Cancelled
+        && !to.is_final()
+        && let Some(cancelled_at) = old.get(c"finished_at")
+    {
+        descendants::restore(session, new.required(c"id"), cancelled_at);
+    }
     reports::tell(session, new);
 }
 

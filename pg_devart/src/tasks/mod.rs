@@ -37,6 +37,7 @@ mod cursors;
 mod customers;
 mod declined;
 mod dependents;
+mod descendants;
 mod estimate;
 mod events;
 mod fail;

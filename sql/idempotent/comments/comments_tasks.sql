@@ -16,8 +16,8 @@ comment on function devart.update_task is
     'Edits a task that is neither in progress nor finished. changes maps columns to new values. '
     'Editing approved content requires a new approval.';
 comment on function devart.cancel_task is
-    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends. With '
-    'descendants, it also cancels its unfinished descendants.';
+    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends. Its '
+    'unfinished descendants are cancelled too, unless descendants is false.';
 comment on function devart.retry_task is
     'Requeues a failed or cancelled task with all its retries. Saved steps are kept.';
 comment on function devart.fork_task is

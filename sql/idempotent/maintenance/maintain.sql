@@ -45,6 +45,7 @@ begin
     when 'woken_by_events' then return devart_private.go_on_with_events(1000);
     when 'waits_ended' then return devart_private.end_waits(1000);
     when 'parents_woken' then return devart_private.look_after_parents(1000);
+    when 'descendants_cancelled' then return devart_private.cancel_late_descendants(100);
     when 'events_forgotten' then return devart_private.forget_old_events(1000);
     when 'timed_out' then return devart_private.end_overdue_tasks(1000);
     when 'lanes_deleted' then return devart_private.tidy_lanes(100);
@@ -114,7 +115,7 @@ declare
         'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
         'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
         'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
-        'assignments_advanced', 'slots_offered', 'turns_reported',
+        'assignments_advanced', 'descendants_cancelled', 'slots_offered', 'turns_reported',
         'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
     v_done jsonb;
     v_failed jsonb := '{}';

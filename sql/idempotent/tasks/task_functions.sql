@@ -484,11 +484,11 @@ end
 $$;
 
 -- Cancels an unfinished task. If it is running, its lease ends and its worker's calls are refused.
--- descendants: also cancel its unfinished descendants.
+-- Its unfinished descendants are cancelled too, unless `descendants` is false.
 -- Errors: P0002, 55000 already finished, 22023 reason is longer than 10,000 characters, 42501.
 drop function if exists devart.cancel_task(uuid, text);
 create or replace function devart.cancel_task(
-    task_id uuid, reason text default null, descendants boolean default false
+    task_id uuid, reason text default null, descendants boolean default true
 )
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -504,22 +504,25 @@ begin
     perform devart_private.require_supervisor('tasks');
     v_ids := devart_private.tasks_in_project(array[cancel_task.task_id]);
     -- Lock the task together with the dependents that will be cancelled, in id order.
-    if cancel_task.descendants then
-        v_ids := devart_private.lock_task_trees(v_ids);
-    else
+    if not cancel_task.descendants then
         perform devart_private.lock_with_dependents(v_ids, false);
+    else
+        perform devart_private.lock_task_trees(v_ids);
     end if;
     perform devart_private.task_in_state(
         cancel_task.task_id, '{BLOCKED,AWAITING_APPROVAL,SCHEDULED,TODO,IN_PROGRESS,WAITING}',
         'cancelled');
+    perform set_config('devart.keeps_descendants_of', cancel_task.task_id::text, true)
+    where not cancel_task.descendants;
     perform devart_private.cancel_unfinished(v_ids, cancel_task.reason);
+    perform set_config('devart.keeps_descendants_of', '', true);
     select t.* into v_task from devart.tasks t where t.id = cancel_task.task_id;
     return v_task;
 end
 $$;
 
 -- Requeues a failed or cancelled task and resets its retry count. A task that needs approval must
--- be approved again.
+-- be approved again. The descendants that were cancelled with it are requeued too.
 -- Errors: P0002, 55000 not failed or cancelled, or it depends on a cancelled task, or its run
 -- continued without it, or its project is archived, 42501.
 create or replace function devart.retry_task(task_id uuid)

@@ -290,7 +290,7 @@ pub async fn cancel(db: &mut PgConnection, id: Uuid, it: &TaskCancellation) -> s
     sqlx::query_as(CANCEL)
         .bind(id)
         .bind(&it.reason)
-        .bind(it.descendants.unwrap_or(false))
+        .bind(it.descendants.unwrap_or(true))
         .fetch_one(db)
         .await
 }

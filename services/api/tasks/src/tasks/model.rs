@@ -253,7 +253,7 @@ pub struct TaskQuery {
 pub struct TaskCancellation {
     #[schema(max_length = 10000)]
     pub reason: Option<String>,
-    /// Also cancel its unfinished descendants.
+    /// False keeps its unfinished descendants, which are otherwise cancelled too.
     pub descendants: Option<bool>,
 }
 

@@ -177,8 +177,9 @@ async fn delete(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Cancel a task
 ///
-/// Works on any unfinished task. Further requests from its agent are refused. Accepts the task's
-/// access token, which cannot give a reason, always cancels the descendants too, and gets 204.
+/// Works on any unfinished task. Further requests from its agent are refused. Its unfinished
+/// descendants are cancelled too, and a retry restores them. Accepts the task's access token, which
+/// cannot give a reason or keep the descendants, and gets 204.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/cancel", tag = "tasks", params(("id" = Uuid, Path)),
     request_body = TaskCancellation,

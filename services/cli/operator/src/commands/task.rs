@@ -10,7 +10,7 @@ mod workspace;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
-use clap::{Args, Subcommand};
+use clap::{ArgAction, Args, Subcommand};
 use devart_common::text_file;
 use devart_core::status::{TaskPriority, TaskStatus};
 use rust_decimal::Decimal;
@@ -87,15 +87,16 @@ pub enum Task {
         #[command(flatten)]
         format: Format,
     },
-    /// Cancel a task
+    /// Cancel a task and its unfinished descendants
     Cancel {
         /// Task ID or its last 8 characters
         id: GivenId,
         /// Reason stored in the task's history
         #[arg(long)]
         reason: Option<String>,
-        /// Also cancel its unfinished descendants
-        #[arg(long)]
+        /// With =false, its descendants continue
+        #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+        #[arg(default_value_t = true, default_missing_value = "true", action = ArgAction::Set)]
         descendants: bool,
     },
     /// Retry a failed task
@@ -257,10 +258,7 @@ pub async fn run(command: Task) -> Result<()> {
             reason,
             descendants,
         } => {
-            let mut body = json!({"reason": reason});
-            if descendants {
-                body["descendants"] = json!(true);
-            }
+            let body = json!({"reason": reason, "descendants": descendants});
             change(&id, "cancel", body).await
         }
         Task::Retry { id } => change(&id, "retry", json!({})).await,
