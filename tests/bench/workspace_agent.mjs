@@ -14,7 +14,7 @@ const edit = agent.tool("edit", async (command) => {
   const started = now();
   await bash(command);
   return [started, now()];
-});
+}, { effect: "idempotent" });
 
 async function handle({ payload, attempt }) {
   await bash(payload.prepare);

@@ -14,7 +14,7 @@ def bash(command: str) -> bytes:
     return subprocess.check_output(["/bin/bash", "-ec", command], cwd=sdk.workspace())
 
 
-@sdk.tool()
+@sdk.tool(effect="idempotent")
 def edit(command: str) -> list[float]:
     """Run a command, and return when it started and ended."""
     started = time.monotonic()

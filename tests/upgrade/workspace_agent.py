@@ -19,7 +19,7 @@ def send() -> str:
 def handle(_: Task[Any]) -> str:
     """Edit the notes, and wait for the approval to send them."""
     sdk.workspace()
-    sdk.tool(edit)()
+    sdk.tool(edit, effect="idempotent")()
     return sdk.tool(send, approval=True)()
 
 

@@ -36,12 +36,12 @@ function toolsFor(task: Task) {
     ask_customer: tool({
       description: "Ask the customer a question, and wait for the answer.",
       inputSchema: z.object({ question: z.string() }),
-      execute: agent.tool("ask_customer", ask),
+      execute: agent.tool("ask_customer", ask, { effect: "idempotent" }),
     }),
     track_parcel: tool({
       description: "Ask the courier where an order is. This takes a while.",
       inputSchema: z.object({ order: z.string() }),
-      execute: agent.tool("track_parcel", track),
+      execute: agent.tool("track_parcel", track, { effect: "pure" }),
     }),
     refund: tool({
       description: "Refund an order. The customer is asked to confirm.",

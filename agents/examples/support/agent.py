@@ -36,7 +36,7 @@ def issue_refund(dollars: int) -> str:
     return f"Refunded ${dollars}."
 
 
-@sdk.tool
+@sdk.tool(effect="idempotent")
 def close_ticket(ticket: int) -> str:
     """Close a support ticket."""
     log.info("closed ticket %d", ticket)

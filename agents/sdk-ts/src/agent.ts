@@ -83,7 +83,8 @@ export class Agent {
    * Wraps a tool so that its calls are recorded, and replayed in later attempts. The first
    * parameter has the model's arguments; a second one is the framework's context, whose changes are
    * replayed too. Plain data is returned as JSON, as for steps. A rejected or denied call throws
-   * `ToolRejected`. Outside a task the function just runs, unless the call needs approval.
+   * `ToolRejected`. Outside a task the function just runs, unless the call needs approval. The
+   * options must have `effect` or `approval`.
    */
   tool<Args extends unknown[], Result>(
     name: string,
@@ -95,7 +96,7 @@ export class Agent {
     }
     if (typeof work !== "function") throw new TypeError(`tool ${name} must be a function`);
     const { approval: asks = false } = options;
-    const settings = toolSettings(options, this.#noEffectErrors);
+    const settings = toolSettings(name, options, this.#noEffectErrors);
     const given = leaseOf(options.task);
     return async (...args): Promise<Awaited<Result>> => {
       // An approver would not see them, and calls that differ only there would look identical.

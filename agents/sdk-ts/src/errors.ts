@@ -54,8 +54,8 @@ export class ToolRejected extends Error {
 }
 
 /**
- * Throw this from a `once` tool that has done nothing, so that it may be called again. After most
- * other errors the tool may have taken effect, and a user decides first.
+ * Throw this from a `once` tool that has done nothing, so that it may be called again. After any
+ * other error, except those in `noEffectErrors`, it may have taken effect, and a user decides first.
  */
 export class NoEffect extends Error {
   override name = "NoEffect";

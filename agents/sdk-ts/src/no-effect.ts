@@ -1,5 +1,5 @@
 import { NoEffect } from "./errors.js";
-import { type Class, isObject, prototypesOf } from "./values.js";
+import type { Class } from "./values.js";
 
 /** Validates the option `noEffectErrors`. */
 export function errorClasses(value: unknown = []): readonly Class[] {
@@ -15,16 +15,5 @@ function isErrorClass(value: unknown): value is Class {
 
 /** Returns whether a tool's error says that the tool did nothing, as the `listed` classes do. */
 export function hadNoEffect(error: Error, listed: readonly Class[]): boolean {
-  if (listed.some((it) => error instanceof it)) return true;
-  const classes = prototypesOf(error).map((it) => it.constructor.name);
-  // LangChain's `ToolException` does not count: its MCP client throws that for a timeout too.
-  if (error instanceof NoEffect || classes.includes("ToolInputParsingException")) return true;
-  // API clients wrap the error of `fetch` in one of their own.
-  const isWrapper = classes.some((it) => it.includes("Connect"));
-  const failure = isWrapper && error.cause instanceof Error ? error.cause : error;
-  return isRefusal(failure) || isRefusal(failure.cause);
-}
-
-function isRefusal(error: unknown): boolean {
-  return isObject(error) && "code" in error && error.code === "ECONNREFUSED";
+  return error instanceof NoEffect || listed.some((it) => error instanceof it);
 }

@@ -7,7 +7,7 @@ import { outcomeOfError } from "./outcome.js";
 import { AheadOfReplay, Busy, type Work } from "./parallel.js";
 import { Present } from "./present.js";
 import { backoff, sleep } from "./runtime.js";
-import type { StepOptions } from "./steps.js";
+import type { Api } from "./schema.js";
 import type { Task } from "./task.js";
 import {
   beginCall,
@@ -35,7 +35,12 @@ import { OnceWork, warnOfLostChanges } from "./workspace/once-work.js";
 import { OPEN_FIRST } from "./workspace/slot.js";
 import type { FileEvent } from "./workspace/workspace.js";
 
-export interface ToolOptions<Input = unknown> extends StepOptions {
+export interface ToolOptions<Input = unknown> {
+  /**
+   * `pure` if the tool only reads, `idempotent` if running it twice does no harm, or `once` if it
+   * must not be repeated. Required, unless the tool has `approval`.
+   */
+  effect?: Api["StepEffect"];
   /** Whether a call needs approval, or a function that decides. Either implies `once`. */
   approval?: boolean | ((input: Input) => boolean | PromiseLike<boolean>);
   /** `customer` asks the task's customer instead of a supervisor. It needs `approval`. */
@@ -70,9 +75,16 @@ const MAX_WAIT_SECONDS = 86_400;
 const MAX_REPLAYED_STEPS = 1000;
 
 /** Validates a tool's options and fills in the defaults. `shared` is the agent's `noEffectErrors`. */
-export function toolSettings(options: ToolOptions<never>, shared: readonly Class[]): Settings {
+export function toolSettings(name: string, options: ToolOptions<never>, shared: readonly Class[]): Settings {
   const { wait = 0, replay = true, untrusted = false, workspace = true, classes = [] } = options;
-  const effect = options.approval ? "once" : (options.effect ?? "idempotent");
+  const effect = options.approval ? "once" : options.effect;
+  if (effect === undefined) {
+    throw new TypeError(
+      `tool ${name} must state its effect, as in { effect: "once" }: "pure" if it only reads, ` +
+        '"idempotent" if running it twice does no harm, or "once" if it must not be repeated, as ' +
+        "with an email or a payment. approval: true implies once",
+    );
+  }
   if (!["pure", "idempotent", "once"].includes(effect)) {
     throw new TypeError("effect must be pure, idempotent or once");
   }

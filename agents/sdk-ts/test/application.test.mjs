@@ -103,7 +103,7 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     await assert.rejects(app.workflows.run("missing"), /no workflow/);
     await assert.rejects(openTask(randomUUID(), { apiUrl, token: () => apiKey }).output(), /accessToken/);
     assert.throws(() => new Devart({ apiKey: key }), /service-account add/);
-    assert.throws(() => agent.tool("pay", assert.fail, { approver: "customer" }), /option approval/);
+    assert.throws(() => agent.tool("pay", assert.fail, { effect: "idempotent", approver: "customer" }), /option approval/);
   });
 
   it("runs a workflow for a customer, and emits its event", async () => {
@@ -123,10 +123,10 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     const handler = async (task) => {
       task.stream({ type: "start", messageId: randomUUID() });
       await task.step("greet", () => say(task, "step"));
-      await agent.tool("look", () => say(task, "tool"))();
+      await agent.tool("look", () => say(task, "tool"), { effect: "idempotent" })();
       say(task, "handler");
       const ask = () => (say(task, "asking"), task.ask("Which?", { schema: { type: "integer" } }));
-      const order = await agent.tool("ask", ask)();
+      const order = await agent.tool("ask", ask, { effect: "idempotent" })();
       const refund = agent.tool("refund", (input) => refunds.push(input), { approval: true, approver: "customer" });
       await refund({ order });
       say(task, await refund({ order: 8 }).catch((error) => error.name));
@@ -291,7 +291,7 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual(chat.lastMessage.parts.flatMap((part) => part.output ?? []), ["Refunded 7"]);
     assert.deepEqual([texts(), warnings], [[await task.result()], []]);
 
-    tools.refund.execute = agent.tool("refund", () => Promise.reject(new Error("secret")));
+    tools.refund.execute = agent.tool("refund", () => Promise.reject(new Error("secret")), { effect: "idempotent" });
     const failing = await create('call refund {"order": 7}');
     await attempt();
     const { errorText } = (await read(failing)).find((it) => it.type === "tool-output-error");

@@ -53,7 +53,7 @@ describe("chats", { concurrency: true, timeout: 120_000 }, () => {
   it("shows a turn again as it was, and gives its tool calls and files to the model", async (t) => {
     const { agent, run, load, warnings } = await setUp(t);
     const model = createOpenAI(await agent.gateway()).responses("mock");
-    const execute = agent.tool("price", () => ({ usd: 49 }));
+    const execute = agent.tool("price", () => ({ usd: 49 }), { effect: "idempotent" });
     const tools = { price: { inputSchema: jsonSchema({ type: "object", properties: {} }), execute } };
     let messages;
     const handler = async (task) => {
@@ -93,9 +93,9 @@ describe("chats", { concurrency: true, timeout: 120_000 }, () => {
         task.stream({ type: "tool-input-available", toolCallId: toolName, toolName, input: {} });
       }
       task.stream({ type: "tool-input-start", toolCallId: "cut", toolName: "track" });
-      await agent.tool("hidden", () => "Secret")();
+      await agent.tool("hidden", () => "Secret", { effect: "idempotent" })();
       await agent.tool("refund", () => "Refunded", { effect: "once" })();
-      await agent.tool("track", () => chat.task(task.id).cancel())();
+      await agent.tool("track", () => chat.task(task.id).cancel(), { effect: "idempotent" })();
     };
     await Promise.all([chat.sendMessage({ text: "Refund it" }), run(first)]);
     const states = visible(chat.lastMessage).map((it) => it.state);

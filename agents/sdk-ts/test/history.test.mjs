@@ -63,7 +63,7 @@ function screenshotTool(agent, bytes) {
   const part = ({ text, data }) => (text ? { type: "text", text } : { type: "file", mediaType: "image/png", data: { type: "data", data } });
   return {
     inputSchema,
-    execute: agent.tool("screenshot", () => ({ content })),
+    execute: agent.tool("screenshot", () => ({ content }), { effect: "idempotent" }),
     toModelOutput: ({ output }) => ({ type: "content", value: output.content.map(part) }),
   };
 }
@@ -72,7 +72,7 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
   it("shortens large results for the page and for later turns", async () => {
     const { agent, turn, page } = await setUp();
     const model = createOpenAI(await agent.gateway()).responses("mock");
-    const execute = agent.tool("search", () => ({ rows: rows(6000), total: 6000 }));
+    const execute = agent.tool("search", () => ({ rows: rows(6000), total: 6000 }), { effect: "idempotent" });
     const tools = { search: { inputSchema, execute }, screenshot: screenshotTool(agent, 300_000) };
     await turn("call screenshot {}\ncall search {}", (task) => answer(task, { model, tools }));
     const [image, found] = (await page())[1].parts.filter((it) => it.toolCallId);
@@ -96,7 +96,7 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
 
   it("stays whole for a turn that began with an older SDK", async () => {
     const { agent, turn } = await setUp();
-    await turn("Look", () => agent.tool("look", () => "x".repeat(50_000))().then(() => "Seen"));
+    await turn("Look", () => agent.tool("look", () => "x".repeat(50_000), { effect: "idempotent" })().then(() => "Seen"));
     const messages = await turn("Thanks", async (task) => {
       await leaseOf(task).send("transcripts", {});
       return modelMessages(task);
@@ -109,7 +109,7 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
       const { agent, turn } = await setUp();
       const { name } = await addModel({ name: `deepseek-v4-${randomUUID()}` });
       const model = createDeepSeek(await agent.gateway())(name);
-      const tools = { price: { inputSchema, execute: agent.tool("price", () => 49) } };
+      const tools = { price: { inputSchema, execute: agent.tool("price", () => 49, { effect: "idempotent" }) } };
       await turn("call price {}", (task) => answer(task, { model, tools, sendReasoning }));
       const { messages } = await turn("Thanks", (task) => answer(task, { model, tools }));
       const thoughts = messages.flatMap((it) => it.reasoning_content ?? []);
@@ -150,7 +150,7 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
     const model = createOpenAI(await agent.gateway()).responses(name);
     const tools = {
       refund: { inputSchema, execute: agent.tool("refund", () => "Refunded", { effect: "once" }) },
-      search: { inputSchema, execute: agent.tool("search", () => rows(3000)) },
+      search: { inputSchema, execute: agent.tool("search", () => rows(3000), { effect: "idempotent" }) },
       screenshot: screenshotTool(agent, 200_000),
     };
     const history = { maxBytes: 100_000, maxMediaBytes: 40_000 };

@@ -91,7 +91,7 @@ describe("approvals and waits", SUITE, () => {
       const email = agent.tool("email", (input) => emails.push(input), { effect: "once" });
       const refund = agent.tool("refund", (input) => refunds.push(input), { approval: true, wait });
       const billing = agent.tool("billing", () =>
-        converse(agent, { refund }, stream).catch(String),
+        converse(agent, { refund }, stream).catch(String), { effect: "idempotent" },
       );
       const attempt = wait ? 1 : 2;
       const running = run(() => converse(agent, { email, billing }, stream), { maxTasks: attempt });
@@ -119,7 +119,7 @@ describe("approvals and waits", SUITE, () => {
       const { agent, create, run } = await register();
       const id = await create();
       const send = agent.tool("send", () => "sent", { approval: true, wait });
-      const handler = () => agent.tool("outer", send)();
+      const handler = () => agent.tool("outer", send, { effect: "idempotent" })();
       const running = run(handler);
       const approval = await pending(id);
       if (wait > 1) agent.stop();
@@ -151,7 +151,7 @@ describe("approvals and waits", SUITE, () => {
     const { agent, create, run } = await register();
     const [id, sent] = [await create(), []];
     const send = agent.tool("send", ({ to }) => sent.push(to), { approval: true });
-    const outer = agent.tool("outer", (input) => send(input).catch(String));
+    const outer = agent.tool("outer", (input) => send(input).catch(String), { effect: "idempotent" });
     const slow = agent.tool("slow", () => setTimeout(300, sent.push("slow")), { effect: "once" });
     const handler = () => Promise.all([slow(), outer({ to: "a" }), outer({ to: "b" })]);
     const running = run(handler, { maxTasks: 3 });
@@ -171,7 +171,7 @@ describe("approvals and waits", SUITE, () => {
     const handler = (task) => {
       const wait = () =>
         task.waitForEvent("test.resume", { key: id }).then((it) => it.payload, String);
-      return agent.tool("ask", wait)().catch(String);
+      return agent.tool("ask", wait, { effect: "idempotent" })().catch(String);
     };
     await run(handler);
     await agent.emitEvent("test.resume", { key: id, payload: { says: "yes" } });
@@ -187,7 +187,7 @@ describe("approvals and waits", SUITE, () => {
       const ask = agent.tool("ask", async ({ n }) => [
         await task.step("number", () => n),
         (await task.requestApproval("deploy")).decision,
-      ]);
+      ], { effect: "idempotent" });
       return [await ask({ n: 1 }), await ask({ n: 2 }), await task.step("number", () => 3)];
     };
     for (const decision of ["approve", "reject"]) {
@@ -204,7 +204,7 @@ describe("approvals and waits", SUITE, () => {
     await run((task) =>
       task.step(
         "outer",
-        agent.tool("ask", () => task.waitForEvent("never").catch(String)),
+        agent.tool("ask", () => task.waitForEvent("never").catch(String), { effect: "idempotent" }),
       ),
     );
     assert.match((await assertTask(id, { status: "FAILED" })).last_error, /still running/);
@@ -239,8 +239,8 @@ describe("replayed values", SUITE, () => {
     };
     let runs = 0;
     const { seen } = await twice(async (agent) => [
-      await agent.tool("exact", () => ++runs && exact, { classes: [Customer] })(),
-      await agent.tool("plain", () => new Customer())(),
+      await agent.tool("exact", () => ++runs && exact, { effect: "idempotent", classes: [Customer] })(),
+      await agent.tool("plain", () => new Customer(), { effect: "idempotent" })(),
     ]);
     const expected = [exact, { since: "1970-01-01T00:00:00.000Z", orders: [] }];
     assert.deepEqual([seen, runs], [[expected, expected], 1]);
@@ -249,7 +249,7 @@ describe("replayed values", SUITE, () => {
   it("takes arguments and results of 8 MiB", async () => {
     const text = "x".repeat(2 ** 23 - '{"text":""}'.length);
     const { seen } = await twice(async (agent) => {
-      const echo = agent.tool("echo", (input) => input);
+      const echo = agent.tool("echo", (input) => input, { effect: "idempotent" });
       await assert.rejects(echo({ text: `${text}x` }), /at most 8 MiB/);
       return (await echo({ text })).text === text;
     });
@@ -266,7 +266,7 @@ describe("replayed values", SUITE, () => {
         tags: new Set("a"),
       };
       const call = (name, work) =>
-        agent.tool(name, () => work(runs++), { classes: [Customer] })(
+        agent.tool(name, () => work(runs++), { effect: "idempotent", classes: [Customer] })(
           {},
           { toolCallId: task.attempt, context },
         );
@@ -290,7 +290,7 @@ describe("replayed values", SUITE, () => {
       const append = agent.tool("append", async ({ n }) => {
         await eventually(() => state.log.length >= n % 3);
         state.log.push(n);
-      });
+      }, { effect: "idempotent" });
       await Promise.all(
         (task.attempt === 1 ? [2, 1, 0] : [3, 0, 2, 1]).map((n) => append({ n }, state)),
       );
@@ -305,7 +305,7 @@ describe("replayed values", SUITE, () => {
   it("fails rather than overwrite the change of a later call", async () => {
     const { id } = await twice(async (agent, task) => {
       const state = { total: 0 };
-      const add = agent.tool("add", ({ n }) => (state.total += n));
+      const add = agent.tool("add", ({ n }) => (state.total += n), { effect: "idempotent" });
       for (const n of task.attempt === 1 ? [1] : [2, 1]) await add({ n }, state).catch(String);
     }, { volatile: ["total"] });
     assert.match(
@@ -326,6 +326,7 @@ describe("replayed values", SUITE, () => {
       const [results, continued] = [[], []];
       const { id, seen, warnings } = await twice(async (agent, task) => {
         const load = agent.tool("load", (_, state) => results[results.push(work(state)) - 1], {
+          effect: "idempotent",
           classes: [Counter],
         });
         const value = await load({}, { counter: new Counter() }).catch(String);
@@ -346,7 +347,7 @@ describe("replayed values", SUITE, () => {
         throw Object.assign(error, { counter: new Counter(), headers: new Headers() });
       }
     };
-    const { seen } = await twice((agent) => agent.tool("fail", fail)().catch((it) => it));
+    const { seen } = await twice((agent) => agent.tool("fail", fail, { effect: "idempotent" })().catch((it) => it));
     assert.deepEqual([seen[1].status, seen[1].stdout], [3, Buffer.from("out\n")]);
     assert.throws(() => seen[1].counter, /its field counter could not be stored/);
     const { create, run } = await register();
@@ -359,14 +360,14 @@ describe("replayed values", SUITE, () => {
     const secrets = { request: { headers: { Authorization: "k" } }, sent: new Map([["x-api-key", "k"]]), apiKey: "k" };
     const data = { stdout: 'a\0\ud800 {"token": 1}', field: "password", usage: { tokens: 3 } };
     const fail = () => Promise.reject(Object.assign(new Error("no"), secrets, data));
-    const { seen } = await twice((agent) => agent.tool("fail", fail)().catch((it) => it));
+    const { seen } = await twice((agent) => agent.tool("fail", fail, { effect: "idempotent" })().catch((it) => it));
     assert.deepEqual({ ...seen[1] }, data);
     for (const name of Object.keys(secrets)) assert.throws(() => seen[1][name], /could not be stored/);
   });
 
   it("runs a tool with replay: false in every attempt", async () => {
     const { seen, warnings } = await twice(async (agent, task) => {
-      return (await agent.tool("open", () => () => task.attempt, { replay: false })())();
+      return (await agent.tool("open", () => () => task.attempt, { effect: "idempotent", replay: false })())();
     });
     assert.deepEqual([seen, warnings], [[1, 2], []]);
   });
@@ -374,8 +375,8 @@ describe("replayed values", SUITE, () => {
   it("does not take a call for an identical one inside a replayed step or tool", async () => {
     let runs = 0;
     const { seen } = await twice(async (agent, task) => {
-      const next = agent.tool("next", () => ++runs);
-      return [await task.step("step", next), await agent.tool("outer", next)(), await next()];
+      const next = agent.tool("next", () => ++runs, { effect: "idempotent" });
+      return [await task.step("step", next), await agent.tool("outer", next, { effect: "idempotent" })(), await next()];
     });
     assert.deepEqual(seen, [
       [1, 2, 3],
@@ -390,14 +391,14 @@ describe("replayed values", SUITE, () => {
     };
     const work = async (agent) => {
       const state = {};
-      return [await agent.tool("draw", () => (state.bytes = randomBytes(8)))({}, state), state];
+      return [await agent.tool("draw", () => (state.bytes = randomBytes(8)), { effect: "idempotent" })({}, state), state];
     };
     const { seen } = await twice(work, { fetch: older });
     assert.deepEqual(seen[1], seen[0]);
 
     const { agent, create, run } = await register({ fetch: older });
     const id = await create();
-    await run(() => agent.tool("read", assert.fail, { replay: false })().catch(String));
+    await run(() => agent.tool("read", assert.fail, { effect: "idempotent", replay: false })().catch(String));
     assert.match(
       (await assertTask(id, { status: "FAILED" })).last_error,
       /replay .* needs devart 0.6.0/,
@@ -417,7 +418,12 @@ describe("replayed values", SUITE, () => {
       { noEffectErrors: [Customer] },
     ];
     for (const options of [...invalid, { replay: false, approval: true }]) {
-      assert.throws(() => agent.tool("a", String, options), new RegExp(Object.keys(options)[0]));
+      const define = () => agent.tool("a", String, { effect: "pure", ...options });
+      assert.throws(define, new RegExp(Object.keys(options)[0]));
+    }
+    const explained = /tool a must state its effect.*"pure".*"idempotent".*"once"/;
+    for (const options of [undefined, { approval: false }, { replay: false }]) {
+      assert.throws(() => agent.tool("a", String, options), explained);
     }
   });
 });
@@ -479,7 +485,7 @@ describe("a context that differs", SUITE, () => {
     const { id, seen } = await twice(async (agent) => {
       const argument = mastra({ user: "ada" });
       const identify = (_, it) => void it.requestContext.registry.set("customer", randomUUID());
-      await agent.tool("identify", identify)({}, argument);
+      await agent.tool("identify", identify, { effect: "idempotent" })({}, argument);
       return argument.requestContext.registry.get("customer");
     });
     await assertTask(id, { status: "DONE" });
@@ -515,14 +521,14 @@ describe("a context that differs", SUITE, () => {
   });
 
   it("does not ask about the gateway's key", async () => {
-    const { id } = await twice(async (agent, task) => agent.tool("read", String)({}, await task.gateway()));
+    const { id } = await twice(async (agent, task) => agent.tool("read", String, { effect: "idempotent" })({}, await task.gateway()));
     await assertTask(id, { status: "DONE" });
   });
 
   it("says to create a context that outlives its attempt in the handler", async () => {
     const context = { calls: 0 };
     const count = async (agent) => {
-      for (const n of [1, 2]) await agent.tool("count", (_, it) => ++it.calls)({ n }, context);
+      for (const n of [1, 2]) await agent.tool("count", (_, it) => ++it.calls, { effect: "idempotent" })({ n }, context);
     };
     const { id } = await twice(count, { volatile: ["calls"] });
     assert.match((await admin("GET", `/tasks/${id}`)).last_error, /Create the context inside the handler/);
@@ -550,7 +556,7 @@ describe("a context that differs", SUITE, () => {
   });
 
   it("sends no context for a tool with replay: false", async () => {
-    const work = (agent) => agent.tool("read", String, { replay: false })({}, fresh());
+    const work = (agent) => agent.tool("read", String, { effect: "idempotent", replay: false })({}, fresh());
     const { id } = await twice(work);
     await assertTask(id, { status: "DONE" });
   });
@@ -580,7 +586,7 @@ describe("a context that differs", SUITE, () => {
     it(`waits in place inside a step, until the event ${answer}`, async () => {
       const { agent, create, run, warnings } = await register();
       const [id, read] = [await create(), []];
-      const load = agent.tool("load", (_, { customer }) => read.push(customer) && customer);
+      const load = agent.tool("load", (_, { customer }) => read.push(customer) && customer, { effect: "idempotent" });
       const handler = (task) =>
         task.step("outer", async () => {
           const result = await load({}, { customer: Math.min(task.attempt, 2) });
@@ -606,10 +612,10 @@ describe("a context that differs", SUITE, () => {
   it("keeps the features of 0.6.0 with an API that compares no contexts", async () => {
     const work = async (agent, task) => {
       const state = fresh();
-      await agent.tool("set", () => (state.number = Math.random()))({}, state);
+      await agent.tool("set", () => (state.number = Math.random()), { effect: "idempotent" })({}, state);
       const refuse = () => Promise.reject(new NoEffect("closed"));
       const error = await agent.tool("send", refuse, { effect: "once" })().catch(String);
-      const attempt = await agent.tool("read", () => task.attempt, { replay: false })();
+      const attempt = await agent.tool("read", () => task.attempt, { effect: "idempotent", replay: false })();
       return [state.number, error, attempt];
     };
     const { id, seen } = await twice(work, { fetch: lacking(["context", "had_no_effect"]) });
@@ -623,7 +629,7 @@ describe("the starting values of replayed changes", SUITE, () => {
   function replayOn(change, contextOf, options) {
     return twice(async (agent, task) => {
       const context = contextOf(task.attempt === 1);
-      await agent.tool("change", () => void change(context))({}, context).catch(String);
+      await agent.tool("change", () => void change(context), { effect: "idempotent" })({}, context).catch(String);
       return context;
     }, options);
   }
@@ -693,8 +699,8 @@ describe("a once tool that fails and is called again", SUITE, () => {
 
   const errors = {
     NoEffect: [() => new NoEffect("no such address"), true],
-    "LangChain's invalid input": [() => new ToolInputParsingException("no"), true],
-    "a refused connection": [refusedConnection, true],
+    "LangChain's invalid input": [() => new ToolInputParsingException("no"), false],
+    "a refused connection": [refusedConnection, false],
     "a class that the tool lists": [() => new BookingError("payment does not add up"), true],
     "a subclass of one that the agent lists": [() => new SoldOut(), true],
     "an error that wraps a listed one": [() => new Error("sent", { cause: new SoldOut() }), false],
@@ -765,7 +771,7 @@ describe("children without a key", SUITE, () => {
   it("tells the children of steps and tool calls apart", async () => {
     const { seen } = await twice(async (agent, task) => {
       const create = async () => (await task.createChild(child("A"))).id;
-      const tool = agent.tool("create", create, { replay: false });
+      const tool = agent.tool("create", create, { effect: "idempotent", replay: false });
       const ids = [await task.step("one", create), await tool(), await tool()];
       return task.attempt === 1 ? ids : [...ids, await task.step("two", create), await create()];
     });

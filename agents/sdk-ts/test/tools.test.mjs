@@ -22,9 +22,9 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
   it("replays results and errors, and runs an approved call once", async () => {
     const { agent, create, run, warnings } = await register({ volatile: ["id"] });
     const [seen, sent] = [[], []];
-    const draw = agent.tool("draw", () => ({ z: Math.random(), a: randomUUID() }));
-    const broken = agent.tool("broken", () => Promise.reject(new RangeError(randomUUID())));
-    const huge = agent.tool("huge", () => "x".repeat(2 ** 20));
+    const draw = agent.tool("draw", () => ({ z: Math.random(), a: randomUUID() }), { effect: "idempotent" });
+    const broken = agent.tool("broken", () => Promise.reject(new RangeError(randomUUID())), { effect: "idempotent" });
+    const huge = agent.tool("huge", () => "x".repeat(2 ** 20), { effect: "idempotent" });
     const send = agent.tool("send", ({ to }) => sent.push(to), { approval: ({ to }) => !!to });
     const handler = async () => {
       const context = { id: randomUUID() };
@@ -84,7 +84,7 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
   for (const source of ["tool", "task"]) {
     it(`asks before a once call after an untrusted ${source}`, async () => {
       const { agent, create, run } = await register();
-      const read = agent.tool("read_page", () => "page", { untrusted: source === "tool" });
+      const read = agent.tool("read_page", () => "page", { effect: "idempotent", untrusted: source === "tool" });
       const post = agent.tool("post_text", ({ text }) => text, { effect: "once" });
       const id = await create({ untrusted: source === "task" });
       const handler = async () => post({ text: await read() });
@@ -107,8 +107,8 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
     await run(async (task) => {
       const child = await task.createChild({ title: "Part", required_capabilities: ["none"], untrusted: false });
       await admin("POST", `/tasks/${child.id}/cancel`, {});
-      await agent.tool("trusted", () => 1, { untrusted: false, replay: false })();
-      await agent.tool("read_page", assert.fail, { untrusted: true })().catch(String);
+      await agent.tool("trusted", () => 1, { effect: "idempotent", untrusted: false, replay: false })();
+      await agent.tool("read_page", assert.fail, { effect: "idempotent", untrusted: true })().catch(String);
     });
     assert.match((await assertTask(id, { status: "FAILED" })).last_error, /read_page needs devart 0\.8/);
   });
@@ -122,10 +122,10 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
 
   it("runs outside a task, and refuses what it cannot record", async () => {
     const { agent } = await register();
-    assert.equal(await agent.tool("abs", Math.abs)(-1), 1);
+    assert.equal(await agent.tool("abs", Math.abs, { effect: "idempotent" })(-1), 1);
     await assert.rejects(agent.tool("abs", Math.abs, { approval: true })(1), /needs approval/);
-    await assert.rejects(agent.tool("max", Math.max)(1, 2), /one object/);
-    assert.throws(() => agent.tool("a/b", Math.abs), /no slash/);
+    await assert.rejects(agent.tool("max", Math.max, { effect: "idempotent" })(1, 2), /one object/);
+    assert.throws(() => agent.tool("a/b", Math.abs, { effect: "idempotent" }), /no slash/);
   });
 
   it("bills each task of a client that is built once", async () => {

@@ -5,10 +5,10 @@ import { Agent } from "devart";
 const agent = new Agent();
 await agent.run(async (task) => {
   const path = await task.workspace();
-  await agent.tool("first", () => appendFileSync(`${path}/log`, "first "))();
+  await agent.tool("first", () => appendFileSync(`${path}/log`, "first "), { effect: "idempotent" })();
   await agent.tool("second", () => {
     appendFileSync(`${path}/log`, "half");
     console.log(`hangs in ${path}.`);
     return new Promise(() => undefined);
-  })();
+  }, { effect: "idempotent" })();
 });

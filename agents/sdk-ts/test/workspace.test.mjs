@@ -33,7 +33,7 @@ async function coder(options, fields) {
   return {
     ...registered,
     ...{ taskId, ran, outside, live, twice, approve },
-    shell: agent.tool("shell", live),
+    shell: agent.tool("shell", live, { effect: "idempotent" }),
     push: agent.tool("push", live, { approval: true }),
     done: (more) => assertTask(taskId, { status: "DONE", retry_count: 0, ...more }),
     failed: async (pattern) => assert.match((await assertTask(taskId, { status: "FAILED" })).last_error, pattern),
@@ -118,7 +118,7 @@ describe("a workspace's record", OPTIONS, () => {
 
   it("runs a call again on other files, but not a step or a tool that opts out", async () => {
     const { agent, twice, live, shell, outside, read } = await coder();
-    const blind = agent.tool("blind", live, { workspace: false });
+    const blind = agent.tool("blind", live, { effect: "idempotent", workspace: false });
     const [, second] = await twice(async (task) => {
       await outside(`echo ${task.attempt} >version.txt`);
       const show = "cat version.txt";
@@ -188,7 +188,7 @@ describe("turns in a workspace", OPTIONS, () => {
       await live(append(`${name}1`));
       await Promise.all([shell(append(`${name}2`)), shell(append(`${name}3`))]);
       await live(append(`${name}4`));
-    });
+    }, { effect: "idempotent" });
     const results = await twice(async (task) => {
       await Promise.all([task.step("step", () => outer("a")), outer("b")]);
       return outside("cat log");
@@ -207,7 +207,7 @@ describe("turns in a workspace", OPTIONS, () => {
         await shell(append("b"));
         await (kind === "a wait" ? task.requestApproval("inner") : push("true"));
         await outside(append("d"));
-      });
+      }, { effect: "idempotent" });
       await Promise.all([outer().catch(String), withParallel && shell(append("c"))]);
       await task.requestApproval("continue");
       return outside("cat log");
@@ -309,8 +309,8 @@ describe("a workspace's folder", OPTIONS, () => {
     await hanging.closed;
     await run(async (task) => {
       assert.equal(await task.workspace(), path);
-      await agent.tool("first", assert.fail)();
-      return agent.tool("second", () => outside("echo second >>log; cat log"))();
+      await agent.tool("first", assert.fail, { effect: "idempotent" })();
+      return agent.tool("second", () => outside("echo second >>log; cat log"), { effect: "idempotent" })();
     });
     await done({ result: "first second", retry_count });
   });
@@ -320,7 +320,7 @@ describe("a workspace's folder", OPTIONS, () => {
     const [started, finish] = [gate(), gate()];
     await run(async (task) => {
       const path = await task.workspace();
-      agent.tool("slow", () => (started.open(path), finish))().catch(String);
+      agent.tool("slow", () => (started.open(path), finish), { effect: "idempotent" })().catch(String);
       await started;
     });
     assert.ok(existsSync(await started));
@@ -333,7 +333,7 @@ describe("a workspace's folder", OPTIONS, () => {
     const handler = async (task) => {
       const path = await task.workspace();
       await task.step("first", () => shell("echo a >>log"));
-      await agent.tool("outer", () => shell("echo b >>log"))();
+      await agent.tool("outer", () => shell("echo b >>log"), { effect: "idempotent" })();
       await new OpenAI(await task.gateway()).responses.create({ model: "mock", input: "Go on." });
       await task.step("last", () => outside(`echo ${task.id} >>log`));
       return [path, await outside("cat log")];
@@ -412,7 +412,7 @@ describe("a workspace's errors, which end the attempt even if they are caught", 
 
 it("validates the options of a workspace", OPTIONS, async () => {
   const { agent, run, done } = await coder();
-  assert.throws(() => agent.tool("a", String, { workspace: "no" }), /workspace must be true or false/);
+  assert.throws(() => agent.tool("a", String, { effect: "idempotent", workspace: "no" }), /workspace must be true or false/);
   await assert.rejects(agent.workspace(), /no current task/);
   await run(async (task) => {
     await assert.rejects(task.workspace({ exclude: "dist" }), /exclude must/);

@@ -69,7 +69,7 @@ def work(folder, seed, version, sdk=None, model=None):
             file.write(f"{number}\n")
 
     if sdk:
-        edit, push = sdk.tool(edit), sdk.tool(push, approval=True)
+        edit, push = sdk.tool(edit, effect="idempotent"), sdk.tool(push, approval=True)
     for number in range(ROUNDS):
         if sdk:
             ask(sdk, model, number)

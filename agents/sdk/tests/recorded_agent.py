@@ -10,14 +10,14 @@ from anthropic import Anthropic
 from google import genai
 from openai import AsyncOpenAI, OpenAI
 
-from devart import AgentSDK, Task
+from devart import AgentSDK, Task, ToolRejected
 
 sdk = AgentSDK.from_env()
 ran: list[str] = []
 orders = {7: "shipped"}
 
 
-@sdk.tool
+@sdk.tool(effect="idempotent")
 def look_up(order: int) -> str:
     ran.append("look_up")
     return orders[order]
@@ -90,4 +90,8 @@ def durable(task: Task) -> object:
     try:
         return look_up(8)
     except KeyError as error:
-        return [draft, event and event.payload, approval.note, repr(error), send_email("No")]
+        seen = [draft, event and event.payload, approval.note, repr(error)]
+    try:
+        return send_email("No")
+    except ToolRejected as error:
+        return [*seen, f"Error: {error}"]

@@ -95,7 +95,7 @@ def test_an_async_customer_answers_parallel_tools_and_decides_a_call(
 ) -> None:
     sdk, refunds = AsyncAgentSDK(admin.api_url, agent.api_key), []
 
-    @sdk.tool
+    @sdk.tool(effect="idempotent")
     async def ask(text: str) -> Any:
         return await sdk.ask(text)
 
@@ -130,7 +130,7 @@ def test_an_async_customer_answers_parallel_tools_and_decides_a_call(
 
 def test_an_approver_without_an_approval_is_refused() -> None:
     with pytest.raises(ValueError, match="approval=True"):
-        Rehearsal().sdk.tool(approver="customer")
+        Rehearsal().sdk.tool(approver="customer", effect="idempotent")
     with pytest.raises(ValueError, match="approver must be"):
         Rehearsal().sdk.tool(approval=True, approver="user")
 

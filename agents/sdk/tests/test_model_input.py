@@ -77,7 +77,7 @@ def test_a_failed_turn_keeps_its_text_and_calls_but_no_large_input(
 def test_streamed_calls_keep_their_place_and_replaced_turns_are_left_out(
     admin: Admin, create: Create, client: Client, tmp_path: Path
 ) -> None:
-    @client.tool
+    @client.tool(effect="idempotent")
     def price(item: str) -> dict[str, float]:
         return {item: 4.5}
 
@@ -122,7 +122,7 @@ def test_large_results_and_images_are_shortened(
         for name in results:
             call = {"toolCallId": name, "toolName": name, "input": {"key": name}}
             client.stream({"type": "tool-input-available", **call})
-            output = client.tool(lambda key: results[key], name=name)(name)
+            output = client.tool(lambda key: results[key], name=name, effect="idempotent")(name)
             client.stream({"type": "tool-output-available", "toolCallId": name, "output": output})
 
     chat = str(uuid.uuid4())
@@ -160,7 +160,7 @@ def test_deepseek_gets_its_reasoning_back(admin: Admin, create: Create, client: 
     name = admin.add_model(upstream="deepseek-v4-pro")["name"]
     tools: Any = [{"type": "function", "name": "price", "parameters": {"type": "object"}}]
 
-    @client.tool
+    @client.tool(effect="idempotent")
     def price() -> int:
         return 49
 
@@ -250,7 +250,7 @@ def test_the_note_on_a_child_stays_until_the_child_is_deleted(
     def work(_: Task) -> None:
         worker.tool(lambda order: order, name="refund", effect="once")("A-17")
         prompts.append(read())
-        worker.tool(lambda: "page", name="read", untrusted=True)()
+        worker.tool(lambda: "page", name="read", untrusted=True, effect="idempotent")()
 
     with Client(admin.api_url, other.api_key) as worker:
         worker.run(work, max_tasks=1)
@@ -287,7 +287,10 @@ def test_a_turn_that_began_with_an_older_sdk_keeps_its_whole_history(
     chat = str(uuid.uuid4())
     create("Look", conversation=chat)
     task = create("Thanks", conversation=chat)
-    client.run(lambda _: len(client.tool(lambda: "x" * 50_000, name="look")()), max_tasks=1)
+    client.run(
+        lambda _: len(client.tool(lambda: "x" * 50_000, name="look", effect="idempotent")()),
+        max_tasks=1,
+    )
     client.run(second, max_tasks=1)
     assert outline(task.result(0)) == ["Look", ("look", "{}"), "x" * 50_000, "50000", "Thanks"]
 

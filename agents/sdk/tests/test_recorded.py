@@ -180,7 +180,9 @@ def test_mistakes_in_a_test_are_explained(exports: Path, app: Any) -> None:
     with pytest.raises(TypeError, match="take lists"):
         recording.run(app.support, ignore_text="time")
     with pytest.raises(RecordMismatch, match="replay=False: add it to tools="):
-        recording.run(lambda _: app.sdk.tool(app.look_up.__wrapped__, replay=False)(7))
+        recording.run(
+            lambda _: app.sdk.tool(app.look_up.__wrapped__, replay=False, effect="idempotent")(7)
+        )
     with pytest.raises(DevartError, match="__main__"):
         app.sdk.start_consuming(app.support)
     del os.environ["DEVART_API_URL"]
@@ -223,15 +225,17 @@ def test_an_unusable_record_names_the_cause(exports: Path, tmp_path: Path, cause
 def test_a_rehearsal_approves_a_nested_call(wait: int, attempts: int) -> None:
     harness = Rehearsal()
     send: _Tool = harness.sdk.tool(lambda: b"sent", name="send", approval=True, wait=wait)
-    outer: _Tool = harness.sdk.tool(send, name="outer")
+    outer: _Tool = harness.sdk.tool(send, name="outer", effect="idempotent")
     assert harness.run(lambda _: outer()) == b"sent"
     assert [name for name, _ in harness.tool_calls] == ["outer"] * attempts + ["send"]
 
 
 def test_a_rehearsal_counts_the_calls_inside_what_it_replays() -> None:
     harness, numbers = Rehearsal(crash_after=("last",)), iter(range(9))
-    draw: _Tool = harness.sdk.tool(lambda: next(numbers), name="draw")
-    outer: _Tool = harness.sdk.tool(draw, name="outer")
-    last: _Tool = harness.sdk.tool(lambda: harness.attempts, name="last", replay=False)
+    draw: _Tool = harness.sdk.tool(lambda: next(numbers), name="draw", effect="idempotent")
+    outer: _Tool = harness.sdk.tool(draw, name="outer", effect="idempotent")
+    last: _Tool = harness.sdk.tool(
+        lambda: harness.attempts, name="last", replay=False, effect="idempotent"
+    )
     result = harness.run(lambda _: [harness.sdk.step("step")(draw), outer(), draw(), last()])
     assert result == [0, 1, 2, 2]

@@ -90,7 +90,9 @@ class SplitClient(Client):
         return super()._call(method, path, body, *more, **options)
 
     def shell(self, box: Sandbox, command: str, **options: Any) -> str:
-        return self.tool(lambda command: sh(box, command), name="shell", **options)(command)
+        return self.tool(
+            lambda command: sh(box, command), name="shell", effect="idempotent", **options
+        )(command)
 
 
 def sh(box: Sandbox, command: str) -> str:
@@ -159,7 +161,7 @@ def test_an_async_call_changes_several_workspaces(sdk: SplitClient, attempts: At
             sdk.sandbox(workspace=True) as one,
             sdk.sandbox(workspace=True, setup=setup, exclude=["built"]) as two,
         ):
-            await sdk.tool(edit)()
+            await sdk.tool(edit, effect="idempotent")()
             sdk.request_approval("go on")
             return (folder / "a").read_text() + sh(one, "cat a") + sdk.shell(two, "cat built")
 
@@ -206,7 +208,7 @@ def test_parallel_edits_are_guarded_and_other_files_can_be_read(
         async with sdk.sandbox() as box:
             sh(box, ": > a; : > b; : > c")
 
-            @sdk.tool
+            @sdk.tool(effect="idempotent")
             async def edit(name: str) -> None:
                 await box.write_async(f"/work/{name}", "fixed")
 
@@ -251,7 +253,7 @@ def test_a_tool_that_writes_its_own_script_keeps_working(
     sdk.has_older_api = way == "older API"
 
     def handle(_: Task) -> object:
-        @sdk.tool
+        @sdk.tool(effect="idempotent")
         def run_script(code: str) -> str:
             if way == "shell":
                 return sh(box, f"echo {code} > script; sh script")
@@ -280,7 +282,12 @@ def test_a_sandbox_inside_one_call_is_not_watched(
         with sdk.sandbox() as box:
             return sh(box, f"echo {text} > a; cat a")
 
-    assert attempts.result(lambda _: sdk.tool(run)("1") + sdk.tool(run, approval=True)("2")) == "12"
+    assert (
+        attempts.result(
+            lambda _: sdk.tool(run, effect="idempotent")("1") + sdk.tool(run, approval=True)("2")
+        )
+        == "12"
+    )
     assert (len(runner.asked("exec")), sdk.unrecorded) == (2, None)
 
 
@@ -303,9 +310,17 @@ def test_a_change_that_cannot_be_recorded_warns_the_approver(
             if way == "step":
                 sdk.step("edit")(lambda: sh(box, ": > a"))
             elif way == "thread":
-                sdk.tool(lambda: threads.submit(sh, box, ": > a").result(), name="edit")()
+                sdk.tool(
+                    lambda: threads.submit(sh, box, ": > a").result(),
+                    name="edit",
+                    effect="idempotent",
+                )()
             else:
-                sdk.tool(lambda: sh(stack.enter_context(sdk.sandbox()), ": > a"), name="edit")()
+                sdk.tool(
+                    lambda: sh(stack.enter_context(sdk.sandbox()), ": > a"),
+                    name="edit",
+                    effect="idempotent",
+                )()
             sdk.shell(box, "true", approval=True)
 
     attempts.run(handle)

@@ -57,15 +57,15 @@ def nested_parts(sdk: Client) -> None:
         sdk.stream({"type": "text-start", "id": part})
         sdk.stream({"type": "text-delta", "id": part, "delta": text})
 
-    @sdk.tool
+    @sdk.tool(effect="idempotent")
     def outer() -> None:
-        sdk.tool(say)("c")
+        sdk.tool(say, effect="idempotent")("c")
         sdk.ask("Inside?")
         say("d")
 
     sdk.stream({"type": "start", "messageId": str(uuid.uuid4())})
     say("a")
-    sdk.step("step")(lambda: sdk.tool(say)("b"))
+    sdk.step("step")(lambda: sdk.tool(say, effect="idempotent")("b"))
     outer()
     say("e")
     sdk.ask("Outside?")

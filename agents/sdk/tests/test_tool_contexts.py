@@ -70,7 +70,7 @@ def replayed(change: Callable[[State], object], make: Callable[[], State] = Stat
     """Return the context of a second attempt, whose framework catches every exception."""
     harness = Rehearsal()
 
-    @harness.sdk.tool
+    @harness.sdk.tool(effect="idempotent")
     def edit(state: InjectedToolArg) -> None:
         change(state)
 
@@ -194,7 +194,7 @@ def test_a_class_that_has_gained_a_required_field_fails_the_task(
 def test_parallel_changes_are_replayed_once_and_in_their_order(overlap: int) -> None:
     harness, together, states = Rehearsal(), threading.Barrier(overlap, timeout=60), []
 
-    @harness.sdk.tool
+    @harness.sdk.tool(effect="idempotent")
     def add(state: InjectedToolArg, number: int) -> None:
         for _ in range(2):
             with state.lock:
@@ -218,11 +218,11 @@ def test_nested_and_approved_calls_count_once() -> None:
     async def count(state: InjectedToolArg) -> None:
         state.calls += 1
 
-    @harness.sdk.tool
+    @harness.sdk.tool(effect="idempotent")
     async def outer(state: InjectedToolArg) -> None:
         state.calls += 1
         refund = harness.sdk.tool(count, name="refund", approval=True)
-        await asyncio.gather(refund(state), harness.sdk.tool(count)(state))
+        await asyncio.gather(refund(state), harness.sdk.tool(count, effect="idempotent")(state))
 
     async def handle(_: Task) -> int:
         await outer(state := State())
@@ -240,12 +240,12 @@ def beside_a_replayed_call(change: Callable[[State], object]) -> Any:
         if harness.attempts == 1:
             together.wait()
 
-    @harness.sdk.tool
+    @harness.sdk.tool(effect="idempotent")
     def read(state: InjectedToolArg) -> None:
         meet()
         meet()
 
-    @harness.sdk.tool(replay=False)
+    @harness.sdk.tool(replay=False, effect="idempotent")
     def edit(state: InjectedToolArg) -> None:
         meet()
         change(state)

@@ -87,7 +87,7 @@ def test_an_object_with_its_own_state_asks_nothing(admin: Admin, agent: Agent, k
             self.request_id = uuid.uuid4().hex
             self.session = Unreadable(a="b") if kind == "unreadable" else None
 
-        @client.tool
+        @client.tool(effect="idempotent")
         def look_up(self, name: str) -> None:
             self.cache.append(name)
 
@@ -111,7 +111,7 @@ def test_an_object_with_its_own_state_asks_nothing(admin: Admin, agent: Agent, k
 
 def test_only_a_once_method_compares_its_object(admin: Admin, agent: Agent, client: Client) -> None:
     class Reader(Invoice):
-        @client.tool
+        @client.tool(effect="idempotent")
         def read(self) -> int:
             return self.number
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import os
 import threading
 from collections.abc import Callable, Iterator
@@ -15,6 +16,7 @@ from uuid import UUID, uuid4
 
 import pytest
 from admin import Admin, Agent
+from openai import OpenAI
 from pydantic import BaseModel, Field
 
 from devart import Client, Devart, Task, TaskThreads, ToolRejected
@@ -89,7 +91,7 @@ def test_a_wait_in_place_that_ends_suspends_the_task_on_the_same_approval(
     async def send() -> str:
         return "sent"
 
-    @client.tool
+    @client.tool(effect="idempotent")
     async def outer() -> str:
         return await send()
 
@@ -132,7 +134,7 @@ def test_parallel_tools_that_catch_everything_get_their_nested_approvals(
 ) -> None:
     sent: list[str] = []
 
-    @client.tool
+    @client.tool(effect="idempotent")
     def outer(to: str) -> str:
         with contextlib.suppress(BaseException):
             client.tool(sent.append, approval=True)(to)
@@ -148,7 +150,7 @@ def test_parallel_tools_that_catch_everything_get_their_nested_approvals(
 
 
 def test_each_call_has_its_own_waits(client: Client, finish: Finish) -> None:
-    @client.tool
+    @client.tool(effect="idempotent")
     def ask() -> bool:
         return client.request_approval("deploy").approved
 
@@ -158,7 +160,7 @@ def test_each_call_has_its_own_waits(client: Client, finish: Finish) -> None:
 def test_a_refused_wait_inside_a_tool_cannot_be_swallowed() -> None:
     harness = Rehearsal()
 
-    @harness.sdk.tool
+    @harness.sdk.tool(effect="idempotent")
     def wait() -> None:
         with contextlib.suppress(Exception):
             harness.sdk.wait_for_event("reply")
@@ -196,13 +198,36 @@ def test_a_denial_raises_for_plain_code_and_in_its_recording(
         assert Recording(tmp_path / "task.json").run(_refunds(offline, tool)) == result
 
 
+def test_a_rejection_raises_in_code_and_is_text_for_a_model(client: Client, finish: Finish) -> None:
+    pay = client.tool(lambda invoice: "paid", name="pay", approval=True)
+
+    def dispatch(invoice: int) -> object:
+        tool: Any = {"type": "function", "name": "pay", "parameters": {}}
+        with OpenAI(**client.gateway()) as openai:
+            prompt = f'call pay {{"invoice": {invoice}}}'
+            reply = openai.responses.create(model="mock", input=prompt, tools=[tool])
+        [call] = [it for it in reply.output if it.type == "function_call"]
+        return pay(**json.loads(call.arguments))
+
+    def handle(_: Task) -> object:
+        with pytest.raises(ToolRejected):
+            pay(1)
+        texts = [dispatch(2), client.tool(dispatch, name="sub_agent", effect="idempotent")(3)]
+        with pytest.raises(ToolRejected):
+            client.tool(lambda: pay(4), name="outer", effect="idempotent")()
+        return texts
+
+    texts, _, rejections = finish(handle, "reject")
+    assert ([it[:7] for it in texts], rejections) == (["Error: "] * 2, 4)
+
+
 class Refund(BaseModel):
     close_account: bool = True
     key: UUID = Field(default_factory=uuid4)
 
 
 def test_a_policy_reads_defaults_and_a_generated_one_asks_once(
-    admin: Admin, client: Client, task_id: str, finish: Finish
+    admin: Admin, client: Client, finish: Finish
 ) -> None:
     def refund(order: Refund) -> str:
         return "Refunded"
@@ -212,10 +237,15 @@ def test_a_policy_reads_defaults_and_a_generated_one_asks_once(
         admin.policy("not args.order.close_account", "deny") as denied,
     ):
         tools = [client.tool(refund, name=name, approval=True) for name in (allowed, denied)]
-        (first, second), _, approvals = finish(lambda _: [tool(Refund()) for tool in tools])
-    assert (first, approvals) == ("Refunded", 1)
-    assert second.startswith("Error: ")
-    assert f"A policy denied a call of {denied}" in str(admin.logs(task_id))
+
+        def handle(_: Task) -> str:
+            result = tools[0](Refund())
+            with pytest.raises(ToolRejected, match="a policy denies"):
+                tools[1](Refund())
+            return result
+
+        result, _, approvals = finish(handle)
+    assert (result, approvals) == ("Refunded", 1)
 
 
 def test_a_call_that_a_policy_asks_about_waits_and_then_runs(
@@ -234,7 +264,9 @@ def test_a_rejection_of_a_policys_request_raises_for_plain_code(
 
 
 def test_an_untrusted_result_makes_later_once_calls_ask(client: Client, finish: Finish) -> None:
-    read: Callable[[], str] = client.tool(lambda: "page", name="read_page", untrusted=True)
+    read: Callable[[], str] = client.tool(
+        lambda: "page", name="read_page", untrusted=True, effect="idempotent"
+    )
     post: Callable[[str], str] = client.tool(lambda text: text, name="post_text", effect="once")
     assert finish(lambda _: [post("first"), post(read())]) == (["first", "page"], 2, 1)
 
@@ -250,7 +282,7 @@ def test_an_untrusted_task_asks_before_a_once_call(
 
 def test_a_rehearsal_accepts_untrusted_tools_and_children() -> None:
     harness = Rehearsal()
-    length = harness.sdk.tool(len, untrusted=True)
+    length = harness.sdk.tool(len, untrusted=True, effect="idempotent")
 
     def handle(task: Task) -> object:
         return [length("ab"), harness.sdk.create_task("Part", parent=task, untrusted=True).trust]
@@ -277,7 +309,7 @@ def test_only_a_payment_of_the_same_invoice_raises_a_question(
 
     assert (finish(handle, "reject"), paid) == ((1, 3, 2), [1, 2])
     with pytest.raises(ValueError, match="identified_by names number"):
-        client.tool(pay, identified_by=["number"])
+        client.tool(pay, identified_by=["number"], effect="idempotent")
 
 
 def test_a_call_that_overtakes_a_replay_lets_it_pass(client: Client, finish: Finish) -> None:

@@ -24,7 +24,16 @@ from openai import OpenAI
 from pydantic import BaseModel, Field
 from stand_in import StandIn, json_answer
 
-from devart import AgentSDK, AsyncAgentSDK, Client, StepRefused, Task, TaskStopped, ToolRejected
+from devart import (
+    AgentSDK,
+    AsyncAgentSDK,
+    Client,
+    NoEffect,
+    StepRefused,
+    Task,
+    TaskStopped,
+    ToolRejected,
+)
 from devart._tools import exceptions
 from devart.testing import Rehearsal
 
@@ -88,7 +97,10 @@ def test_every_attempt_gets_the_same_result(
         return values.pop()
 
     look_up.__annotations__["return"] = annotation
-    assert [repr(it) == repr(value) for it in twice(client.tool(look_up))] == [True, True]
+    assert [repr(it) == repr(value) for it in twice(client.tool(look_up, effect="idempotent"))] == [
+        True,
+        True,
+    ]
 
 
 @pytest.mark.parametrize(
@@ -108,7 +120,7 @@ def test_an_exception_is_raised_again(client: Client, twice: Twice, error: Excep
     def look_up() -> None:
         raise errors.pop()
 
-    first, second = twice(client.tool(look_up))
+    first, second = twice(client.tool(look_up, effect="idempotent"))
     assert isinstance(second, type(error))
     assert (str(first), repr(first)) == (str(second), repr(second))
 
@@ -119,7 +131,7 @@ def test_a_failed_command_keeps_its_output(client: Client, twice: Twice) -> None
             ["sh", "-c", "echo $$; echo no >&2; exit 3"], capture_output=True, check=True
         )
 
-    first, second = twice(client.tool(build))
+    first, second = twice(client.tool(build, effect="idempotent"))
     assert (second.returncode, second.stdout, second.stderr) == (3, first.stdout, b"no\n")
 
 
@@ -130,7 +142,7 @@ def test_an_errors_data_is_restored_or_refused(client: Client, twice: Twice) -> 
     def look_up() -> None:
         raise error
 
-    _, replayed = twice(client.tool(look_up))
+    _, replayed = twice(client.tool(look_up, effect="idempotent"))
     assert (isinstance(replayed, CodedError), replayed.order, replayed.nothing) == (
         True,
         order,
@@ -154,7 +166,7 @@ def test_an_errors_credentials_are_not_stored(
     def look_up() -> None:
         raise error
 
-    _, replayed = twice(client.tool(look_up))
+    _, replayed = twice(client.tool(look_up, effect="idempotent"))
     assert (replayed.problems, replayed.args, replayed.output) == (problems, (problems,), output)
     assert getattr(replayed, "sent", None) is None
     assert "'sent' could not be stored" in caplog.text
@@ -171,9 +183,19 @@ def test_an_error_that_0_8_0_recorded_is_rebuilt() -> None:
     [
         (CodedError(code=7), "DONE"),
         (ZeroDivisionError(), "DONE"),
+        (NoEffect("closed"), "DONE"),
         (KeyError("a"), "AWAITING_APPROVAL"),
+        (ValueError("not a receipt"), "AWAITING_APPROVAL"),
+        (ConnectionRefusedError(), "AWAITING_APPROVAL"),
     ],
-    ids=["the tool's class", "a subclass of the SDK's", "another class"],
+    ids=[
+        "the tool's class",
+        "a subclass of the SDK's",
+        "NoEffect",
+        "another class",
+        "ValueError",
+        "refused",
+    ],
 )
 def test_a_call_is_corrected_without_a_question_after_a_listed_error(
     admin: Admin, agent: Agent, monkeypatch: pytest.MonkeyPatch, error: Exception, status: str
@@ -208,7 +230,9 @@ def test_an_exception_is_not_replayed_after_a_reported_failure(
     admin: Admin, agent: Agent, client: Client
 ) -> None:
     divisors = [1, 0]
-    divide: Callable[[], int] = client.tool(lambda: 1 // divisors.pop(), name="divide")
+    divide: Callable[[], int] = client.tool(
+        lambda: 1 // divisors.pop(), name="divide", effect="idempotent"
+    )
     task_id = admin.create_task(agent)
     client.run(lambda _: divide(), 2)
     assert (admin.task(task_id)["result"], admin.task(task_id)["retry_count"]) == (1, 1)
@@ -227,26 +251,30 @@ def test_a_result_that_cannot_be_saved_is_returned_once_and_never_replaced(
 
 def test_a_tool_that_is_not_replayed_runs_in_every_attempt(client: Client, twice: Twice) -> None:
     values = [object(), (1, Decimal(2))]
-    assert twice(client.tool(values[::-1].pop, replay=False)) == values
+    assert twice(client.tool(values[::-1].pop, replay=False, effect="idempotent")) == values
 
 
 def test_arguments_can_be_bytes_and_are_refused_over_the_limit(
     client: Client, twice: Twice
 ) -> None:
-    assert twice(lambda: client.tool(len)(b"\xff" * 2**20)) == [2**20, 2**20]
-    assert "at most 8 MiB" in str(twice(lambda: client.tool(len)("x" * 2**23))[0])
+    assert twice(lambda: client.tool(len, effect="idempotent")(b"\xff" * 2**20)) == [2**20, 2**20]
+    assert "at most 8 MiB" in str(
+        twice(lambda: client.tool(len, effect="idempotent")("x" * 2**23))[0]
+    )
 
 
 def test_what_ran_inside_a_replayed_call_is_not_taken_for_a_later_call(
     client: Client, twice: Twice
 ) -> None:
     numbers = iter(range(9))
-    draw = client.tool(numbers.__next__, name="draw")
+    draw = client.tool(numbers.__next__, name="draw", effect="idempotent")
 
     def both() -> list[int]:
         return [draw(), client.step("draw")(numbers.__next__)]
 
-    seen = twice(lambda: [client.step("outer")(draw), *client.tool(both)(), *both()])
+    seen = twice(
+        lambda: [client.step("outer")(draw), *client.tool(both, effect="idempotent")(), *both()]
+    )
     assert seen == [[0, 1, 2, 3, 4]] * 2
 
 
@@ -256,9 +284,9 @@ def test_an_older_api_runs_tools_that_need_nothing_new(api: StandIn) -> None:
     api.offer()
     with Client(api.url, "dva_key") as client:
         [task] = client.claim()
-        assert client.tool(len, task=task)("ab") == 2
+        assert client.tool(len, task=task, effect="idempotent")("ab") == 2
         with pytest.raises(StepRefused, match=r"need devart 0\.6"):
-            client.tool(len, task=task, replay=False)("ab")
+            client.tool(len, task=task, replay=False, effect="idempotent")("ab")
     assert ["wait" in body for body in api.asked("tool-calls")] == [True, False]
     assert api.asked("finish") == [{"result": "2", "lease_token": task.lease_token}]
 
@@ -270,7 +298,7 @@ def test_an_older_api_does_not_run_an_untrusted_tool(api: StandIn) -> None:
     with Client(api.url, "dva_key") as client:
         [task] = client.claim()
         with pytest.raises(StepRefused, match=r"needs devart 0\.8"):
-            client.tool(len, task=task, untrusted=True)("ab")
+            client.tool(len, task=task, untrusted=True, effect="idempotent")("ab")
     assert [body["untrusted"] for body in api.asked("tool-calls")] == [True]
 
 
@@ -289,7 +317,9 @@ def test_defaults_are_sent_only_if_the_arguments_omit_them(api: StandIn) -> None
     api.offer()
     with Client(api.url, "dva_key") as client:
         [task] = client.claim()
-        close: Callable[[object], int] = client.tool(lambda it: 1, name="close", task=task)
+        close: Callable[[object], int] = client.tool(
+            lambda it: 1, name="close", task=task, effect="idempotent"
+        )
         close(Closing(account=7, close=False))
         close([Closing(account=7)])
         close(Batch(first=Closing(account=7)))
@@ -306,32 +336,33 @@ def test_an_older_api_gets_everything_but_the_defaults(api: StandIn) -> None:
     api.offer()
     with Client(api.url, "dva_key") as client:
         [task] = client.claim()
-        assert client.tool(len, task=task, wait=5)([Closing(account=7)]) == 1
+        assert client.tool(len, task=task, wait=5, effect="idempotent")([Closing(account=7)]) == 1
     first, second = api.asked("tool-calls")
     del first["full_arguments"]
     assert first == second
 
 
 @pytest.mark.parametrize(
-    ("on_reject", "by_code", "levels"),
-    [(None, True, ["warning"]), ("return", True, []), (None, False, [])],
+    ("on_reject", "by_code", "raises"),
+    [(None, True, True), (None, False, False), ("return", True, False), ("raise", False, True)],
 )
-def test_a_denial_that_code_may_overlook_is_logged(
-    api: StandIn, on_reject: str | None, by_code: bool, levels: list[str]
+def test_a_rejection_raises_unless_a_model_or_the_option_expects_text(
+    api: StandIn, on_reject: str | None, by_code: bool, raises: bool
 ) -> None:
     api.script("tool-calls", json_answer(verdict="rejected", error="No.", by_code=by_code))
-    api.script("logs", json_answer(truncated=False))
     api.offer()
     with Client(api.url, "dva_key") as client:
         [task] = client.claim()
-        assert client.tool(repr, task=task, approval=True, on_reject=on_reject)(1) == "Error: No."
-        client.complete(task)
-    assert [line["level"] for body in api.asked("logs") for line in body["lines"]] == levels
+        tool = client.tool(repr, task=task, approval=True, on_reject=on_reject)
+        with pytest.raises(ToolRejected, match="No") if raises else contextlib.nullcontext():
+            assert tool(1) == "Error: No."
 
 
 def test_calls_are_matched_by_arguments_and_number(client: Client, twice: Twice) -> None:
     numbers = iter(range(9))
-    draw: Callable[..., int] = client.tool(lambda deck, size=1: next(numbers), name="draw")
+    draw: Callable[..., int] = client.tool(
+        lambda deck, size=1: next(numbers), name="draw", effect="idempotent"
+    )
     attempts: list[Callable[[], list[int]]] = [
         lambda: [draw("a"), draw("a"), draw("b")],
         lambda: [draw("b"), draw(size=1, deck="a"), draw("a", 1), draw("a")],
@@ -341,7 +372,7 @@ def test_calls_are_matched_by_arguments_and_number(client: Client, twice: Twice)
 
 def test_a_thread_without_a_task_is_refused(client: Client, twice: Twice) -> None:
     with ThreadPoolExecutor() as threads, OpenAI(**client.gateway()) as model:
-        tool, _ = twice(lambda: threads.submit(client.tool(len), "a").result())
+        tool, _ = twice(lambda: threads.submit(client.tool(len, effect="idempotent"), "a").result())
         call, _ = twice(lambda: threads.submit(model.models.list).result())
     assert "task=task" in str(tool)
     assert "task=task" in str(call)
@@ -378,7 +409,16 @@ def test_outside_a_task_only_a_call_that_needs_approval_is_refused(client: Clien
 )
 def test_an_invalid_option_is_named(client: Client, options: dict[str, Any]) -> None:
     with pytest.raises((TypeError, ValueError), match=f"{next(iter(options))} must"):
-        client.tool(len, **options)
+        client.tool(len, **{"effect": "pure", **options})
+
+
+@pytest.mark.parametrize("options", [{}, {"approval": False}, {"replay": False}])
+def test_a_tool_must_state_its_effect(options: dict[str, Any]) -> None:
+    sdk, explained = Rehearsal().sdk, 'tool len must state its effect.*"pure".*"idempotent".*"once"'
+    with pytest.raises(TypeError, match=explained):
+        sdk.tool(len, **options)
+    with pytest.raises(TypeError, match=explained):
+        sdk.tool(**options)(len)
 
 
 @pytest.mark.parametrize("raises", [False, True])
@@ -400,7 +440,7 @@ def test_a_waiting_task_ends_quietly_although_its_handler_goes_on(
                 model.chat.completions.create(model=tight, messages=HELLO)
             client.tool(ran.append, approval=True)("email")
         with contextlib.suppress(BaseException):
-            client.tool(ran.append)("another")
+            client.tool(ran.append, effect="idempotent")("another")
         with contextlib.suppress(BaseException):
             ran.append(model.chat.completions.create(model="mock", messages=HELLO))
         if raises:
@@ -472,7 +512,7 @@ def test_the_harness_approves_rejects_and_crashes() -> None:
         people=lambda it: "reject" if "eve" in it["action"] else "approve", crash_after=("send",)
     )
 
-    @harness.async_sdk.tool(approval=True, on_reject="raise")
+    @harness.async_sdk.tool(approval=True)
     async def send(to: str) -> str:
         return to
 

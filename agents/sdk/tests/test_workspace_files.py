@@ -213,7 +213,7 @@ def test_the_harness_restores_a_workspace_after_crashes_and_approvals() -> None:
     def handle(_: Task) -> object:
         folder = sdk.workspace()
         sdk.step("first")(lambda: sh(folder, "echo 1 >> a"))
-        sdk.tool(lambda: sh(folder, "echo 2 >> a"), name="edit")()
+        sdk.tool(lambda: sh(folder, "echo 2 >> a"), name="edit", effect="idempotent")()
         return sdk.tool(lambda: sh(folder, "cat a"), name="push", approval=True)()
 
     assert (harness.run(handle), harness.attempts, len(harness.tool_calls)) == ("1\n2\n", 4, 2)

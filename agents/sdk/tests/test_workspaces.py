@@ -27,8 +27,8 @@ class Shell:
     def __init__(self, client: Client) -> None:
         self.ran: list[str] = []
         self._client = client
-        self.run = client.tool(self.plain, name="run")
-        self.run_async = client.tool(self.awaited, name="run")
+        self.run = client.tool(self.plain, name="run", effect="idempotent")
+        self.run_async = client.tool(self.awaited, name="run", effect="idempotent")
 
         # Not a method, whose replay would compare `ran` and ask about it.
         def push(command: str) -> str:
@@ -124,7 +124,7 @@ def test_with_other_files_only_steps_and_tools_without_files_are_replayed(
         results = [
             shell.run("cat a; touch made-$(cat a)"),
             client.step("copy")(lambda: shell.plain("tee b < a")),
-            client.tool(shell.plain, workspace=False)("tee c < a"),
+            client.tool(shell.plain, workspace=False, effect="idempotent")("tee c < a"),
         ]
         client.request_approval("go on", workspace=False)
         return results
@@ -252,7 +252,7 @@ def test_a_nested_change_belongs_to_the_outer_work_too(
         if kind == "step":
             client.step("outer")(outer)
         else:
-            client.tool(outer, workspace=kind == "tool")()
+            client.tool(outer, workspace=kind == "tool", effect="idempotent")()
         return shell.push("cat a")
 
     attempts.run(handle)
@@ -262,11 +262,11 @@ def test_a_nested_change_belongs_to_the_outer_work_too(
 def test_a_call_gives_up_its_turn_for_a_wait(
     client: Client, attempts: Attempts, shell: Shell
 ) -> None:
-    @client.tool(workspace=False)
+    @client.tool(workspace=False, effect="idempotent")
     async def waits() -> None:
         await asyncio.to_thread(client.request_approval, "go on")
 
-    @client.tool(workspace=False)
+    @client.tool(workspace=False, effect="idempotent")
     async def approves() -> None:
         attempts.approve()
 
@@ -283,13 +283,13 @@ def test_a_call_gives_up_its_turn_for_a_wait(
 def test_a_call_gives_up_its_turn_for_an_approval_and_is_replayed_in_parts(
     client: Client, attempts: Attempts, shell: Shell
 ) -> None:
-    @client.tool
+    @client.tool(effect="idempotent")
     async def outer() -> None:
         shell.plain("printf 1 >> a")
         await client.tool(shell.awaited, approval=True, wait=300, workspace=False)("true")
         shell.plain("printf 3 >> a")
 
-    @client.tool
+    @client.tool(effect="idempotent")
     async def meanwhile() -> None:
         attempts.approve()
         await shell.awaited("printf 2 >> a")
@@ -306,7 +306,7 @@ def test_cancelled_calls_keep_their_changes_and_free_their_turns(
     client: Client, attempts: Attempts, shell: Shell
 ) -> None:
     async def handle(task: Task) -> object:
-        @client.tool
+        @client.tool(effect="idempotent")
         async def hang() -> None:
             shell.plain("printf 1 >> a")
             for call in calls:
@@ -347,7 +347,7 @@ def test_a_plain_call_that_would_block_the_loop_forever_fails(
             await asyncio.sleep(60)
 
         client.workspace()
-        call = asyncio.create_task(client.tool(hang)())
+        call = asyncio.create_task(client.tool(hang, effect="idempotent")())
         await started.wait()
         with contextlib.suppress(Exception):
             shell.run("true")
@@ -416,9 +416,11 @@ def test_an_async_agent_chooses_what_is_excluded(
     async def handle(_: Task) -> object:
         async with AsyncAgentSDK(admin.api_url, agent.api_key) as sdk:
             await sdk.workspace(exclude={*DEFAULT_EXCLUDE, "*.log"} - {"target"})
-            await sdk.tool(shell.awaited)("mkdir target .venv; touch a.log target/CACHEDIR.TAG")
+            await sdk.tool(shell.awaited, effect="idempotent")(
+                "mkdir target .venv; touch a.log target/CACHEDIR.TAG"
+            )
             await sdk.request_approval("go on")
-            return await sdk.tool(shell.awaited)("ls -A")
+            return await sdk.tool(shell.awaited, effect="idempotent")("ls -A")
 
     assert attempts.result(handle) == "target"
 

@@ -14,7 +14,7 @@ def main() -> None:
     """Complete the task with the number of words."""
     with AgentSDK.from_env() as sdk:
 
-        @sdk.tool
+        @sdk.tool(effect="idempotent")
         def write(how: str) -> str:
             if how == "messages":
                 with Anthropic(**sdk.gateway()).messages.stream(

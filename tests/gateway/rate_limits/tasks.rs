@@ -7,7 +7,7 @@ const AGENT: &str = "
 from openai import OpenAI
 from devart import AgentSDK
 with AgentSDK.from_env() as sdk:
-    @sdk.tool
+    @sdk.tool(effect='idempotent')
     def ask(text: str) -> str:
         return client.responses.create(model='smart', input=text).output_text
     def handle(task):

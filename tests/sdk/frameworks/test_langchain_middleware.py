@@ -24,6 +24,7 @@ WRITE = "write_file", {"file_path": "/a/notes", "content": "one"}
 EDIT = "edit_file", {"file_path": "/a/notes", "old_string": "one", "new_string": "one two"}
 READ = "read_file", {"file_path": "/a/notes"}
 CONFIRM = "confirm", {}
+IDEMPOTENT = {"effect": "idempotent"}
 
 
 def confirm() -> str:
@@ -36,6 +37,7 @@ def delegate(script: Script) -> Any:
 
 
 def agent(runs: Runs, tools: list[Any], options: Any = None, create: Any = create_agent) -> Any:
+    options = {"confirm": IDEMPOTENT, **(options or {})} if confirm in tools else options
     shared = {"middleware": [RecordTools(runs.sdk, options)], "checkpointer": InMemorySaver()}
     return lambda task: create(runs.model(task), tools, **shared)
 
@@ -52,7 +54,7 @@ def test_a_file_is_edited_once(
     def build(task: Any) -> Any:
         root = runs.sdk.workspace() if place == "workspace" else tmp_path
         backend = StateBackend() if place == "state" else FilesystemBackend(root, virtual_mode=True)
-        return RecordTools(runs.sdk).create_deep_agent(
+        return RecordTools(runs.sdk, {"confirm": IDEMPOTENT}).create_deep_agent(
             runs.model(task), [confirm], backend=backend, checkpointer=saver
         )
 
@@ -80,9 +82,9 @@ def test_a_tool_with_its_own_wrapper_cannot_lose_files(runs: Runs, world: World)
         StateBackend().write("/a/notes", "one")
 
     script = Script(world, [("save", {})], [CONFIRM], [READ])
-    build = agent(runs, [runs.sdk.tool(save)], create=create_deep_agent)
+    build = agent(runs, [runs.sdk.tool(save, effect="idempotent")], create=create_deep_agent)
     assert "give the options to RecordTools" in runs.finish(build, script.input)
-    for options in ({}, None):
+    for options in (IDEMPOTENT, None):
         build = agent(runs, [save, confirm], {"save": options}, create_deep_agent)
         assert runs.finish(build, script.input, {"Go?": "yes"}).endswith("one")
 
@@ -97,7 +99,7 @@ def test_parallel_sub_agents_get_their_own_answers(runs: Runs, world: World) -> 
     script = Script(world, [delegate(it) for it in inner])
     options = {"checkpointer": InMemorySaver(), "interrupt_on": {"pay": True}}
     answers = {f'Allow pay {{"name": "{it}"}}?': it != "b" for it in "abc"}
-    create = RecordTools(runs.sdk).create_deep_agent
+    create = RecordTools(runs.sdk, {"pay": IDEMPOTENT}).create_deep_agent
     result = runs.finish(lambda it: create(runs.model(it), [pay], **options), script.input, answers)
     assert result.startswith("a | User rejected")
     assert (runs.paid, sorted(runs.asked)) == (["a", "c"], list(answers))
@@ -131,10 +133,14 @@ def test_each_kind_of_tool_is_recorded_once(runs: Runs, world: World) -> None:
         raise AssertionError
 
     script = Script(world, [("search", {"text": "x"})], [("mail", {})], [("book", {})])
-    build = agent(runs, [Search(), mail, book], {"book": {"approval": lambda seats: seats > 1}})
+    options = {"search": {"effect": "pure"}, "book": {"approval": lambda seats: seats > 1}}
+    build = agent(runs, [Search(), mail, book], {"search": options["search"]})
+    assert "tool book must state its effect" in runs.finish(build, script.input)
+    assert runs.paid == []
+    build = agent(runs, [Search(), mail, book], options)
     assert runs.finish(build, script.input, decision="reject").startswith("Found | Sent | Error:")
     assert (runs.paid, runs.asked) == (["x", "mail"], ['book {"seats":2}'])
-    build = agent(runs, [Search(), mail], {"mail": {"approval": True}})
+    build = agent(runs, [Search(), mail], {"search": options["search"], "mail": {"approval": True}})
     assert "has sdk.tool and options" in runs.finish(build, script.input)
 
 
@@ -151,7 +157,8 @@ def test_a_policy_reads_a_result_from_before_a_question(runs: Runs, world: World
     require = "args.dollars <= (results.order | last).total"
     api("PUT", f"/policies/{name}", {"tools": [name], "require": require, "else": "deny"})
     script = Script(world, [("order", {})], [CONFIRM], [(name, {"dollars": it}) for it in (50, 51)])
-    result = runs.finish(agent(runs, [order, confirm, refund]), script.input, {"Go?": "yes"})
+    build = agent(runs, [order, confirm, refund], {"order": IDEMPOTENT, name: IDEMPOTENT})
+    result = runs.finish(build, script.input, {"Go?": "yes"})
     api("DELETE", f"/policies/{name}")
     assert "a policy denies" in result
     assert runs.paid == ["$50"]
@@ -183,7 +190,7 @@ def test_a_fork_of_a_second_turn_replaces_it(
     runs: Runs, world: World, tmp_path: Path, from_call: int
 ) -> None:
     script = Script(world, [WRITE], [], [EDIT], [CONFIRM], [READ])
-    create = RecordTools(runs.sdk).create_deep_agent
+    create = RecordTools(runs.sdk, {"confirm": IDEMPOTENT}).create_deep_agent
 
     def finish(task_id: str) -> str:
         with SqliteSaver.from_conn_string(str(tmp_path / "threads.db")) as saver:
@@ -241,7 +248,8 @@ def test_an_unrecognized_tool_server_asks_whether_or_not_it_is_wrapped(
         server = runs.sdk.mcp_server("mail", task)
         async with MCPAdapter(Client(server["url"], auth=server["auth"])) as adapter:
             tools = [it.model_copy(update={"metadata": None}) for it in await adapter.list_tools()]
-            graph = RecordTools(runs.sdk, options).create_deep_agent(
+            effects = {it.name: IDEMPOTENT for it in tools}
+            graph = RecordTools(runs.sdk, effects | options).create_deep_agent(
                 runs.model(task), tools, checkpointer=InMemorySaver()
             )
             await ainvoke(runs.sdk, graph, script.input, {"configurable": {"thread_id": task.id}})

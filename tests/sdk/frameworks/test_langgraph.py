@@ -75,7 +75,7 @@ def test_two_nodes_can_have_the_same_key_and_step(runs: Runs) -> None:
 
 
 def test_an_interrupt_in_a_tool_is_a_question(runs: Runs) -> None:
-    @runs.sdk.tool
+    @runs.sdk.tool(effect="idempotent")
     def book() -> list[str]:
         runs.pay("deposit")
         return [interrupt("Seat?"), interrupt("Seat?")]
@@ -111,7 +111,7 @@ def test_an_immediate_answer_does_not_reach_the_next_interrupt(runs: Runs, neste
     def asks(text: str) -> Any:
         return subgraph(lambda: interrupt(text))()[0] if nested else interrupt(text)
 
-    graph = chain(lambda: [runs.sdk.tool(asks)("a"), asks("b")])
+    graph = chain(lambda: [runs.sdk.tool(asks, effect="idempotent")("a"), asks("b")])
     assert runs.finish(graph, answer=lambda it, _: it.value.upper()) == [["A", "B"]]
 
 
@@ -230,13 +230,13 @@ def test_a_workspace_has_each_change_once(runs: Runs) -> None:
         with (runs.sdk.workspace() / "notes").open("a") as file:
             file.write(text)
 
-    @runs.sdk.tool
+    @runs.sdk.tool(effect="idempotent")
     def outer() -> None:
-        runs.sdk.tool(add)("c")
+        runs.sdk.tool(add, effect="idempotent")("c")
         add(interrupt("Inside?"))
 
     def node() -> None:
-        runs.sdk.tool(add)("a")
+        runs.sdk.tool(add, effect="idempotent")("a")
         runs.sdk.step("b")(lambda: add("b"))
         outer()
 
@@ -284,7 +284,7 @@ def test_a_node_is_retried_only_before_its_effect(runs: Runs, in_step: bool) -> 
             raise ConnectionError(when)
 
     def node(_: State) -> Any:
-        runs.sdk.tool(fail)("before")
+        runs.sdk.tool(fail, effect="idempotent")("before")
         if in_step:
             runs.sdk.step("pay", effect="once")(lambda: runs.paid.append("Ada"))
         else:

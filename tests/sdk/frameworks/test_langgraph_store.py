@@ -32,7 +32,11 @@ def test_a_replay_keeps_what_another_task_wrote(runs: Runs, place: str) -> None:
         interrupt("Go?")
         return own.get(USERS, "ada").value["plan"]
 
-    function = {"node": node, "tool": runs.sdk.tool(node), "subgraph": subgraph(node)}[place]
+    function = {
+        "node": node,
+        "tool": runs.sdk.tool(node, effect="idempotent"),
+        "subgraph": subgraph(node),
+    }[place]
     graph = chain(function, store=store)
 
     def build(task: Any) -> Any:
@@ -59,7 +63,9 @@ def test_a_deep_agent_edits_a_file_in_the_store_once(runs: Runs, world: World) -
     options = {"checkpointer": InMemorySaver(), "store": InMemoryStore()}
 
     def build(task: Any) -> Any:
-        return RecordTools(runs.sdk, {"edit_file": None}).create_deep_agent(
+        return RecordTools(
+            runs.sdk, {"edit_file": None, "confirm": {"effect": "pure"}}
+        ).create_deep_agent(
             runs.model(task), [confirm], backend=StoreBackend(namespace=lambda _: USERS), **options
         )
 

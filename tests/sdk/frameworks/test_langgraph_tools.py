@@ -38,7 +38,7 @@ def refunds(runs: Runs, ask: Any, *, wrap: bool = False, send: bool = False) -> 
         {"name": "refund", "args": {"order": it}, "id": it, "type": "tool_call"} for it in ANSWERS
     ]
     builder = StateGraph(MessagesState)
-    builder.add_node(ToolNode([runs.sdk.tool(refund) if wrap else refund]))
+    builder.add_node(ToolNode([runs.sdk.tool(refund, effect="idempotent") if wrap else refund]))
     targets = [Send("tools", [it]) for it in calls] if send else "tools"
     graph = builder.add_conditional_edges(START, lambda _: targets).compile(InMemorySaver())
     return runs.finish(graph, {"messages": [AIMessage("", tool_calls=calls)]}, ANSWERS)
@@ -145,7 +145,8 @@ def test_a_chat_continues_after_a_stopped_turn(runs: Runs, world: World, how: st
         return "Refunded" if how == "approval" else interrupt("Refund?")
 
     def build(task: Any) -> Any:
-        record = RecordTools(runs.sdk, {"refund": {"approval": how == "approval"}})
+        asks = {"effect": "idempotent", "approval": how == "approval"}
+        record = RecordTools(runs.sdk, {"look_up": {"effect": "pure"}, "refund": asks})
         tools = [look_up, refund]
         return create_agent(runs.model(task), tools, middleware=[record], checkpointer=saver)
 

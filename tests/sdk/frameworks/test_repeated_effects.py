@@ -9,9 +9,13 @@ from driver import api, pending_approvals, wait_until
 from shop import ADA, CONFIRMED, Shop
 
 
-@pytest.mark.parametrize("through", [None, "tool"])
-def test_a_tool_that_sends_and_then_raises_sends_once(shop: Shop, through: str | None) -> None:
-    shop.failures = ["timeout"]
+@pytest.mark.parametrize(
+    ("failure", "through"), [("timeout", None), ("timeout", "tool"), ("invalid", None)]
+)
+def test_a_tool_that_sends_and_then_raises_sends_once(
+    shop: Shop, failure: str, through: str | None
+) -> None:
+    shop.failures = [failure]
     shop.run("converse", tools=["send_email", "close_ticket"], through=through)
     assert shop.runs == {ADA: 1, "close_ticket": 1}
     assert shop.asked() == ["failed"]

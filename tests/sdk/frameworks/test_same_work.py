@@ -50,9 +50,7 @@ def test_two_different_emails(shop: Shop) -> None:
     assert (shop.runs, shop.asked()) == ({ADA: 1, "bob@example.org": 1}, [])
 
 
-@pytest.mark.parametrize(
-    "failure", ["invalid", "busy", "refused"], ids=["ValueError", "NoEffect", "no_effect_errors"]
-)
+@pytest.mark.parametrize("failure", ["busy", "refused"], ids=["NoEffect", "no_effect_errors"])
 def test_a_second_call_after_one_without_an_effect(shop: Shop, failure: str) -> None:
     shop.failures = [failure]
     shop.run("converse", tools=TOOLS)

@@ -16,7 +16,7 @@ sdk = AgentSDK.from_env()
 lookups = itertools.count(1)
 
 
-@sdk.tool
+@sdk.tool(effect="idempotent")
 def identify(name: str, tool_context: ToolContext) -> dict[str, Any]:
     """Find the customer."""
     tool_context.state["customer"] = f"{name} {next(lookups)}"

@@ -18,7 +18,7 @@ const instructions = () => `mock:reword The time is ${Date.now()}.`;
 let lookups = 0;
 const lookUp = () => `customer ${++lookups}`;
 const functions = {
-  identify: agent.tool("identify", (_, { context }) => Boolean((context.customer = lookUp()))),
+  identify: agent.tool("identify", (_, { context }) => Boolean((context.customer = lookUp())), { effect: "idempotent" }),
   refund: agent.tool("refund", (_, { context }) => `refund to ${context.customer}`, {
     approval: true,
   }),
@@ -43,7 +43,7 @@ async function vercel(generate) {
 
 async function openaiAgents() {
   const tools = Object.entries(functions).map(([name, execute]) =>
-    agents.tool({ name, description: name, parameters: schema, execute }),
+    agents.tool({ effect: "idempotent", name, description: name, parameters: schema, execute }),
   );
   const model = new agents.OpenAIChatCompletionsModel(new OpenAI(gateway), "mock");
   const support = new agents.Agent({ name: "support", instructions, model, tools });
@@ -55,7 +55,7 @@ async function langGraph() {
     const messages = [new ToolMessage({ content: "Found", tool_call_id: toolCall.id })];
     return new Command({ update: { customer: lookUp(), messages } });
   };
-  const identify = agent.tool("identify", update, { classes: [Command, ToolMessage] });
+  const identify = agent.tool("identify", update, { effect: "idempotent", classes: [Command, ToolMessage] });
   const graph = new StateGraph(
     Annotation.Root({ ...MessagesAnnotation.spec, customer: Annotation() }),
   )

@@ -28,7 +28,8 @@ def build(task: Task, saver: Any) -> Any:
         look_up(task.title, label, "")
         return f"Paid {label}"
 
-    return RecordTools(sdk, {"pay": {"effect": "once"}}).create_deep_agent(
+    effects = {"check": {"effect": "pure"}, "pay": {"effect": "once"}}
+    return RecordTools(sdk, effects).create_deep_agent(
         ChatOpenAI(model="counted", **sdk.gateway(task)),
         [check, pay],
         subagents=[{"name": "clerk", "description": "Pays.", "system_prompt": "Pay."}],

@@ -106,13 +106,13 @@ TOOLS: dict[str, Any] = {
     "send_email": sdk.tool(send_email, effect="once"),
     "email_customer": sdk.tool(send_email, effect="once", name="email_customer"),
     "approved_email": sdk.tool(send_email, approval=True, name="approved_email"),
-    "add_note": sdk.tool(add_note),
+    "add_note": sdk.tool(add_note, effect="idempotent"),
     "refund": sdk.tool(refund, effect="once"),
     "send_receipt": sdk.tool(send_receipt, approval=True),
     "close_ticket": sdk.tool(close_ticket, approval=True),
     "refundable": refundable,
     "charge": sdk.tool(charge, effect="once"),
-    "ship": sdk.tool(ship),
+    "ship": sdk.tool(ship, effect="idempotent"),
     "book": sdk.tool(book, effect="once"),
 }
 

@@ -18,13 +18,13 @@ def refund(case: str, label: str, text: str) -> str:
     return send_email(case, label, text)
 
 
-@sdk.tool
+@sdk.tool(effect="idempotent")
 def await_reply(case: str, text: str) -> str:
     """Wait for the customer."""
     return str(sdk.wait_for_event("reply", case))
 
 
-@sdk.tool
+@sdk.tool(effect="idempotent")
 def delegate(case: str, text: str) -> str:
     """Ask another agent."""
     return run([sdk.tool(send_email, effect="once"), refund], "Refund.", case)
@@ -51,7 +51,7 @@ def handle(task: Task) -> object:
     """Run a crew as the payload says."""
     tools: list[object] = [look_up, send_email]
     if not task.payload.get("unwrapped"):
-        tools = [sdk.tool(look_up), sdk.tool(send_email, effect="once")]
+        tools = [sdk.tool(look_up, effect="idempotent"), sdk.tool(send_email, effect="once")]
         tools += [refund, await_reply, delegate]
     result = run(tools, instructions(task), prompt(task), stream=bool(task.payload.get("stream")))
     fail_once(task)

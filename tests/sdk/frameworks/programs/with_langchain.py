@@ -76,8 +76,12 @@ class State(AgentState):  # type: ignore[misc]
 
 model = ChatOpenAI(model="counted", **sdk.gateway())
 plain: list[Any] = [look_up, identify, photo, promote, status, await_reply, delegate]
-wrapped: list[Any] = [*map(sdk.tool, plain), sdk.tool(send_email, effect="once"), refund]
-wrapped.append(tool(sdk.tool(search), response_format="content_and_artifact"))
+wrapped: list[Any] = [
+    *map(sdk.tool(effect="idempotent"), plain),
+    sdk.tool(send_email, effect="once"),
+    refund,
+]
+wrapped.append(tool(sdk.tool(search, effect="idempotent"), response_format="content_and_artifact"))
 
 
 def build(task: Task, model: Any, checkpointer: Any = None) -> Any:

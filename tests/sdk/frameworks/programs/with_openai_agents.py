@@ -69,7 +69,9 @@ def build(*tools: Any) -> Agent:
 
 
 plain: list[Any] = [look_up, identify, photo, await_reply, delegate]
-wrapped: Agent = build(*map(sdk.tool, plain), sdk.tool(send_email, effect="once"), refund)
+wrapped: Agent = build(
+    *map(sdk.tool(effect="idempotent"), plain), sdk.tool(send_email, effect="once"), refund
+)
 unwrapped = build(look_up, send_email)
 servers: dict[str, MCPServer] = {}
 
@@ -91,7 +93,9 @@ async def handle(task: Task) -> object:
     if task.payload.get("memory"):
         return await remember(agent, task)
     if label := task.payload.get("beside"):
-        slow = asyncio.to_thread(sdk.tool(look_up), task.payload["prompt"], label, "")
+        slow = asyncio.to_thread(
+            sdk.tool(look_up, effect="idempotent"), task.payload["prompt"], label, ""
+        )
         return (await asyncio.gather(slow, Runner.run(agent, prompt(task))))[1].final_output
     if not task.payload.get("stream"):
         run = await Runner.run(agent, prompt(task), context=Context())

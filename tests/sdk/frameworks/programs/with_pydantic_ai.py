@@ -52,7 +52,11 @@ def await_reply(case: str, text: str) -> str:
 provider = OpenAIProvider(openai_client=AsyncOpenAI(**sdk.gateway()))
 model = OpenAIChatModel("counted", provider=provider)
 plain: list[Any] = [look_up, identify, photo, await_reply, delegate]
-tools: list[Any] = [*map(sdk.tool, plain), sdk.tool(send_email, effect="once"), refund]
+tools: list[Any] = [
+    *map(sdk.tool(effect="idempotent"), plain),
+    sdk.tool(send_email, effect="once"),
+    refund,
+]
 wrapped: Agent[Any, str] = Agent(model, tools=tools)
 unwrapped = Agent(model, tools=[look_up, send_email])
 

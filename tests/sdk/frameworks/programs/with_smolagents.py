@@ -56,8 +56,16 @@ def photo(case: str) -> Image.Image:
 
 
 model = OpenAIModel("counted", client=OpenAI(**sdk.gateway()))
-wrapped = [tool(sdk.tool(look_up)), tool(sdk.tool(send_email, effect="once")), tool(refund)]
-wrapped += [tool(sdk.tool(await_reply)), tool(sdk.tool(delegate)), tool(sdk.tool(photo))]
+wrapped = [
+    tool(sdk.tool(look_up, effect="idempotent")),
+    tool(sdk.tool(send_email, effect="once")),
+    tool(refund),
+]
+wrapped += [
+    tool(sdk.tool(await_reply, effect="idempotent")),
+    tool(sdk.tool(delegate, effect="idempotent")),
+    tool(sdk.tool(photo, effect="idempotent")),
+]
 unwrapped = [tool(look_up), tool(send_email)]
 
 

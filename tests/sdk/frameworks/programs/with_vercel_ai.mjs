@@ -17,7 +17,11 @@ async function backEnd(input) {
   throw new RangeError(`no such order (request ${result.request_id})`);
 }
 
-const options = { look_up: {}, send_email: { effect: "once" }, refund: { approval: true } };
+const options = {
+  look_up: { effect: "idempotent" },
+  send_email: { effect: "once" },
+  refund: { approval: true },
+};
 const [wrapped, unwrapped, servers] = [{}, {}, {}];
 for (const name of Object.keys(options)) {
   wrapped[name] = tool({ inputSchema, execute: agent.tool(name, backEnd, options[name]) });
@@ -31,7 +35,7 @@ for (const name of ["time", "mail"]) {
 const stopWhen = stepCountIs(10);
 const delegate = async ({ case: prompt }) =>
   (await generateText({ model, tools: wrapped, prompt, stopWhen })).text;
-wrapped.delegate = tool({ inputSchema, execute: agent.tool("delegate", delegate) });
+wrapped.delegate = tool({ inputSchema, execute: agent.tool("delegate", delegate, { effect: "idempotent" }) });
 
 await agent.run(
   async (task) => {
@@ -40,7 +44,7 @@ await agent.run(
     for (const name of payload.servers ?? []) Object.assign(tools, await servers[name].tools());
     const awaitReply = async (input) =>
       (await task.waitForEvent("reply", { key: input.case })).payload;
-    tools.await_reply = tool({ inputSchema, execute: agent.tool("await_reply", awaitReply) });
+    tools.await_reply = tool({ inputSchema, execute: agent.tool("await_reply", awaitReply, { effect: "idempotent" }) });
     const parts = { release: process.env.RELEASE, time: Date.now() };
     const system = `Help the customer. ${parts[payload.system] ?? ""}`;
     const prompt = `${payload.prompt} ${payload.dated ? Date.now() : ""}`;

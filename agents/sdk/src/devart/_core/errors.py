@@ -242,7 +242,8 @@ class ToolRejected(ToolError):
 class NoEffect(ToolError):
     """Raise this in a `once` tool that has done nothing, so that it may be called again.
 
-    After most other exceptions the tool may have taken effect, and a user decides first.
+    After any other exception, except those in `no_effect_errors`, the tool may have taken effect,
+    and a user decides first.
     """
 
 

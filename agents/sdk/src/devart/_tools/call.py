@@ -17,6 +17,7 @@ from devart._core.errors import (
     DevartError,
     InvalidArgument,
     LeaseLost,
+    NoEffect,
     StepRefused,
     TaskDeclined,
     TaskStopped,
@@ -71,7 +72,7 @@ class ToolCall:
         self._values = values
         self._injected = injected
         self._on_reject = on_reject
-        self._no_effect_errors = no_effect_errors
+        self._no_effect_errors = (NoEffect, *no_effect_errors)
         self._name = permit.tool
         self._task = permit.task
         self._work = permit.work
@@ -260,18 +261,13 @@ class ToolCall:
 
     def _replay(self) -> Any:
         result, error = self._permit.response.get("result"), self._permit.response.get("error")
-        if self._permit.response["verdict"] == "rejected":
-            if self._on_reject == "raise":
+        is_from_policy = error is not None and exceptions.is_rejection(result)
+        if is_from_policy or self._permit.response["verdict"] == "rejected":
+            # Frameworks hide an exception from the model, and code overlooks an error message.
+            is_by_code = is_from_policy or self._permit.response.get("by_code")
+            if self._on_reject == "raise" or (self._on_reject is None and is_by_code):
                 raise ToolRejected(error)
-            if self._on_reject is None and self._permit.response.get("by_code"):
-                self._permit.warn(
-                    f"A policy denied a call of {self._name} that no model asked for. The tool "
-                    'returned an error string, and your code continued. Pass on_reject="raise" to '
-                    'get ToolRejected, or on_reject="return" if your code checks the result.'
-                )
             return self._values.message(f"Error: {error}")
-        if error is not None and exceptions.is_rejection(result):
-            raise ToolRejected(error)
         _log.info("replayed tool %s of task %s", self._name, self._task.id)
         if error is not None:
             raise exceptions.rebuild(error, result, self._values.home)
@@ -319,9 +315,7 @@ class ToolCall:
         else:
             text, description = exceptions.record(error, self._values.home)
             with contextlib.suppress(DevartError):  # The tool's own error says more.
-                had_no_effect = self._permit.is_once and exceptions.had_no_effect(
-                    error, self._no_effect_errors
-                )
+                had_no_effect = self._permit.is_once and isinstance(error, self._no_effect_errors)
                 self._finish({"error": text, "result": description}, had_no_effect=had_no_effect)
             if text != text_of(error) and self._permit.replay:
                 raise exceptions.rebuild(text, description, self._values.home) from error

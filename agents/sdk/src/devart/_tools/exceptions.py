@@ -10,32 +10,13 @@ import json
 import sys
 from typing import Any
 
-from devart._core.errors import NoEffect, ToolError
+from devart._core.errors import ToolError
 from devart._core.text import storable, text_of
-from devart._money.provider_errors import causes
 from devart._tools import error_attributes
-from devart._tools.objects import package_of
 
 _MAX_CHARACTERS = 10_000
-# With these, a framework's tool asks the model to correct its call.
-_FRAMEWORK_ERRORS = frozenset({("langchain_core", "ToolException"), ("pydantic_ai", "ModelRetry")})
 # How the API describes a policy's denial or rejection that must be raised.
 _REJECTION_CLASSES = [["devart", "ToolRejected"]]
-
-
-def had_no_effect(error: Exception, listed: tuple[type[Exception], ...]) -> bool:
-    """Return whether an exception says that the tool did nothing, as the `listed` classes do."""
-    classes = {(package_of(cls), cls.__name__) for cls in type(error).__mro__}
-    # A subclass of ValueError may be about a response, such as JSONDecodeError.
-    if type(error) is ValueError or isinstance(error, (NoEffect, *listed)):
-        return True
-    if classes & _FRAMEWORK_ERRORS:
-        return True
-    # The refusal must be the error's own cause, not an earlier one that the tool handled.
-    is_about_connecting = any("Connect" in name or name == "URLError" for _, name in classes)
-    return is_about_connecting and any(
-        isinstance(cause, ConnectionRefusedError) for cause in causes(error)
-    )
 
 
 def record(error: Exception, home: str) -> tuple[str, str]:
@@ -58,11 +39,6 @@ def is_rejection(described: str | None) -> bool:
     """Return whether a replayed error is a call that a policy stopped, and not the tool's own."""
     description = json.loads(described or "null")
     return isinstance(description, dict) and description.get("classes") == _REJECTION_CLASSES
-
-
-def describe_rejection() -> str:
-    """Return a description for which `is_rejection` holds."""
-    return json.dumps({"classes": _REJECTION_CLASSES})
 
 
 def rebuild(text: str, described: str | None, home: str) -> Exception:

@@ -21,8 +21,7 @@ from devart._core.errors import (
 )
 from devart._core.logs import get_logger
 from devart._core.models import Task
-from devart._logs.append import TaskLogs, line
-from devart._logs.buffer import buffers
+from devart._logs.append import TaskLogs
 from devart._steps.durable import _leave
 from devart._steps.parallel import Busy, Pending
 
@@ -131,10 +130,6 @@ class Permit:
     def finish(self, outcome: Mapping[str, str], newest: Mapping[str, Any]) -> None:
         """Record the call's `result`, `error` and `extra`, its `context` and `had_no_effect`."""
         self._send_newest(f"/{self.work.call_id}/finish", outcome, newest)
-
-    def warn(self, message: str) -> None:
-        """Add a warning to the task's log, without blocking."""
-        buffers.add(self._client, self.task, line(message, "warning"))
 
     def _send_newest(self, path: str, body: Mapping[str, Any], newest: Mapping[str, Any]) -> Any:
         """Send a request, with the fields of 0.7.0 unless the API is older."""

@@ -23,6 +23,10 @@ from devart._tools.values import Values
 
 _F = TypeVar("_F", bound=Callable[..., Any])
 _MARK = "_devart_tool"
+EFFECTS_EXPLAINED = (
+    '"pure" if it only reads, "idempotent" if running it twice does no harm, or "once" if it must '
+    "not be repeated, as with an email or a payment"
+)
 
 
 class Tools:
@@ -36,7 +40,7 @@ class Tools:
         self,
         function: _F,
         *,
-        effect: str = ...,
+        effect: str | None = ...,
         approval: bool | Callable[..., bool] = ...,
         name: str | None = ...,
         task: Task[Any] | None = ...,
@@ -55,7 +59,7 @@ class Tools:
     def tool(
         self,
         *,
-        effect: str = ...,
+        effect: str | None = ...,
         approval: bool | Callable[..., bool] = ...,
         name: str | None = ...,
         task: Task[Any] | None = ...,
@@ -74,7 +78,7 @@ class Tools:
         self,
         function: Callable[..., Any] | None = None,
         *,
-        effect: str = "idempotent",
+        effect: str | None = None,
         approval: bool | Callable[..., bool] = False,
         name: str | None = None,
         task: Task[Any] | None = None,
@@ -100,15 +104,16 @@ class Tools:
 
         Args:
             function: a plain or async function. Its signature and docstring are kept.
-            effect: `pure`, `idempotent` or `once`, as for `step`.
+            effect: `pure` if the tool only reads, `idempotent` if running it twice does no harm, or
+                `once` if it must not be repeated. Required, unless the tool has `approval`.
             approval: whether a call needs approval, or a plain function that takes some of the
                 tool's arguments by name and decides. Either implies `effect="once"`.
             name: up to 128 characters without slashes or spaces; None for the function's name.
             task: None for the task that is current at each call.
-            on_reject: `return` makes a rejected call return an error message for the model, since
-                frameworks hide exceptions from it. `raise` raises `ToolRejected` instead. If a
-                policy stops a call that no model asked for and that has no `approval`, it raises.
-                None is `return`, with a warning in the task's log if your code gets a denial.
+            on_reject: what a call does if it is rejected or denied, or its request expires.
+                `raise` raises `ToolRejected`, and `return` returns an error message for the model.
+                None returns it if a model's response asked for this tool by name, through the
+                gateway, and otherwise raises.
             wait: seconds, up to a day, for which a call keeps the lease and waits for its approval
                 before the task is suspended.
             replay: False runs the tool in every attempt, for tools that only read or set state.
@@ -129,7 +134,7 @@ class Tools:
         Raises:
             TypeError, ValueError: an argument is invalid.
         """
-        if effect not in _EFFECTS:
+        if effect is not None and effect not in _EFFECTS:
             raise ValueError(f"effect must be one of {', '.join(sorted(_EFFECTS))}")
         if not (isinstance(approval, bool) or callable(approval)) or _is_async(approval):
             raise TypeError("approval must be True, False or a plain function")
@@ -166,12 +171,11 @@ class Tools:
                 workspace=workspace,
                 identified_by=identified_by,
             )
-        effect = "once" if approval else effect
         return _Tool(
             self._blocking_client(),
             function,
             name,
-            effect,
+            "once" if approval else effect,
             approval,
             task,
             on_reject=on_reject,
@@ -192,7 +196,7 @@ class _Tool:
         client: TaskLogs,
         function: Callable[..., Any],
         name: str | None,
-        effect: str,
+        effect: str | None,
         approval: bool | Callable[..., bool],
         task: Task[Any] | None,
         *,
@@ -218,6 +222,11 @@ class _Tool:
             raise ValueError("this function has no name: pass name=")
         if not re.fullmatch(r"[^\s/]{1,128}", arguments.text("name", self._name)):
             raise ValueError("name must have 1 to 128 characters and no slash or space")
+        if effect is None:
+            raise TypeError(
+                f'tool {self._name} must state its effect, as in @sdk.tool(effect="once"): '
+                f"{EFFECTS_EXPLAINED}. approval=True implies once"
+            )
         _check_identifying(function, identified_by)
         self._identified_by = identified_by
         self._client = client

@@ -19,7 +19,7 @@ from langchain_core.tracers.context import register_configure_hook
 from devart._core.task_in_hand import task_in_hand
 from devart._core.threads import in_thread
 from devart._money.gateway import tool_servers
-from devart._tools.tools import Tools, is_wrapped
+from devart._tools.tools import EFFECTS_EXPLAINED, Tools, is_wrapped
 from devart.langchain._wrappers import around, refusal
 
 _guard: ContextVar[Any] = ContextVar("devart_guard", default=None)
@@ -27,6 +27,12 @@ register_configure_hook(_guard, inheritable=True)
 
 # The gateway's result for a server's call that cannot wait, because a wrapped call encloses it.
 _CANNOT_WAIT = re.compile(r"The tool [\w./-]+ did not run\. It needs approval or an account")
+_BUILT_IN_MODULES = ("deepagents.", "langchain.agents.middleware.")
+_BUILT_IN_EFFECTS = {
+    **dict.fromkeys(("ls", "read_file", "glob", "grep"), "pure"),
+    **dict.fromkeys(("write_file", "edit_file", "delete"), "idempotent"),
+    **dict.fromkeys(("write_todos", "task", "compact_conversation"), "idempotent"),
+}
 
 
 class RecordTools(AgentMiddleware[Any, Any]):
@@ -41,9 +47,10 @@ class RecordTools(AgentMiddleware[Any, Any]):
 
     Args:
         sdk: the agent's client.
-        tools: the options of `sdk.tool`, by a tool's name. Other tools get the defaults, or keep
-            their own `sdk.tool`. None leaves a tool unwrapped, as those of tool servers are.
-            Options for a tool that the agent lacks fail the task before any tool runs.
+        tools: the options of `sdk.tool`, by a tool's name. Each tool needs `effect` or `approval`
+            here, or its own `sdk.tool`, except deepagents' tools for files, plans and sub-agents.
+            None leaves a tool unwrapped, as those of tool servers are. A missing effect, or options
+            for a tool that the agent lacks, fail the task before any of the agent's tools runs.
     """
 
     def __init__(
@@ -94,6 +101,10 @@ class RecordTools(AgentMiddleware[Any, Any]):
             return
         if not (outer and outer.owner is self):  # A sub-agent need not have its parent's tools.
             self._check_names({it.name for it in request.runtime.tools} | self._sub_agent_tools)
+        for other in request.runtime.tools:
+            if not _is_built_in(other):  # deepagents has `execute` even where it does not offer it.
+                self._check_effect(other)
+        self._check_effect(request.tool)
         functions = {
             it: self._wrap(request.tool, it, request.state) for it in _members(request.tool)
         }
@@ -112,6 +123,22 @@ class RecordTools(AgentMiddleware[Any, Any]):
                     "the name, or give the agent that has the tool a RecordTools of its own. The "
                     f"tools are {', '.join(sorted(known))}"
                 )
+
+    def _check_effect(self, tool: BaseTool) -> None:
+        if self._is_unwrapped(tool) or all(is_wrapped(getattr(tool, it)) for it in _members(tool)):
+            return
+        options = self._options_of(tool)
+        if not (options.get("effect") or options.get("approval")):
+            raise refusal(
+                f"tool {tool.name} must state its effect, as in RecordTools(sdk, "
+                f'{{"{tool.name}": {{"effect": "once"}}}}): {EFFECTS_EXPLAINED}'
+            )
+
+    def _options_of(self, tool: BaseTool) -> dict[str, Any]:
+        effect = _BUILT_IN_EFFECTS.get(tool.name) if _is_built_in(tool) else None
+        # The middleware sees only the calls of a model, which must learn of a rejection.
+        defaults = {"name": tool.name, "effect": effect, "on_reject": "return"}
+        return {**defaults, **(self._options.get(tool.name) or {})}
 
     def _is_unwrapped(self, tool: BaseTool | None) -> bool:
         if tool is None:
@@ -135,8 +162,7 @@ class RecordTools(AgentMiddleware[Any, Any]):
             if tool.name in self._options:
                 raise refusal(f"tool {tool.name} has sdk.tool and options in RecordTools: keep one")
             return _deep_agents().read_only(function, tool.name, state) if may_be_deep else function
-        options = {"name": tool.name, **(self._options.get(tool.name) or {})}
-        record = functools.partial(self._sdk.tool, **options)
+        record = functools.partial(self._sdk.tool, **self._options_of(tool))
         if may_be_deep:
             recorded = _deep_agents().with_files(function, record, state)
         else:
@@ -176,6 +202,11 @@ def _members(tool: BaseTool) -> list[str]:
     if isinstance(tool, (StructuredTool, Tool)) and (tool.func or tool.coroutine):
         return [name for name in ("func", "coroutine") if getattr(tool, name)]
     return ["_run"] if type(tool)._arun is BaseTool._arun else ["_run", "_arun"]
+
+
+def _is_built_in(tool: BaseTool) -> bool:
+    module = getattr(getattr(tool, _members(tool)[0]), "__module__", None) or ""
+    return module.startswith(_BUILT_IN_MODULES)
 
 
 def _as_pair(result: object) -> object:

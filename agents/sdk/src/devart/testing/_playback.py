@@ -6,13 +6,13 @@ import json
 import re
 import threading
 import uuid
+from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
 from devart._core import exact_json
-from devart._tools.exceptions import describe_rejection
 from devart._transport.transport import BINARY
 from devart.testing._comparison import Comparison
 from devart.testing._loopback import KEY, listener
@@ -35,7 +35,6 @@ _NOT_COMPARED = {
     "cache_control",
     "safety_identifier",
 }
-_DENIAL = re.compile(r"The tool \S+ did not run: a policy ")
 # A record has nothing about these, so they succeed as in a `Rehearsal`.
 _SIMULATED = re.compile(
     r"/api/(events|tasks|tasks/dispatch|charges/.+|approvals/[^/]+/use"
@@ -81,7 +80,7 @@ class Playback:
         self._tools = tools
         self._steps = steps
         self._decision = "approve"
-        self._last_response: _Json = {}
+        self._requested: Counter[str] = Counter()
         self._rehearsal = Rehearsal(people=lambda _: self._decision)
         self._lock = threading.Lock()
 
@@ -151,7 +150,7 @@ class Playback:
 
     def _model(self, body: _Json, route: str) -> tuple[str, bytes]:
         entry = self._take(f"a model call ({route})", _compared(body))
-        self._last_response = entry.row["response"]
+        self._requested.update(_called_tools(entry.row["response"]))
         if not body.get("stream"):
             return "application/json", json.dumps(entry.row["response"], default=float).encode()
         if (stream := entry.row["stream"]) is None:
@@ -164,12 +163,10 @@ class Playback:
     def _tool(self, body: _Json) -> Any:
         name = body["tool"]
         call = self._take(f"tool {name}", _arguments(body), body["occurrence"]).row
+        is_by_code = self._requested[name] <= 0
+        self._requested -= Counter([name])
         if call["outcome"] == "rejected":
-            # As in the API, a denial raises unless a model or an approval expects a rejection.
-            is_asked_for = json.dumps(name) in json.dumps(self._last_response, default=str)
-            if _DENIAL.match(call["error"]) and not (is_asked_for or body["approval"]):
-                return {"verdict": "replay", "error": call["error"], "result": describe_rejection()}
-            return {"verdict": "rejected", "error": call["error"]}
+            return {"verdict": "rejected", "error": call["error"], "by_code": is_by_code}
         if name in self._tools:
             return {
                 "verdict": "run",
@@ -233,6 +230,19 @@ def _entries(record: _Json) -> Iterator[_Entry]:
     for key, approval in {it["key"]: it for it in record["approvals"]}.items():
         label = f"approval {key}"
         yield _Entry(label, label, {"action": approval["action"]}, approval)
+
+
+def _called_tools(response: object) -> Iterator[str]:
+    """Yield the tool's name for each call in a model's response, in any provider's format."""
+    if isinstance(response, list):
+        for item in response:
+            yield from _called_tools(item)
+    elif isinstance(response, dict):
+        call = response.get("functionCall", response)
+        if "name" in call and (call is not response or call.keys() & {"arguments", "input"}):
+            yield call["name"]
+        else:
+            yield from _called_tools([it for name, it in response.items() if name != "tools"])
 
 
 def _compared(request: _Json) -> _Json:

@@ -78,7 +78,9 @@ class RehearsedTools:
             if not body.get("wait"):
                 return {"verdict": "waiting", "approval_id": call.id}
         if call.decision not in (None, "approve"):
-            return {"verdict": "rejected", "error": f"The tool {call.tool} was not approved."}
+            # The harness sees no model's response, so every call counts as the handler's own.
+            error = f"The tool {call.tool} was not approved."
+            return {"verdict": "rejected", "error": error, "by_code": True}
         self._running.add(call.id)
         self.calls.append((call.tool, json.loads(body["arguments"])))
         return {"verdict": "run", "call_id": call.id, "occurrence": call.number}
