@@ -1,7 +1,8 @@
 import type { AgentOptions } from "./agent.js";
 import { type ChatRouteOptions, serveChat } from "./chat-route.js";
 import { Connections } from "./connections.js";
-import { ApiError } from "./errors.js";
+import { isDuplicate, startOnce } from "./derived-keys.js";
+import { ApiError, hasStatus } from "./errors.js";
 import { upload } from "./files.js";
 import { taskPath } from "./remote-task.js";
 import { required, variable } from "./runtime.js";
@@ -22,7 +23,7 @@ export interface CreateOptions extends Omit<Api["NewTask"], "title" | "files"> {
   /** A capability that the agent must have. */
   capability?: string;
   files?: File[];
-  /** An idempotency key: creating the task again returns the first one. */
+  /** An idempotency key: creating the task again returns the first one. A handler needs none. */
   key?: string;
 }
 
@@ -83,7 +84,7 @@ class Tasks {
 
   /** Creates a task. Unless you give a description, the message is also its description. */
   async create(message: string, options: CreateOptions = {}): Promise<TaskHandle> {
-    const { capability, files = [], key = crypto.randomUUID(), ...fields } = options;
+    const { capability, files = [], key, ...fields } = options;
     if (typeof message !== "string" || !message.trim()) {
       throw new ApiError("invalid_argument", 422, "a task's message must be text that is not empty");
     }
@@ -93,12 +94,14 @@ class Tasks {
       body.description = message;
     }
     if (capability) body.required_capabilities = [capability, ...(fields.required_capabilities ?? [])];
+    const content = { ...body };
     for (const file of files) {
       if (!(file instanceof File)) throw new TypeError("files must be like new File([bytes], name)");
       (body.files ??= []).push((await upload(this.api, "/api/files", file.name, file)).id);
     }
-    const once = { idempotencyKey: key };
-    return new TaskHandle(this.api, await this.api.request("POST", "/api/tasks", body, once));
+    const start = (idempotencyKey: string) => this.api.request<TaskRecord>("POST", "/api/tasks", body, { idempotencyKey });
+    const names = files.map((it) => it.name);
+    return new TaskHandle(this.api, await (key ? start(key) : startOnce("this task", [content, names], start)));
   }
 
   async get(id: string): Promise<TaskHandle> {
@@ -144,18 +147,34 @@ function queryOf(filter: Record<string, string | undefined>): URLSearchParams {
 class Workflows {
   constructor(private readonly api: Transport) {}
 
-  /** Starts a run of a workflow's newest active version. `key` is an idempotency key. */
+  /** Starts a run of a workflow's newest active version. `key` is an idempotency key, which a handler does not need. */
   async run(
     name: string,
     variables: Record<string, unknown> = {},
-    { customer, key = crypto.randomUUID() }: { customer?: string; key?: string } = {},
+    { customer, key }: { customer?: string; key?: string } = {},
   ): Promise<Api["Run"]> {
     const path = `/api/workflows?limit=${MAX_PAGE}&name=${encodeURIComponent(name)}`;
     const { items } = await this.api.request<Page<{ id: string; is_active: boolean }>>("GET", path);
     const workflow = items.find((it) => it.is_active) ?? items[0];
     if (!workflow) throw new ApiError("not_found", 404, `no workflow has the name ${name}`);
     const body: Api["NewRun"] = { variables, customer };
-    const once = { idempotencyKey: key };
-    return this.api.request("POST", `/api/workflows/${workflow.id}/trigger`, body, once);
+    const trigger = (id: string, idempotencyKey: string) =>
+      this.api.request<Api["Run"]>("POST", `/api/workflows/${id}/trigger`, body, { idempotencyKey });
+    if (key) return trigger(workflow.id, key);
+    return startOnce(`workflow ${name}`, body, async (derived) => {
+      try {
+        return await trigger(workflow.id, derived);
+      } catch (error) {
+        // The key has a run, so this starts none. That run may be of another version.
+        for (const { id } of isDuplicate(error) ? items : []) {
+          try {
+            return await trigger(id, derived);
+          } catch (other) {
+            if (!hasStatus(other, 409, 422)) throw other;
+          }
+        }
+        throw error;
+      }
+    });
   }
 }

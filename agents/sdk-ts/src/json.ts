@@ -1,6 +1,7 @@
 import { causes } from "./errors.js";
 
 const MAX_ERROR_CHARACTERS = 4000;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /** Escapes NUL and lone surrogates, which Postgres cannot store. */
 export function storable(text: string): string {
@@ -18,8 +19,21 @@ export function encode(value: unknown, mapString = (text: string): string => tex
   });
 }
 
+/** Like `JSON.parse`, but an integer that a number cannot hold exactly becomes a `bigint`. */
+export function decodeExactly(text: string): unknown {
+  if (!/\d{16}/.test(text)) return JSON.parse(text);
+  // A reviver gets the rounded number, so the digits travel as a string that nobody else can write.
+  const mark = crypto.randomUUID();
+  const isLarge = (token: string) => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
+  const marked = text.replace(STRING_OR_NUMBER, (it) => (isLarge(it) ? `"${mark}${it}"` : it));
+  return JSON.parse(marked, (_, item: unknown) =>
+    typeof item === "string" && item.startsWith(mark) ? BigInt(item.slice(mark.length)) : item,
+  );
+}
+
 function unsupported(item: unknown, isRoot: boolean): string | undefined {
   if (typeof item === "number" && !Number.isFinite(item)) return String(item);
+  if (typeof item === "bigint") return "a bigint";
   if (isRoot && ["function", "symbol"].includes(typeof item)) return `a ${typeof item}`;
   const kind = [Map, Set, Promise, Response].find((type) => item instanceof type);
   return kind && `a ${kind.name}`;

@@ -44,6 +44,7 @@ export class TaskHandle extends RemoteTask {
         timeoutSeconds: seconds + 15,
         // The task outlasts an outage of the API, and so does the wait for it.
         retrySeconds: left,
+        exactIntegers: true,
         signal: options.signal,
       });
     } while (!hasEnded(this.record) && performance.now() < deadline);

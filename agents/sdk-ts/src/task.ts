@@ -86,7 +86,7 @@ export class Task<Payload = unknown> {
   readonly description: string | null;
   /** The message that an application sent: the description, or else the title. */
   readonly message: string;
-  /** The task's input. Its type is not checked at run time. */
+  /** The task's input. Its type is not checked at run time. An integer of 2^53 or more is a `bigint`. */
   readonly payload: Payload;
   readonly priority: Api["TaskPriority"];
   /** Counts from 1, and also after a wait. */
@@ -341,7 +341,8 @@ export class Task<Payload = unknown> {
   ): Promise<Outcome> {
     const step = await this.#steps.waitName(key);
     return this.#mayWait(async () => {
-      const response = await this.#lease.send<Api["Wait"]>(route, { ...wait, step }, withNewKey());
+      const options = { ...withNewKey(), exactIntegers: true };
+      const response = await this.#lease.send<Api["Wait"]>(route, { ...wait, step }, options);
       if (response.waiting) this.#lease.leave(step);
       return response.outcome as Outcome;
     });

@@ -1,5 +1,5 @@
 import { ApiError } from "./errors.js";
-import { encode } from "./json.js";
+import { decodeExactly, encode } from "./json.js";
 import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
 
@@ -10,6 +10,8 @@ export interface RequestOptions {
   timeoutSeconds?: number;
   /** How long to start further attempts; 0 for one attempt. */
   retrySeconds?: number;
+  /** The response has JSON of other programs, whose large integers must not be rounded. */
+  exactIntegers?: boolean;
   headers?: Record<string, string>;
   signal?: AbortSignal;
 }
@@ -60,7 +62,8 @@ export class Transport {
 
   /** Returns the decoded response, which is undefined for status 204. A `Blob` is sent as it is. */
   request<T>(method: string, path: string, body?: object, options: RequestOptions = {}): Promise<T> {
-    const read = async (it: Response) => (it.status === 204 ? undefined : await it.json()) as T;
+    const decode: (text: string) => unknown = options.exactIntegers ? decodeExactly : JSON.parse;
+    const read = async (it: Response) => (it.status === 204 ? undefined : decode(await it.text())) as T;
     return this.#send({ method, path, body, type: "application/json", read }, options);
   }
 

@@ -148,7 +148,7 @@ export class Worker<Payload> {
     const body: Api["ClaimRequest"] = { max_tasks: room, wait_seconds: waitSeconds };
     // With the same key, a retry returns the tasks and leases of a lost response.
     const idempotencyKey = crypto.randomUUID();
-    const options = { idempotencyKey, timeoutSeconds: waitSeconds + 15 + room, retrySeconds: 0 };
+    const options = { idempotencyKey, timeoutSeconds: waitSeconds + 15 + room, retrySeconds: 0, exactIntegers: true };
     for (let attempt = 0; attempt < ATTEMPTS_PER_CLAIM && !this.#isStopping(); attempt++) {
       try {
         type Claimed = Api["ClaimedTasks"] | undefined;

@@ -117,6 +117,38 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     assert.equal(await task.result(), 7);
   });
 
+  it("starts nothing twice in a handler that runs again", async () => {
+    const { create, run } = await setUp();
+    const [task, name, started] = [await create(), `ts-${randomUUID()}`, []];
+    const handler = async (it) => {
+      const templates = [{ key: "a", title_template: `Version ${it.attempt}`, required_capabilities: [name] }];
+      await admin("POST", "/workflows", { name, templates });
+      const start = () => app.workflows.run(name, {}, { customer: name });
+      const all = [await start(), await start(), await app.tasks.create("Hi", { capability: name, customer: name })];
+      started.push(all.map(({ id }) => id));
+      await it.waitForEvent("go", { key: it.id });
+    };
+    await run(handler);
+    await app.emitEvent("go", { key: task.id });
+    await run(handler);
+    const tasks = await app.tasks.list({ customer: name });
+    await Promise.all(tasks.map((it) => it.cancel()));
+    assert.deepEqual([tasks.length, new Set(started[0]).size, started[1]], [3, 3, started[0]]);
+  });
+
+  it("reads large integers in a payload and an event exactly", async () => {
+    const json = String.raw`{"id":9007199254740993,"more":[-123456789012345678901234567890,9007199254740991,0.5,"\"9007199254740993"]}`;
+    const send = (url, init) => fetch(url, { ...init, body: init.body?.replace('"LARGE"', json) });
+    const other = new Devart({ apiKey, fetch: send });
+    const { capability, run } = await setUp();
+    const { id } = await other.tasks.create("Hi", { capability, payload: "LARGE" });
+    await other.emitEvent("paid", { key: id, payload: "LARGE" });
+    let seen;
+    await run(async (task) => void (seen = [task.payload, (await task.waitForEvent("paid", { key: id })).payload]));
+    const more = [-123456789012345678901234567890n, 9007199254740991, 0.5, '"9007199254740993'];
+    assert.deepEqual(seen, Array(2).fill({ id: 9007199254740993n, more }));
+  });
+
   it("streams once across a question and a confirmation, also from steps and tools", async () => {
     const { agent, create, run, warnings } = await setUp();
     const refunds = [];

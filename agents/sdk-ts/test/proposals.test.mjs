@@ -154,6 +154,17 @@ for (const it of JSON.parse(readFileSync(new URL("../../../tests/runner/issues/c
   });
 }
 
+test("only the agent's edit of a file of the setup is proposed", async (t) => {
+  const repo = await repository(t);
+  repo.push("seq 5 >a");
+  const setup = "echo password >>a; echo password >b";
+  assert.deepEqual(await proposedAfter(repo, setup, "sed -i 1s/1/mine/ a; git commit -qam all"), ["a"]);
+  assert.equal(repo.proposals[0].files[0].blob, sh(repo.origin, "sed 1s/1/mine/ a | git hash-object --stdin"));
+  const other = await repository(t);
+  assert.equal(await proposedAfter(other, setup, "echo mine >>b"), undefined);
+  assert.match(other.warnings.join(), /setup and the agent both changed b,/);
+});
+
 test("a clone is listed as left out", async (t) => {
   const repo = await repository(t);
   assert.deepEqual(await proposedAfter(repo, "true", "git clone -q . tool; echo mine >a"), ["a"]);

@@ -22,6 +22,7 @@ from devart import (
     InvalidArgument,
     NoResult,
     NotFound,
+    Task,
     TaskHandle,
 )
 
@@ -172,6 +173,35 @@ def test_the_newest_version_of_a_workflow_runs(
     assert old.version == 1
     with pytest.raises(NoResult, match="CANCELLED"):
         workflows.wait(old.id, 60)
+
+
+@pytest.mark.parametrize("has_clock", [False, True])
+def test_a_handler_that_runs_again_starts_nothing_twice(
+    admin: Admin, application: Devart, agent: Agent, client: Client, has_clock: bool
+) -> None:
+    other, started = admin.register_agent(), []
+    name = other.capability
+    task_id = admin.create_task(agent)
+
+    def handle(task: Task) -> None:
+        admin.add_workflow(name, other, f"Version {task.attempt}")
+        variables = {"at": f"2027-01-01T00:00:0{task.attempt if has_clock else 0}Z"}
+        runs = [application.workflows.run(name, variables, customer=name) for _ in range(2)]
+        created = application.tasks.create("Hi", capability=name, customer=name)
+        started.append([it.id for it in (*runs, created)])
+        client.wait_for_event("go", task.id)
+
+    client.run(handle, max_tasks=1)
+    application.emit_event("go", None, task_id)
+    client.run(handle, max_tasks=1)
+    tasks, task = application.tasks.list(customer=name), admin.task(task_id)
+    for it in tasks:
+        it.cancel()
+    assert len(tasks) == len(set(started[0])) == 3
+    if has_clock:
+        assert (task["status"], "start it in a step" in task["last_error"]) == ("FAILED", True)
+    else:
+        assert (task["status"], started[1]) == ("DONE", started[0])
 
 
 def test_async_waits_hold_no_thread(admin: Admin, application_key: str, agent: Agent) -> None:

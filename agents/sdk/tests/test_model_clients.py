@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Callable
 from decimal import Decimal
 from typing import Any
@@ -18,7 +19,7 @@ from flaky_server import Answer
 from openai.types.chat import ChatCompletion
 from stand_in import StandIn, json_answer
 
-from devart import Client, Task, json_form
+from devart import Client, Task, TaskFailed, json_form
 from devart.testing import Rehearsal
 
 Call = Callable[[StandIn], Any]
@@ -156,14 +157,22 @@ def test_a_4xx_after_a_served_call_keeps_its_cost(
 
 
 @pytest.mark.parametrize("reads", [True, False])
-def test_a_fallback_that_the_handler_ignores_is_a_warning(
-    admin: Admin, client: Client, service_id: str, caplog: pytest.LogCaptureFixture, reads: bool
+def test_a_fallback_that_the_handler_ignores_is_an_error(
+    admin: Admin, agent: Agent, client: Client, service_id: str, reads: bool
 ) -> None:
     expensive = admin.create_service(Decimal("0.01"), substitute=service_id)
-    with client.spend(expensive, estimate="0.2") as spend:
-        assert not reads or spend.service_id == service_id
-        spend.settle("0.1")
-    assert (f"Billed fallback service {service_id}" in caplog.text) != reads
+
+    def handle(_: object) -> None:
+        with contextlib.suppress(TaskFailed), client.spend(expensive, estimate="0.2") as spend:
+            assert not reads or spend.service_id == service_id
+            spend.settle("0.1")
+
+    task_id = admin.create_task(agent)
+    client.run(handle, 1)
+    task = admin.task(task_id)
+    assert task["status"] == ("DONE" if reads else "FAILED")
+    assert ("never read spend.service_id" in str(task["last_error"])) != reads
+    assert admin.money(service_id) == money("0.1")
 
 
 class _Order(pydantic.BaseModel):

@@ -211,6 +211,16 @@ def test_a_proposal_has_the_same_files_as_the_runners(repo: Repository, case: An
     assert repo.after_setup(case["setup"], case["agent"]) == case["proposed"]
 
 
+def test_only_the_agents_edit_of_a_file_of_the_setup_is_proposed(repo: Repository) -> None:
+    repo.push("seq 5 >a")
+    setup = "echo password >>a; echo password >b"
+    assert repo.after_setup(setup, "sed -i 1s/1/mine/ a; git commit -qam all") == ["a"]
+    sent = repo.files.pop("proposal.patch") + repo.files["proposal.blobs"]
+    assert (b"mine" in sent, b"password" in sent) == (True, False)
+    with pytest.raises(TaskFailed, match="setup and the agent both changed b,"):
+        repo.after_setup(setup, "echo mine >>b")
+
+
 def test_a_clone_is_listed_and_is_no_change_by_itself(repo: Repository) -> None:
     assert repo.after_setup("true", "git clone -q . tool; echo mine >a") == ["a"]
     assert repo.asked("proposal")[-1]["left_out"] == ["tool/"]

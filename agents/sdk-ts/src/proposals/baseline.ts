@@ -23,9 +23,16 @@ export class Baseline {
   ignored = "";
   /** The setup's other changes, as `stagedChanges` lists them. */
   changes = new Map<string, string>();
+  /** The files of those changes, as the setup left them. */
+  contents = new Map<string, Uint8Array>();
 
   /** `rules` are the checkout's, if the API sends them. */
   constructor(private readonly rules?: Rules | null) {}
+
+  /** Returns whether a package manager writes the file. */
+  isLockFile(path: string): boolean {
+    return (this.rules ?? OLD_RULES).lock_files.includes(path.slice(path.lastIndexOf("/") + 1));
+  }
 
   /** Ignores the folders of dependencies and caches, unless the repository tracks them. */
   async ignoreGenerated(git: Git): Promise<void> {

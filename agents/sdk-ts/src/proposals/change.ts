@@ -5,6 +5,7 @@ import { TaskFailed } from "../errors.js";
 import { crypto, fs } from "../workspace/node.js";
 import { type Baseline, exclude, stagedChanges } from "./baseline.js";
 import type { Git } from "./git.js";
+import { readContents, removeSetupEdits } from "./setup-edits.js";
 
 const MAX_PATCH_BYTES = 25 * 2 ** 20;
 const SUBMODULE = "160000";
@@ -53,6 +54,7 @@ export async function noteSetup(git: Git, parent: string, baseline: Baseline, ca
   await baseline.ignoreNewFiles(git, carried);
   await writeTree(git, parent, baseline);
   baseline.changes = new Map([...(await stagedChanges(git, parent))].filter(([path]) => !carried.has(path)));
+  baseline.contents = await readContents(git, baseline);
 }
 
 /** Returns the id of the working tree without ignored files and the baseline, or undefined if it is the parent's. */
@@ -82,10 +84,7 @@ export async function writeTree(git: Git, parent: string, baseline: Baseline): P
   await keepUntouched(git, parent);
   await git.text("update-index", "--no-assume-unchanged", "--", ...submodules);
   await git.text("update-index", "--remove", "--", ...submodules);
-  const undone = [...(await stagedChanges(git, parent))]
-    .filter(([path, change]) => baseline.changes.get(path) === change && !staged.has(path))
-    .map(([path, change]) => `${change.replace(/^(\d+) \d+ (\w+) .*/, "$1 $2")}\t${path}\0`);
-  await git.run(["update-index", "-z", "--index-info"], { input: undone.join("") });
+  await removeSetupEdits(git, parent, baseline, new Set(staged.keys()));
   const tree = await git.text("write-tree");
   return tree === before ? undefined : tree.trim();
 }

@@ -10,6 +10,7 @@ from decimal import Decimal
 from typing import Any
 
 from devart._application.api import Api, given, segment
+from devart._application.derived_keys import start_once
 from devart._application.ending import Ending
 from devart._application.events import Events, Question, StreamEvent
 from devart._core import arguments
@@ -165,7 +166,8 @@ class Tasks:
             timeout_seconds: the time limit of one attempt.
             concurrency_key: tasks with the same key share a limit. Not with `conversation`.
             concurrency_limit: the most tasks of that key that run at once.
-            key: an idempotency key: another call with it returns the same task.
+            key: an idempotency key: another call with it returns the same task. In a handler, None
+                derives one from the arguments, so that a later attempt gets the same task.
             replaces: the id of an earlier turn. This one replaces it and those after it.
             on_question: `wait` for the answer to an earlier turn's open question, which is the
                 default, or `decline` it.
@@ -202,10 +204,18 @@ class Tasks:
             "on_question": on_question,
             "lease_seconds": lease_seconds,
             "untrusted": arguments.flag("untrusted", untrusted) or None,
-            "files": list(self._api.files.upload_inputs(files)) or None,
         }
-        trace = traceparent_for_child(None)
-        return self._api.post("/api/tasks", given(body), self._handle, key, trace)
+        uploads = self._api.files.upload_inputs(files)
+        request = given({**body, "files": list(uploads) or None})
+
+        def start(key: str) -> TaskHandle:
+            trace = traceparent_for_child(None)
+            return self._api.post("/api/tasks", request, self._handle, key, trace)
+
+        if key is not None:
+            return start(key)
+        content = self._api.transport.encode([given(body), list(uploads.values())])
+        return start_once("this task", content, start)
 
     def get(self, task_id: str) -> TaskHandle:
         """Return a task by its id, or raise `NotFound`."""

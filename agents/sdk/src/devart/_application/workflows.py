@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from devart._application.api import Api, given, segment
+from devart._application.derived_keys import start_once
 from devart._application.ending import Ending
 from devart._core import arguments
-from devart._core.errors import NoResult, NotFound
+from devart._core.errors import Conflict, InvalidArgument, NoResult, NotFound
 from devart._transport.answers import read_answer
 
 
@@ -57,7 +59,8 @@ class Workflows:
             variables: the run's input.
             customer: the customer of its tasks.
             version: None for the newest active version.
-            key: an idempotency key: another call with it returns the same run.
+            key: an idempotency key: another call with it returns the same run. In a handler, None
+                derives one from the arguments, so that a later attempt gets the same run.
 
         Raises:
             NotFound: there is no such active workflow.
@@ -69,7 +72,26 @@ class Workflows:
             which = "" if version is None else f" with version {version!r}"
             raise NotFound(f"there is no active workflow {name!r}{which}", code="not_found")
         body = given({"variables": variables or {}, "customer": customer})
-        return self._api.post(f"/api/workflows/{found}/trigger", body, WorkflowRun.from_json, key)
+
+        def trigger(workflow_id: str, key: str) -> WorkflowRun:
+            path = f"/api/workflows/{workflow_id}/trigger"
+            return self._api.post(path, body, WorkflowRun.from_json, key)
+
+        def start(key: str) -> WorkflowRun:
+            try:
+                return trigger(found, key)
+            except Conflict as conflict:
+                if conflict.code != "duplicate":
+                    raise
+                # The key has a run, so this starts none. That run may be of another version.
+                for row in rows:
+                    with contextlib.suppress(Conflict, InvalidArgument):
+                        return trigger(row["id"], key)
+                raise
+
+        if key is not None:
+            return trigger(found, key)
+        return start_once(f"workflow {name}", self._api.transport.encode([body, version]), start)
 
     def get(self, run_id: str) -> WorkflowRun:
         """Return a run's current state."""

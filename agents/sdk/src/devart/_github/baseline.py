@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -33,11 +34,17 @@ class Baseline:
         rules: the checkout's `generated_files`, if the API sends them.
         ignored: git's patterns for dependencies, caches and the new files of the setup.
         changes: the setup's other changes, as `staged_changes` lists them.
+        contents: the files of those changes, as the setup left them.
     """
 
     rules: Mapping[str, Any] | None = None
     ignored: bytes = b""
     changes: dict[bytes, bytes] = field(default_factory=dict)
+    contents: dict[bytes, bytes] = field(default_factory=dict)
+
+    def is_lock_file(self, path: bytes) -> bool:
+        """Return whether a package manager writes the file."""
+        return os.fsdecode(path).rpartition("/")[2] in (self.rules or _OLD_RULES)["lock_files"]
 
     def ignore_generated(self, git: Git) -> None:
         """Ignore the folders of dependencies and caches, unless the repository tracks them."""

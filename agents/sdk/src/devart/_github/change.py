@@ -16,6 +16,7 @@ from typing import Any
 from devart._core.errors import TaskFailed
 from devart._github.baseline import Baseline, exclude, staged_changes, untracked
 from devart._github.git import Git
+from devart._github.setup_edits import read_contents, remove_setup_edits
 
 _MAX_PATCH_BYTES = 25 * 1024 * 1024
 _SUBMODULE = "160000"
@@ -49,6 +50,7 @@ def note_setup(git: Git, parent: str, baseline: Baseline, carried: set[bytes]) -
     _write_tree(git, parent, baseline)
     changes = staged_changes(git, parent)
     baseline.changes = {path: it for path, it in changes.items() if path not in carried}
+    baseline.contents = read_contents(git, baseline)
 
 
 class Change:
@@ -113,12 +115,7 @@ def _write_tree(git: Git, parent: str, baseline: Baseline) -> str:
     _keep_untouched(git, parent)
     git("update-index", "--no-assume-unchanged", "--", *submodules)
     git("update-index", "--remove", "--", *submodules)
-    undone = [
-        b"%s %s\t%s\0" % (change[1:7], change.split()[2], path)
-        for path, change in staged_changes(git, parent).items()
-        if baseline.changes.get(path) == change and path not in staged
-    ]
-    git("update-index", "-z", "--index-info", stdin=b"".join(undone))
+    remove_setup_edits(git, parent, baseline, set(staged))
     return git("write-tree").decode().strip()
 
 

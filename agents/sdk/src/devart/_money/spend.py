@@ -20,6 +20,7 @@ from devart._core.errors import (
     DevartError,
     InvalidArgument,
     ServerError,
+    TaskFailed,
     Unavailable,
 )
 from devart._core.logs import get_logger
@@ -59,7 +60,7 @@ class Spend:
     - Any other end without `settle` charges the full hold (or `most`) and logs a warning, because
       the call may have been billed.
     - If the service is over budget and has a fallback, the fallback is billed. Read `service_id`
-      and call that one.
+      and call that one. A block that spends without reading it raises `TaskFailed` at its end.
     - If the API is unreachable, the settlement is logged and retried in the background until the
       client closes. Nothing is charged twice.
 
@@ -379,14 +380,21 @@ class Spend:
         finally:
             self._let_go()
         if self._fallback_unnoticed and not (self._unspent and self._cost is None):
-            _log.warning(
-                "Billed fallback service %s instead of %s, but the handler never read "
-                "spend.service_id or spend.delegated_from. If it called the requested model, that "
-                "call was booked at the fallback's price. Choose the model by spend.service_id, or "
-                "use sdk.gateway(task), which calls the fallback itself.",
-                self._service_id,
-                self._delegated_from,
-            )
+            self._refuse_unnoticed_fallback(error)
+
+    def _refuse_unnoticed_fallback(self, error: BaseException | None) -> None:
+        """Fail the task permanently, since a retry would make the same call."""
+        failure = TaskFailed(
+            f"Service {self._delegated_from} is unavailable or over budget, so its fallback "
+            f"{self._service_id} was charged, but the block never read spend.service_id. Call the "
+            "service that spend.service_id names, or use sdk.gateway(), which switches by itself.",
+            retryable=False,
+        )
+        if self._task is not None:
+            self._task.attempt_state.interrupt(failure)
+        if error is None:
+            raise failure
+        _log.error("%s", failure)
 
     def _end(self) -> None:
         # A child that was forked within the block leaves it as well, and knows nothing of the cost.

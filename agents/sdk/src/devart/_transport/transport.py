@@ -128,6 +128,10 @@ class Transport:
             self._connections = Connections(self._connect)
         return self._connections
 
+    def encode(self, body: object) -> bytes:
+        """Return a body as a request sends it."""
+        return exact_json.encode(body, self._hook)
+
     def request(
         self,
         method: str,
@@ -157,7 +161,7 @@ class Transport:
         request = {
             "method": method,
             "url": path,
-            "content": body if is_archive else exact_json.encode(body, self._hook),
+            "content": body if is_archive else self.encode(body),
             "headers": {"Content-Type": _ARCHIVE, **headers} if is_archive else headers,
         }
         with self._of_this_process().in_use() as pool, pool.borrow() as http:
