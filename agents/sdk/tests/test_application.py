@@ -185,7 +185,7 @@ def test_a_handler_that_runs_again_starts_nothing_twice(
 
     def handle(task: Task) -> None:
         admin.add_workflow(name, other, f"Version {task.attempt}")
-        variables = {"at": f"2027-01-01T00:00:0{task.attempt if has_clock else 0}Z"}
+        variables = {"who": f"2027-01-01T00:00:0{task.attempt if has_clock else 0}Z"}
         runs = [application.workflows.run(name, variables, customer=name) for _ in range(2)]
         created = application.tasks.create("Hi", capability=name, customer=name)
         started.append([it.id for it in (*runs, created)])

@@ -27,6 +27,7 @@ from devart import (
     StepRefused,
     Task,
     TaskHandle,
+    ToolRejected,
     Turn,
 )
 from devart.testing import Recording, Rehearsal, offline_environment
@@ -103,9 +104,14 @@ def test_an_async_customer_answers_parallel_tools_and_decides_a_call(
     async def refund(order: str) -> None:
         refunds.append(order)
 
-    async def handle(_: Task) -> None:
+    async def handle(_: Task) -> str:
         await sdk.stream("Hello")
-        await refund("".join(await asyncio.gather(ask("a"), ask("b"))))
+        order = "".join(await asyncio.gather(ask("a"), ask("b")))
+        try:
+            await refund(order)
+        except ToolRejected:
+            return "declined"
+        return "refunded"
 
     async def main() -> list[Any]:
         seen = []
@@ -120,7 +126,7 @@ def test_an_async_customer_answers_parallel_tools_and_decides_a_call(
                     await task.answer(event.data, confirms)
                 elif event.type == "question":
                     await task.answer(event.data, event.data.text.upper())
-            await task.result()
+            assert await task.result() == ("refunded" if confirms else "declined")
             await worker
         return seen
 

@@ -77,7 +77,8 @@ def test_parallel_calls_wait_in_place_even_inside_a_step(client: Client, finish:
 
 
 def test_a_rejection_ends_a_wait_in_place(client: Client, finish: Finish) -> None:
-    result, attempts, _ = finish(lambda _: client.tool(len, approval=True, wait=300)("a"), "reject")
+    tool = client.tool(len, approval=True, wait=300, on_reject="return")
+    result, attempts, _ = finish(lambda _: tool("a"), "reject")
     assert ("Ada decided." in result, attempts) == (True, 1)
 
 
@@ -201,20 +202,32 @@ def test_a_denial_raises_for_plain_code_and_in_its_recording(
 def test_a_rejection_raises_in_code_and_is_text_for_a_model(client: Client, finish: Finish) -> None:
     pay = client.tool(lambda invoice: "paid", name="pay", approval=True)
 
-    def dispatch(invoice: int) -> object:
+    def converse(invoice: int, run: Callable[..., str] = pay) -> str:
         tool: Any = {"type": "function", "name": "pay", "parameters": {}}
+        items: list[Any] = [{"role": "user", "content": f'call pay {{"invoice": {invoice}}}'}]
         with OpenAI(**client.gateway()) as openai:
-            prompt = f'call pay {{"invoice": {invoice}}}'
-            reply = openai.responses.create(model="mock", input=prompt, tools=[tool])
-        [call] = [it for it in reply.output if it.type == "function_call"]
-        return pay(**json.loads(call.arguments))
+            reply = openai.responses.create(model="mock", input=items, tools=[tool])
+            [call] = [it for it in reply.output if it.type == "function_call"]
+            output = run(**json.loads(call.arguments))
+            answer = {"type": "function_call_output", "call_id": call.call_id, "output": output}
+            items += [*reply.output, answer]
+            openai.responses.create(model="mock", input=items, tools=[tool])
+        return output
+
+    @client.tool(effect="idempotent")
+    def sub_agent() -> str:
+        return converse(3)
+
+    @client.tool(effect="idempotent")
+    def outer(invoice: int) -> str:
+        return pay(invoice)
 
     def handle(_: Task) -> object:
         with pytest.raises(ToolRejected):
             pay(1)
-        texts = [dispatch(2), client.tool(dispatch, name="sub_agent", effect="idempotent")(3)]
+        texts = [converse(2), sub_agent()]
         with pytest.raises(ToolRejected):
-            client.tool(lambda: pay(4), name="outer", effect="idempotent")()
+            converse(4, outer)
         return texts
 
     texts, _, rejections = finish(handle, "reject")

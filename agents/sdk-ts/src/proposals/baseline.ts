@@ -25,6 +25,8 @@ export class Baseline {
   changes = new Map<string, string>();
   /** The files of those changes, as the setup left them. */
   contents = new Map<string, Uint8Array>();
+  /** Whether the checkout has an earlier turn's change. */
+  continues = false;
 
   /** `rules` are the checkout's, if the API sends them. */
   constructor(private readonly rules?: Rules | null) {}

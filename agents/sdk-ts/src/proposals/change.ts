@@ -55,6 +55,7 @@ export async function noteSetup(git: Git, parent: string, baseline: Baseline, ca
   await writeTree(git, parent, baseline);
   baseline.changes = new Map([...(await stagedChanges(git, parent))].filter(([path]) => !carried.has(path)));
   baseline.contents = await readContents(git, baseline);
+  baseline.continues = carried.size > 0;
 }
 
 /** Returns the id of the working tree without ignored files and the baseline, or undefined if it is the parent's. */

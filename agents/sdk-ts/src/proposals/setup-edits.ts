@@ -14,14 +14,18 @@ export async function readContents(git: Git, baseline: Baseline): Promise<Map<st
   return contents;
 }
 
-/** Undoes them in the index. A lock file stays if the agent changed it, or staged a new one. */
+/**
+ * Undoes them in the index. A lock file stays if the agent changed it. Staging is enough for a new
+ * one, and for one that the setup may have updated for an earlier turn's change.
+ */
 export async function removeSetupEdits(git: Git, parent: string, baseline: Baseline, staged: Set<string>): Promise<void> {
   let input = "";
   for (const [path, change] of await stagedChanges(git, parent)) {
     const { oldMode, mode, oldBlob, blob, status } = parse(change);
     const [ofSetup, content] = [baseline.changes.get(path), baseline.contents.get(path)];
     if (change === ofSetup) {
-      if (!(status === "A" && staged.has(path) && baseline.isLockFile(path))) input += `${oldMode} ${oldBlob}\t${path}\0`;
+      const isWanted = staged.has(path) && (status === "A" || baseline.continues);
+      if (!(isWanted && baseline.isLockFile(path))) input += `${oldMode} ${oldBlob}\t${path}\0`;
     } else if (ofSetup && content && isRegular(mode)) {
       const merged = await withoutSetup(git, path, blob, content, oldBlob);
       const isSetupsMode = mode === parse(ofSetup).mode && isRegular(oldMode);

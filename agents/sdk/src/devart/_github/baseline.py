@@ -35,12 +35,14 @@ class Baseline:
         ignored: git's patterns for dependencies, caches and the new files of the setup.
         changes: the setup's other changes, as `staged_changes` lists them.
         contents: the files of those changes, as the setup left them.
+        continues: whether the checkout has an earlier turn's change.
     """
 
     rules: Mapping[str, Any] | None = None
     ignored: bytes = b""
     changes: dict[bytes, bytes] = field(default_factory=dict)
     contents: dict[bytes, bytes] = field(default_factory=dict)
+    continues: bool = False
 
     def is_lock_file(self, path: bytes) -> bool:
         """Return whether a package manager writes the file."""

@@ -51,6 +51,7 @@ def note_setup(git: Git, parent: str, baseline: Baseline, carried: set[bytes]) -
     changes = staged_changes(git, parent)
     baseline.changes = {path: it for path, it in changes.items() if path not in carried}
     baseline.contents = read_contents(git, baseline)
+    baseline.continues = bool(carried)
 
 
 class Change:

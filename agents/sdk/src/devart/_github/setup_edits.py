@@ -20,12 +20,17 @@ def read_contents(git: Git, baseline: Baseline) -> dict[bytes, bytes]:
 
 
 def remove_setup_edits(git: Git, parent: str, baseline: Baseline, staged: Set[bytes]) -> None:
-    """Undo them in the index. A lock file stays if the agent changed it, or staged a new one."""
+    """Undo them in the index.
+
+    A lock file stays if the agent changed it. Staging is enough for a new one, and for one that the
+    setup may have updated for an earlier turn's change.
+    """
     entries = b""
     for path, change in staged_changes(git, parent).items():
         old_mode, mode, old_blob, blob, status = change[1:].split()
         if change == baseline.changes.get(path):
-            if not (status == b"A" and path in staged and baseline.is_lock_file(path)):
+            is_wanted = path in staged and (status == b"A" or baseline.continues)
+            if not (is_wanted and baseline.is_lock_file(path)):
                 entries += b"%s %s\t%s\0" % (old_mode, old_blob, path)
         elif path in baseline.contents and mode.startswith(b"100"):
             merged = _without_setup(git, path, blob, baseline.contents[path], old_blob)
