@@ -72,7 +72,7 @@ class ToolCall:
         self._values = values
         self._injected = injected
         self._on_reject = on_reject
-        self._no_effect_errors = (NoEffect, *no_effect_errors)
+        self._no_effect_errors: tuple[type[Exception], ...] = (NoEffect, *no_effect_errors)
         self._name = permit.tool
         self._task = permit.task
         self._work = permit.work
