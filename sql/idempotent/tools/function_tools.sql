@@ -27,8 +27,8 @@ $$;
 -- files: the digest of the workspaces' files; a hash of each that has changed since the previous
 --   call; the unrecorded changes to a plain sandbox; and whether the call is patient.
 -- identified_by: the arguments that identify the effect, with dots for nested fields.
--- denied says that a policy has just denied the call, and by_code that no model will read a new or
--- replayed denial. The verdict is one of:
+-- denied says that a policy has just denied the call, and by_code that no model asked for a call
+-- that is rejected or denied. The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error
 --   rejected  it must not run; error says why
@@ -166,14 +166,26 @@ begin
     if v_written ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
         v_written['verdict'] := '"run"';
-    elsif v_written ->> 'verdict' = 'rejected' and v_decided.is_under_policy then
-        v_by_code := exists (select from unnest(v_call.nested_in) n where n like 'tool:%')
-            or not exists (
+    elsif v_written ->> 'verdict' = 'rejected' then
+        -- An earlier attempt's response may seem to ask for a call, so its first record must agree.
+        -- Inside another tool, only a sub-agent's response, which began later, can ask for it.
+        v_by_code := exists (
+            select from unnest(array[v_call.asked_by, (
+                select c.asked_by from devart.tool_calls c
+                where c.task_id = task_id and c.digest = v_call.digest
+                  and c.occurrence = v_call.occurrence order by c.created_at limit 1)]) as a (id)
+            where not exists (
                 select from devart.model_calls m
-                where m.id = v_call.asked_by and (m.outcome = 'running'
-                    or devart_private.times_called(m.turn, null, tool) > 0));
+                where m.id = a.id and (m.outcome = 'running'
+                    or devart_private.times_called(m.turn, null, tool) > 0))
+        ) or exists (
+            select from devart.tool_calls c
+            where c.task_id = task_id and c.id::text = any (nested_in) and not exists (
+                select from devart.model_calls m
+                where m.task_id = task_id and coalesce(m.replay_of, m.id) = v_call.asked_by
+                  and m.created_at > c.created_at));
     end if;
-    if v_by_code and not approval then
+    if v_by_code and v_decided.is_under_policy and not approval then
         -- Code that expects no rejection would continue as if the call had run. Every SDK raises a
         -- replayed error. TypeScript's reads the name, and Python's the other members.
         v_written := v_written || jsonb_build_object(
@@ -193,7 +205,7 @@ begin
     end if;
     return query select d.*, coalesce(v_call.occurrence, occurrence),
         d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text),
-        v_written ? 'denied', v_by_code and v_decision ->> 'kind' in ('policies', 'denied')
+        v_written ? 'denied', v_by_code
     from jsonb_to_record(v_written)
         as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
 end

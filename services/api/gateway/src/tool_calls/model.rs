@@ -105,7 +105,7 @@ pub struct ToolCallPermit {
     /// A policy has just denied the call. False for the replay of a denial.
     #[serde(skip)]
     pub denied: bool,
-    /// Present if a policy denied the call, now or earlier, and no model asked for the call.
+    /// Present if the call is rejected or denied, and no model asked for it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_code: bool,
 }
