@@ -8375,6 +8375,99 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1120_weak_signs.sql', '947950a7b085a3c73aae2d9506d1bdcaa3aff748dd8f299957fea5f3aec731f7');
 commit;
 
+-- ---- sql/incremental/1200_repeated_events.sql ----
+
+begin;
+-- Each event without a key is kept, so that a task can get the first one after its creation.
+
+set local role devart_owner;
+
+alter table devart.events add column number bigint not null default 0,
+    drop constraint events_pkey,
+    add constraint events_pkey primary key (name, key, project_id, number);
+create sequence devart_private.event_numbers;
+create index events_without_key_idx on devart.events (name, project_id, at) where key = '';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1200_repeated_events.sql', 'eb4e42bf6bc73ef06faf254072fb30cb270adf2f8ea0e9c14a53e27ac0e2d0b0');
+commit;
+
+-- ---- sql/incremental/1201_cancelled_descendants.sql ----
+
+begin;
+-- A task's descendants are cancelled with it.
+
+set local role devart_owner;
+
+-- Cancelled tasks with descendants that were locked at the time. maintain() cancels those.
+create table devart_private.cancelled_ancestors (task_id uuid primary key);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1201_cancelled_descendants.sql', 'b61799ec7c53e9175749595c2831ea544fa60a1d3b761bc3dfbb19ec09942525');
+commit;
+
+-- ---- sql/incremental/1202_keys_of_removed_members.sql ----
+
+begin;
+-- The personal keys of members who have been removed are revoked, so that they stay unusable if
+-- their owners rejoin.
+
+set local role devart_owner;
+
+with revoked as (
+    update devart.gateway_keys k set revoked_at = now()
+    where k.user_id is not null and k.revoked_at is null
+      and not exists (
+          select from devart.user_roles r
+          where r.user_id = k.user_id
+            and (r.role = 'admin' or k.project_id = '00000000-0000-0000-0000-000000000001'))
+      and not exists (
+          select from devart.project_members m
+          where m.user_id = k.user_id and m.project_id = k.project_id)
+    returning k.id
+)
+delete from devart_private.gateway_key_secrets s using revoked r where s.key_id = r.id;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1202_keys_of_removed_members.sql', 'cf6f8c3067ef4f7bf4a2a820eb3a65af4803c9f8ab3ef9f5a8be70f769fc666b');
+commit;
+
+-- ---- sql/incremental/1203_former_repository_names.sql ----
+
+begin;
+-- The former names of repositories, so that a renamed one stays excepted from a campaign.
+
+set local role devart_owner;
+
+create table devart_private.former_repository_names (
+    -- In lower case.
+    name text not null,
+    repository_id bigint not null,
+    -- When the bridge last found that the repository was renamed, or no longer listed.
+    ended_at timestamptz not null default now(),
+    primary key (name, repository_id)
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1203_former_repository_names.sql', '7fb0b829d78b6f94bafd24797d1cd4394c46cf18b8c0611660852b5ccdb0265e');
+commit;
+
+-- ---- sql/incremental/1204_undone_erasures.sql ----
+
+begin;
+-- The erasures that a restore has undone. Recovery waits until each is repeated or waived.
+
+set local role devart_owner;
+
+create table devart_private.undone_erasures (
+    -- The id in the replaced database.
+    id uuid primary key,
+    project_id uuid not null,
+    kind text not null,
+    -- Null for a customer or a tag, which are not stored.
+    subject_id uuid,
+    description text not null
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1204_undone_erasures.sql', '7da6e537670da448ce464ebdba70ba25359811076133d225d454096296d59f0c');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -10325,6 +10418,11 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
     ('sandbox_max_disk_mib', '20480',
      'The most storage per sandbox.',
      '{"type": "integer", "unit": "MiB", "minimum": 1, "maximum": 16777216}'),
+    ('shared_provider_objects', '[]',
+     'The ids of files, vector stores and other objects at a model provider that all projects may '
+     'use. Any other belongs to the first project that uses it.',
+     '{"type": "array", "maxItems": 200,
+       "items": {"type": "string", "pattern": "^[!-~]{1,200}$"}}'),
     ('outbox_topics', '[]',
      'The outbox topics that a bridge delivers. Messages for other topics are not written.',
      '{"type": "array", "maxItems": 100, "items": {"type": "string",
@@ -15383,11 +15481,11 @@ end
 $$;
 
 -- Cancels an unfinished task. If it is running, its lease ends and its worker's calls are refused.
--- descendants: also cancel its unfinished descendants.
+-- Its unfinished descendants are cancelled too, unless `descendants` is false.
 -- Errors: P0002, 55000 already finished, 22023 reason is longer than 10,000 characters, 42501.
 drop function if exists devart.cancel_task(uuid, text);
 create or replace function devart.cancel_task(
-    task_id uuid, reason text default null, descendants boolean default false
+    task_id uuid, reason text default null, descendants boolean default true
 )
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -15403,22 +15501,25 @@ begin
     perform devart_private.require_supervisor('tasks');
     v_ids := devart_private.tasks_in_project(array[cancel_task.task_id]);
     -- Lock the task together with the dependents that will be cancelled, in id order.
-    if cancel_task.descendants then
-        v_ids := devart_private.lock_task_trees(v_ids);
-    else
+    if not cancel_task.descendants then
         perform devart_private.lock_with_dependents(v_ids, false);
+    else
+        perform devart_private.lock_task_trees(v_ids);
     end if;
     perform devart_private.task_in_state(
         cancel_task.task_id, '{BLOCKED,AWAITING_APPROVAL,SCHEDULED,TODO,IN_PROGRESS,WAITING}',
         'cancelled');
+    perform set_config('devart.keeps_descendants_of', cancel_task.task_id::text, true)
+    where not cancel_task.descendants;
     perform devart_private.cancel_unfinished(v_ids, cancel_task.reason);
+    perform set_config('devart.keeps_descendants_of', '', true);
     select t.* into v_task from devart.tasks t where t.id = cancel_task.task_id;
     return v_task;
 end
 $$;
 
 -- Requeues a failed or cancelled task and resets its retry count. A task that needs approval must
--- be approved again.
+-- be approved again. The descendants that were cancelled with it are requeued too.
 -- Errors: P0002, 55000 not failed or cancelled, or it depends on a cancelled task, or its run
 -- continued without it, or its project is archived, 42501.
 create or replace function devart.retry_task(task_id uuid)
@@ -16242,6 +16343,127 @@ set search_path = pg_catalog, pg_temp as $$
     update devart_private.issue_turns u set outage_since = now()
     where u.task_id = p_task_id and u.outage_since is null;
     select (devart_private.outage_deadline(p_task_id) < now()) is true;
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tasks/cancelled_descendants.sql ----
+
+begin;
+-- Cancels the descendants of a cancelled task, and restores them when it is retried. The trigger on
+-- tasks calls both (pg_devart/src/tasks/descendants.rs). Descendants that were cancelled with a
+-- task have its finished_at.
+
+-- The descendants of a task. An assignment cancels and starts its own turns, so they are left out.
+create or replace function devart_private.descendants_of(p_task_id uuid)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off
+set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return array(
+        with recursive tree (id, capabilities) as (
+            select t.id, t.required_capabilities from devart.tasks t where t.id = p_task_id
+            union
+            select t.id, t.required_capabilities
+            from tree p join devart.tasks t on t.parent_task_id = p.id
+            where p.capabilities <> '{devart:assignment}'
+        )
+        select t.id from tree t where t.id <> p_task_id);
+end
+$$;
+
+-- The caller has locked the task, and may hold later locks, so locked descendants are left to
+-- maintain(). Returns how many were cancelled.
+create or replace function devart_private.cancel_descendants(p_task_id uuid)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_task devart.tasks;
+    v_open uuid[];
+    v_cancelled uuid[];
+begin
+    select t.* into v_task from devart.tasks t where t.id = p_task_id and t.status = 'CANCELLED';
+    if not found or current_setting('devart.keeps_descendants_of', true) = p_task_id::text
+        -- A run that has failed or was cancelled does this itself, in batches.
+        or devart_private.is_over(v_task.workflow_run_id, v_task.template_id) and exists (
+            select from devart.workflow_runs r
+            where r.id = v_task.workflow_run_id and r.reason is not null) then
+        return 0;
+    end if;
+    v_open := array(
+        select t.id from unnest(devart_private.descendants_of(p_task_id)) d (id)
+        join devart.tasks t on t.id = d.id
+        where t.status <> all (devart_private.finished_statuses()));
+    if v_open = '{}' then
+        return 0;
+    end if;
+    v_cancelled := devart_private.cancel_locked(array(
+            select t.id from devart.tasks t
+            where t.id = any (v_open) and t.status <> all (devart_private.finished_statuses())
+            order by t.id for no key update skip locked),
+        format('descends from task %s, which was cancelled', p_task_id));
+    update devart.tasks t set finished_at = coalesce(v_task.finished_at, now())
+    where t.id = any (v_cancelled || p_task_id)
+      and t.finished_at is distinct from coalesce(v_task.finished_at, now());
+    if cardinality(v_cancelled) < cardinality(v_open) then
+        insert into devart_private.cancelled_ancestors values (p_task_id) on conflict do nothing;
+    end if;
+    return cardinality(v_cancelled);
+end
+$$;
+
+-- Cancels the descendants that were locked when these tasks were cancelled. Returns how many.
+create or replace function devart_private.cancel_these_descendants(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+    v_count int := 0;
+begin
+    foreach v_id in array p_ids loop
+        perform from devart.tasks t where t.id = v_id for no key update skip locked;
+        continue when not found and exists (select from devart.tasks t where t.id = v_id);
+        delete from devart_private.cancelled_ancestors a where a.task_id = v_id;
+        v_count := v_count + devart_private.cancel_descendants(v_id);
+    end loop;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.cancel_late_descendants(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('cancel_these_descendants', array(
+        select a.task_id from devart_private.cancelled_ancestors a
+        where a.task_id <> all (
+            (select devart_private.put_off('cancel_these_descendants'))::uuid[])
+        order by a.task_id limit p_limit));
+end
+$$;
+
+-- Requeues the descendants that were cancelled with a task at p_cancelled_at. One that was
+-- scheduled keeps its time. Locked ones are skipped, since they are being retried or deleted.
+create or replace function devart_private.restore_descendants(
+    p_task_id uuid, p_cancelled_at timestamptz
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_descendants constant uuid[] := devart_private.descendants_of(p_task_id);
+begin
+    update devart.tasks t
+    set status = 'TODO', retry_count = 0, rescue_count = 0, finished_at = null, agent_id = null,
+        lease_token = null
+    where t.id = any (array(
+        select d.id from devart.tasks d
+        where d.id = any (v_descendants) and d.status = 'CANCELLED'
+          and d.finished_at = p_cancelled_at
+        order by d.id for no key update skip locked));
+end
 $$;
 reset role;
 commit;
@@ -17874,7 +18096,37 @@ begin
 end
 $$;
 
--- Waits for the first event with this name and key, which may already have been emitted.
+-- The event that a task gets: the first with this name and key. An event without a key names no
+-- task, so it counts only if it was emitted after the task was created.
+create or replace function devart_private.event_for(p_task_id uuid, p_name text, p_key text)
+returns setof devart.events language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select e.* from devart.tasks t, lateral (
+        select k.* from devart.events k
+        where p_key <> '' and (k.name, k.key, k.project_id) = (p_name, p_key, t.project_id)
+          and k.at is not null
+        union all
+        (select n.* from devart.events n
+         where p_key = '' and (n.name, n.key, n.project_id) = (p_name, '', t.project_id)
+           and n.at >= t.created_at
+         order by n.at limit 1)) e
+    where t.id = p_task_id
+$$;
+
+-- The waiting tasks that are to get this event, or that hold its row until it is emitted.
+create or replace function devart_private.waiters_of_event(p_event devart.events)
+returns setof uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select w.task_id from devart.task_waits w
+    where w.kind = 'event'
+      and (w.event_name, w.event_key, w.project_id)
+          = (p_event.name, p_event.key, p_event.project_id)
+      and (p_event.key <> '' or p_event.at is null
+           or p_event.at >= (select t.created_at from devart.tasks t where t.id = w.task_id))
+$$;
+
+-- Waits for the task's event with this name and key, which may already have been emitted.
 -- `otherwise` is the payload to return if none arrives before expires_at.
 -- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
 -- invalid argument, 55000 one of the task's steps is running, 53400 the agent has reached
@@ -17901,12 +18153,14 @@ begin
     if v_outcome is not null then
         return v_outcome;
     end if;
+    -- The row with the number 0 is the lock of its name and key.
     insert into devart.events as e (project_id, name, key)
     select t.project_id, await_event.name, await_event.key
     from devart.tasks t where t.id = await_event.task_id
-    on conflict on constraint events_pkey do update set touched_at = excluded.touched_at
-    returning e.* into v_event;
-    if v_event.at is null then
+    on conflict on constraint events_pkey do update set touched_at = excluded.touched_at;
+    select e.* into v_event
+    from devart_private.event_for(await_event.task_id, await_event.name, await_event.key) e;
+    if not found then
         perform devart_private.begin_wait(
             await_event.task_id, await_event.lease_token, 'event', v_step, await_event.expires_at,
             await_event.otherwise, await_event.name, await_event.key);
@@ -17959,10 +18213,11 @@ $$;
 
 drop function if exists devart.emit_event(text, jsonb, text);
 
--- Emits an event. The first emit with a name and key wakes the tasks that wait for it, and is kept
--- for 30 days for later waits. Repeats are only counted. Returns whether it was the first, and how
--- many tasks it woke within seven seconds. maintain() wakes the rest. An event from an agent that
--- works on untrusted input is external, and so is every task that receives it.
+-- Emits an event, which wakes the tasks that wait for it, and is kept for 30 days for later waits.
+-- A repeat is only counted. It has the name and key of an earlier event, or without a key also its
+-- task and payload. Returns whether the event was the first, and how many tasks it woke within
+-- seven seconds. maintain() wakes the rest. An event from an agent that works on untrusted input is
+-- external, and so is every task that receives it.
 --
 -- Agents and callers who can write tasks may emit events. Agents cannot emit names that begin with
 -- "people.", so a waiting task knows that no agent sent such an event.
@@ -17974,6 +18229,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_until timestamptz := devart_private.leaves_off_at();
+    v_new devart.events;
     v_event devart.events;
     v_task_id uuid;
     v_woken int := 0;
@@ -17986,11 +18242,11 @@ begin
     if emit_event.task_id is not null then
         perform devart_private.visible_task(emit_event.task_id);
     end if;
+    select o.trust, o.repository, coalesce(devart.my_task_id(), emit_event.task_id)
+    into v_new.trust, v_new.repository, v_new.task_id from devart_private.origin_of_agent() o;
     insert into devart.events as e (name, key, payload, at, emitted_by, trust, repository, task_id)
-    select emit_event.name, emit_event.key, emit_event.payload, clock_timestamp(),
-           devart_private.actor(), o.trust, o.repository,
-           coalesce(devart.my_task_id(), emit_event.task_id)
-    from devart_private.origin_of_agent() o
+    values (emit_event.name, emit_event.key, emit_event.payload, clock_timestamp(),
+        devart_private.actor(), v_new.trust, v_new.repository, v_new.task_id)
     on conflict on constraint events_pkey do update
         set payload = case when e.at is null then excluded.payload else e.payload end,
             emitted_by = coalesce(e.emitted_by, excluded.emitted_by),
@@ -18001,24 +18257,29 @@ begin
             at = coalesce(e.at, excluded.at), touched_at = excluded.touched_at
     returning e.* into v_event;
     if v_event.repeats > 0 then
-        return '{"first": false, "woken": 0}';
+        if v_event.key <> '' or exists (
+            select from devart.tasks t join devart.events e on e.at >= t.created_at
+            where t.id = v_new.task_id and e.task_id = t.id
+              and (e.name, e.key, e.project_id) = (v_event.name, '', v_event.project_id)
+              and e.payload is not distinct from emit_event.payload
+        ) then
+            return '{"first": false, "woken": 0}';
+        end if;
+        insert into devart.events as e (
+            name, number, payload, at, emitted_by, trust, repository, task_id)
+        values (emit_event.name, nextval('devart_private.event_numbers'), emit_event.payload,
+            clock_timestamp(), devart_private.actor(), v_new.trust, v_new.repository, v_new.task_id)
+        returning e.* into v_event;
     end if;
-    for v_task_id in
-        select w.task_id from devart.task_waits w
-        where w.kind = 'event' and w.event_name = v_event.name and w.event_key = v_event.key
-          and w.project_id = v_event.project_id
-        order by w.task_id
+    for v_task_id in select w.id from devart_private.waiters_of_event(v_event) w (id) order by 1
     loop
         if clock_timestamp() > v_until then
             update devart.events e set is_waking = true
-            where e.name = v_event.name and e.key = v_event.key
-              and e.project_id = v_event.project_id;
+            where (e.name, e.key, e.project_id, e.number)
+                = (v_event.name, v_event.key, v_event.project_id, v_event.number);
             exit;
         end if;
-        if devart_private.wake_task(v_task_id, devart_private.event_outcome(v_event)) then
-            perform devart_private.mark_by_event(v_task_id, v_event);
-            v_woken := v_woken + 1;
-        end if;
+        v_woken := v_woken + devart_private.wake_for_events(array[v_task_id]);
     end loop;
     return jsonb_build_object('first', true, 'woken', v_woken);
 end
@@ -18252,10 +18513,8 @@ declare
 begin
     for v_wait in
         select w.task_id, e as event
-        from devart.task_waits w
-        join devart.events e
-            on e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
-        where w.task_id = any (p_ids) and w.kind = 'event' and e.at is not null
+        from devart.task_waits w, devart_private.event_for(w.task_id, w.event_name, w.event_key) e
+        where w.task_id = any (p_ids) and w.kind = 'event'
         order by w.task_id
     loop
         if devart_private.wake_task(v_wait.task_id, devart_private.event_outcome(v_wait.event)) then
@@ -18278,22 +18537,16 @@ begin
         return 0;
     end if;
     update devart.events e set is_waking = false
-    where (e.name, e.key, e.project_id) in (
-        select o.name, o.key, o.project_id from devart.events o
-        where o.is_waking and not exists (
-            select from devart.task_waits w
-            where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key
-              and w.project_id = o.project_id)
+    where (e.name, e.key, e.project_id, e.number) in (
+        select o.name, o.key, o.project_id, o.number from devart.events o
+        where o.is_waking and not exists (select from devart_private.waiters_of_event(o))
         for no key update skip locked);
     return devart_private.do_rows('wake_for_events', array(
         select t.id
-        from devart.events e
-        join devart.task_waits w
-            on w.kind = 'event' and w.event_name = e.name and w.event_key = e.key
-            and w.project_id = e.project_id
-        join devart.tasks t on t.id = w.task_id
+        from devart.events e cross join devart_private.waiters_of_event(e) w (id)
+        join devart.tasks t on t.id = w.id
         where e.is_waking
-          and w.task_id <> all ((select devart_private.put_off('wake_for_events'))::uuid[])
+          and w.id <> all ((select devart_private.put_off('wake_for_events'))::uuid[])
         limit p_limit
         for no key update of t skip locked));
 end
@@ -18327,7 +18580,7 @@ begin
           and not exists (
               select from devart.events e
               where e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
-                and e.is_waking)
+                and e.is_waking and (e.key <> '' or e.at >= t.created_at))
         order by w.expires_at limit p_limit
         for no key update of t skip locked));
 end
@@ -18342,13 +18595,10 @@ declare
     v_count int;
 begin
     delete from devart.events e
-    where (e.name, e.key, e.project_id) in (
-        select o.name, o.key, o.project_id from devart.events o
+    where (e.name, e.key, e.project_id, e.number) in (
+        select o.name, o.key, o.project_id, o.number from devart.events o
         where o.touched_at < now() - interval '30 days'
-          and not exists (
-              select from devart.task_waits w
-              where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key
-                and w.project_id = o.project_id)
+          and not exists (select from devart_private.waiters_of_event(o))
         order by o.touched_at limit p_limit
         for update skip locked);
     get diagnostics v_count = row_count;
@@ -24177,6 +24427,22 @@ begin
 end
 $$;
 
+-- Counts the uncached input of a call that asked for caching as written to the cache, as its hold
+-- did. The 12-hour cache always has a price (token_price).
+create or replace function devart_private.estimate_cache_write(
+    p_call_id uuid, p_usage jsonb, p_unit text
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select p_usage - 'input_token' || jsonb_build_object(p_unit, p_usage -> 'input_token')
+        from devart.holds h
+        where h.id = p_call_id and p_usage ? 'input_token'
+          and (p_unit = 'cache_write_12h_token' or h.prices ? p_unit)), p_usage);
+end
+$$;
+
 -- Releases the calls that were admitted with these tickets in the last p_seconds, although their
 -- gateway got an error and never sent them. Calls that were presumed spent are corrected.
 create or replace function devart_private.release_unsent_calls(p_tickets uuid[], p_seconds float8)
@@ -24211,8 +24477,8 @@ commit;
 -- ---- sql/idempotent/gateway/provider_objects.sql ----
 
 begin;
--- Responses, conversations and containers that a provider stores. All callers share the provider's
--- key, so only devart can keep them apart. p_digests is a JSON array.
+-- Responses, conversations, containers and files that a provider stores. All callers share the
+-- provider's key, so only devart can keep them apart. p_digests is a JSON array.
 
 create or replace function devart_private.own_provider_objects(
     p_call devart.model_calls, p_digests jsonb
@@ -24228,6 +24494,34 @@ begin
 end
 $$;
 
+-- Files and stores are created outside the gateway, so the first project to use one owns it. That
+-- holds for a personal key too, or else a member's trial would lock the team out of its own store.
+create or replace function devart_private.own_uploads(p_call devart.model_calls, p_digests jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.provider_objects as o (digest, call_id, owner_id)
+    select d.digest::uuid, p_call.id, p_call.project_id
+    from jsonb_array_elements_text(p_digests) as d (digest)
+    where not exists (
+        select from devart_private.provider_objects k
+        where k.digest = d.digest::uuid
+          and (k.owner_id <> p_call.project_id or k.created_at > now() - interval '30 days'))
+    order by 1
+    -- One that is in use is never forgotten.
+    on conflict (digest, owner_id) do update set created_at = now();
+end
+$$;
+
+-- Whether an admin has shared the object with all projects.
+create or replace function devart_private.is_shared_object(p_digest uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from jsonb_array_elements_text(devart_private.setting('shared_provider_objects')) s
+        where left(encode(sha256(convert_to(s, 'UTF8')), 'hex'), 32)::uuid = p_digest)
+$$;
+
 -- Whether one of the objects belongs to another project or user. An unknown object does not.
 create or replace function devart_private.has_foreign_object(
     p_call devart.model_calls, p_digests jsonb
@@ -24241,7 +24535,7 @@ begin
         group by o.digest
         having bool_or(o.owner_id in (
             p_call.project_id, devart_private.member_scope_id(p_call.project_id, p_call.user_id))
-        ) is not true);
+        ) is not true and not devart_private.is_shared_object(o.digest));
 end
 $$;
 
@@ -28843,25 +29137,27 @@ begin
 end
 $$;
 
--- Returns why a member cannot use personal keys, or null. Viewers of the project "default" need a
--- budget, because they may predate gateway keys, when their role was read-only. A key's own budget
--- does not count, since its owner sets it.
+-- Returns why a member cannot use personal keys, or null. A viewer needs a budget, because that
+-- role could otherwise spend without a limit. A key's own budget does not count, since its owner
+-- sets it.
 create or replace function devart_private.personal_key_refusal(
     p_project_id uuid, p_user_id uuid, p_role devart.app_role
 )
 returns text language plpgsql stable strict
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_role <> 'viewer' or p_project_id <> devart.default_project() then
+    if p_role <> 'viewer' then
         return null;
     end if;
     return (
         select format(
-            'a viewer of the project "default" needs a budget to use personal keys. Ask an admin '
-            'to run `devart budget set user %s 50/month`, or for all members '
-            '`devart budget set members 50/month`',
+            'a viewer of the project "%1$s" needs a budget to use personal keys. Ask an admin '
+            'to run `devart budget set user %2$s 50/month%3$s`, or for all members '
+            '`devart budget set members 50/month%3$s`',
+            p.name,
             coalesce((select nullif(u.email, '') from auth.users u where u.id = p_user_id),
-                p_user_id::text))
+                p_user_id::text),
+            case when p.id <> devart.default_project() then ' --project ' || p.name end)
         from devart.projects p
         where p.id = p_project_id and p.member_budget_usd is null and not exists (
             select from devart.budgets b
@@ -29969,8 +30265,8 @@ $$;
 -- - p_options: tiers (the requested service tiers), tags, is_retry, conversation, turn, offered,
 --   ticket (for release_unsent_calls), objects and other_models (that the request names), test_of
 --   (the model under test; a test needs no key and has no fallback), and request (its text after
---   the verdict send_request, and otherwise null). Also named_input, and withholds_cut_replies
---   (the gateway calls withhold_cut_reply).
+--   the verdict send_request, and otherwise null). Also named_input, billed_tools (the units of
+--   its tools), and withholds_cut_replies (the gateway calls withhold_cut_reply).
 --
 -- Returns an object whose `verdict` is one of:
 -- - admitted: money is held. It has call_id, service_id, model, provider, upstream, output_cap
@@ -30001,6 +30297,7 @@ declare
     v_test_of constant uuid := p_options ->> 'test_of';
     v_named constant jsonb := nullif(p_options -> 'named_input', 'null');
     v_context bigint;
+    v_is_unbounded boolean := false;
     v_is_size_unknown boolean := false;
     v_cut_at bigint;
     v_full_output int;
@@ -30073,7 +30370,8 @@ begin
         v_context := greatest(0, (v_named ->> 'counted')::bigint - p_input_tokens);
     elsif v_named is not null then
         v_context := devart_private.recorded_context(v_named);
-        v_is_size_unknown := v_context is null or v_named @> '{"has_other": true}';
+        v_is_unbounded := v_context is null or v_named @> '{"has_other": true}';
+        v_is_size_unknown := v_is_unbounded or not v_named @> '{"images": 0, "audio_tokens": 0}';
     end if;
     -- Only money is held for it. A token limit would refuse a long conversation forever.
     v_context := coalesce(v_context, 0);
@@ -30116,7 +30414,16 @@ begin
             end if;
             v_call := devart_private.with_media_costs(
                 v_call, v_model, v_deployment.provider, p_options -> 'media');
-            if not v_is_size_unknown then
+            if v_named @> '{"may_be_audio": true}' and v_named ->> 'counted' is not null then
+                v_call.cost_usd := coalesce(v_call.cost_usd, 0)
+                    + (v_named -> 'counted')::bigint * devart_private.audio_surcharge(v_model);
+            end if;
+            v_answer := devart_private.unpriced_refusal(
+                v_call, v_model, p_options -> 'billed_tools', p_options -> 'tiers');
+            if v_answer is not null then
+                v_refusal := coalesce(v_refusal, v_answer);
+                exit;
+            elsif not v_is_size_unknown then
                 v_answer := devart_private.hold_affordable_call(
                     v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
                     p_input_tokens, v_least_output, p_most_output, p_choices, p_may_wait,
@@ -30125,7 +30432,7 @@ begin
                 v_answer := devart_private.hold_unsized_call(
                     v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
                     p_input_tokens, v_least_output, p_most_output, p_choices, p_may_wait,
-                    p_hold_seconds, v_named @> '{"can_count": true}');
+                    p_hold_seconds, v_named, v_is_unbounded);
                 if v_answer ->> 'verdict' = 'count_input' then
                     return devart_private.admission(v_call, v_model, v_deployment, false, null)
                         || v_answer;
@@ -30154,7 +30461,8 @@ begin
         v_fallbacks := coalesce(
             v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
         if v_fallbacks = '{}' or v_test_of is not null or v_routing.is_bound
-            or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown') and p_failed = '{}'
+            or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown', 'usage_unpriced')
+                and p_failed = '{}'
         then
             -- A request that is too large for one deployment may fit another later.
             if v_over_limit ->> 'code' = 'rate_limited'
@@ -30192,7 +30500,7 @@ commit;
 -- ---- sql/idempotent/gateway/named_input.sql ----
 
 begin;
--- Holding money for input that a request only names, such as a file or a stored response
+-- Holding money for input whose size a request does not show, such as a file or a stored response
 -- (docs/design/gateway.md). p_named is a NamedInput (services/gateway/src/named_input.rs).
 
 -- The tokens of the stored response and items that a request names, by the usage of the calls that
@@ -30221,21 +30529,28 @@ begin
 end
 $$;
 
--- The hard limits on a call to this model, and what each has left.
-create or replace function devart_private.hard_limits_of_call(
-    p_call devart.model_calls, p_model_id uuid
-)
-returns table (id uuid, room_usd numeric) language sql stable
+-- Whether a hard limit applies to a call to this model. A member's or a customer's default budget
+-- is created first, as for a hold.
+drop function if exists devart_private.hard_limits_of_call(devart.model_calls, uuid);
+create or replace function devart_private.has_hard_limit(p_call devart.model_calls, p_model_id uuid)
+returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select l.id, l.room_usd from (
-        select s.id, devart_private.limit_room(devart_private.limit_of(s)) as room_usd
-        from devart.service_registry s where s.id = p_model_id
+begin
+    perform devart_private.member_budget(p_call.project_id, p_call.user_id)
+    where p_call.user_id is not null;
+    perform devart_private.customer_budget(p_call.project_id, p_call.customer)
+    where p_call.customer is not null;
+    return exists (
+        select from devart.service_registry s
+        where s.id = p_model_id
+          and devart_private.limit_room(devart_private.limit_of(s)) < 'infinity'
         union all
-        select b.id, devart_private.limit_room(devart_private.limit_of(b)) from devart.budgets b
+        select from devart.budgets b
         where b.id = any (devart_private.budgets_of(
-            coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
-                devart_private.customer_scope_id(p_call.project_id, p_call.customer))))) l
-    where l.room_usd < 'infinity'
+                coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
+                    devart_private.customer_scope_id(p_call.project_id, p_call.customer))))
+          and devart_private.limit_room(devart_private.limit_of(b)) < 'infinity');
+end
 $$;
 
 -- The open holds with a margin on a service, a budgets row or an agent's share.
@@ -30291,73 +30606,111 @@ set search_path = pg_catalog, pg_temp as $$
         where d.id = p_deployment_id and not l.is_guess), 1050000)
 $$;
 
--- Adds a margin to the hold that this transaction has made for a call with input of unknown size:
--- the cost of a full context window, or what the limits have left.
--- Errors: DV429 earlier calls of this kind may already exceed one of the limits.
-create or replace function devart_private.hold_margin(
-    p_call devart.model_calls, p_hold_id uuid, p_model devart.models, p_tiers jsonb,
-    p_input_unit text
-)
-returns void language plpgsql
+-- The most tokens that one image can have beyond its estimate of 1,600. These families of models
+-- scale it down to 5,000 at most. GPT-4o mini counts up to 48,200, and the others keep more detail.
+create or replace function devart_private.further_image_tokens(p_upstream text)
+returns int language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_window constant bigint := devart_private.context_window(p_model, p_call.deployment_id);
-    v_prices constant jsonb := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex',
-        devart_private.model_call_prices(p_model.id, p_model.upstream))).prices;
-    v_most_usd constant numeric := devart.round_up_usd(
-        v_window * devart_private.token_price(v_prices, p_input_unit, v_window));
-    v_room_usd numeric;
-    v_is_at_risk boolean;
+    select case when p_upstream ~ 'claude|gemini|gpt-4|gpt-5(-|$|[.][0-3](-|$))|^o[134]'
+        and p_upstream !~ '4o-mini' then 5000 else 48200 end - 1600
+$$;
+
+-- What an input token costs in addition if it is audio.
+create or replace function devart_private.audio_surcharge(p_model devart.models)
+returns numeric language plpgsql
+set search_path = pg_catalog, pg_temp as $$
 begin
-    select min(l.room_usd), bool_or(l.room_usd < (
-        select nullif(sum(h.unheld_usd), 0) from devart_private.margins_on(l.id) h))
-    into v_room_usd, v_is_at_risk
-    from devart_private.hard_limits_of_call(p_call, p_model.id) l;
-    if coalesce(v_most_usd, 0) = 0 then
-        return;
-    elsif v_is_at_risk then
-        raise sqlstate 'DV429';
-    end if;
-    v_room_usd := greatest(0, least(v_most_usd, v_room_usd,
-        (devart_private.share_of_agent(p_model.id, p_call.agent_id)).room_usd));
-    perform devart_private.resize_hold(p_hold_id, v_room_usd);
-    update devart.holds h set margin_usd = v_room_usd, unheld_usd = v_most_usd - v_room_usd
-    where h.id = p_hold_id;
+    return devart_private.first_price(
+        devart_private.model_call_prices(p_model.id, p_model.upstream),
+        '{audio_token,audio_input_token}');
 end
 $$;
 
--- Like hold_affordable_call, for input of unknown size. If a hard limit applies, it returns the
--- verdict count_input if p_can_count, and otherwise adds a margin. The hold is tried first in both
--- cases, so that a stopped or paused call sends nothing to the provider.
+-- The margin of a call with p_known input tokens: how many more it can have, what those cost, and
+-- the part of that which is the surcharge for audio. p_is_unbounded: they can fill the context.
+create or replace function devart_private.margin_of_call(
+    p_model devart.models, p_deployment_id uuid, p_tiers jsonb, p_input_unit text, p_known bigint,
+    p_named jsonb, p_is_unbounded boolean, out tokens bigint, out usd numeric,
+    out audio_usd numeric
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_audio constant bigint := (p_named -> 'audio_tokens')::bigint;
+begin
+    tokens := greatest(0, least(
+        devart_private.context_window(p_model, p_deployment_id) - p_known,
+        case when not p_is_unbounded then v_audio + (p_named -> 'images')::bigint
+            * devart_private.further_image_tokens(p_model.upstream) end));
+    audio_usd := devart_private.audio_surcharge(p_model)
+        * case when p_named @> '{"may_be_audio": true}' then tokens else least(tokens, v_audio) end;
+    usd := audio_usd + tokens * devart_private.token_price(
+        (devart_private.prices_in_tiers(p_model, p_tiers - 'flex',
+            devart_private.model_call_prices(p_model.id, p_model.upstream))).prices,
+        p_input_unit, p_known + tokens);
+end
+$$;
+
+-- Like hold_affordable_call, for input of unknown size. Under a hard limit, the hold includes a
+-- margin for the most that the input can cost. If the provider can count the input, the verdict is
+-- count_input instead where that margin is a whole context window, or does not fit. The hold is
+-- tried first even then, so that a stopped or paused call sends nothing to the provider.
+drop function if exists
+    devart_private.hold_margin(devart.model_calls, uuid, devart.models, jsonb, text),
+    devart_private.hold_unsized_call(
+        devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, boolean,
+        float8, boolean);
 create or replace function devart_private.hold_unsized_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
-    p_may_wait boolean, p_hold_seconds float8, p_can_count boolean
+    p_may_wait boolean, p_hold_seconds float8, p_named jsonb, p_is_unbounded boolean
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_is_limited constant boolean := devart_private.has_hard_limit(p_call, p_model.id);
+    v_can_count constant boolean := v_is_limited and p_named @> '{"can_count": true}';
+    v_has_margin constant boolean := v_is_limited and not (v_can_count and p_is_unbounded);
+    v_context constant bigint := (p_call.usage -> 'named_input_token')::bigint;
+    v_margin record := devart_private.margin_of_call(
+        p_model, p_call.deployment_id, p_tiers, p_input_unit, p_input_tokens + v_context, p_named,
+        p_is_unbounded);
     v_answer jsonb;
 begin
+    if v_has_margin then
+        p_call.usage := p_call.usage
+            || jsonb_build_object('named_input_token', v_context + v_margin.tokens);
+        p_call.cost_usd := coalesce(p_call.cost_usd, 0) + v_margin.audio_usd;
+    end if;
     v_answer := devart_private.hold_affordable_call(
         p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least_output,
         p_most_output, p_choices, p_may_wait, p_hold_seconds);
-    if p_can_count and v_answer ->> 'code' in ('budget_exceeded', 'service_suspended')
-        and p_call.task_id is not null then
-        -- The task must ask for the whole cost.
-        return '{"verdict": "count_input"}';
-    elsif (v_answer ->> 'admitted')::boolean is not true
-        or not exists (select from devart_private.hard_limits_of_call(p_call, p_model.id)) then
-        return v_answer;
-    elsif p_can_count then
+    if (v_answer ->> 'admitted')::boolean then
+        if v_can_count and (p_is_unbounded or v_answer ? 'budget_cap') then
+            raise sqlstate 'DV429';
+        end if;
+        -- A call whose gateway dies is presumed to have cost its hold without the margin.
+        update devart.holds h
+        set margin_usd = least(h.amount_usd, trunc(v_margin.usd, 6)), usage = h.usage || (
+            select jsonb_build_object(u.key, p_input_tokens + v_context) from jsonb_each(h.usage) u
+            where u.key <> 'output_token' limit 1)
+        where h.id = (v_answer ->> 'call_id')::uuid and v_has_margin and v_margin.usd > 0;
+    elsif v_can_count and v_has_margin and v_answer ? 'verdict' then
         raise sqlstate 'DV429';
+    elsif v_answer ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
+        -- A task must ask for the whole cost.
+        if v_can_count and (v_has_margin or p_call.task_id is not null) then
+            raise sqlstate 'DV429';
+        elsif v_has_margin then
+            v_answer := v_answer || jsonb_build_object('reason', format(
+                '%s; the size of its files, images or audio is unknown, and can be %s more tokens',
+                v_answer ->> 'reason', v_margin.tokens));
+        end if;
     end if;
-    perform devart_private.hold_margin(
-        p_call, (v_answer ->> 'call_id')::uuid, p_model, p_tiers, p_input_unit);
     return v_answer;
 exception when sqlstate 'DV429' then
     return jsonb_build_object(
-        'verdict', case when p_can_count then 'count_input' else 'wait_for_response' end);
+        'verdict', case when v_can_count then 'count_input' else 'wait_for_response' end);
 end
 $$;
 reset role;
@@ -30461,6 +30814,81 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/gateway/unpriced_usage.sql ----
+
+begin;
+-- Usage that a provider bills and that has no price. No budget sees it, so after the first such
+-- call a hard limit admits no further one.
+
+-- Alerts once for each model and unit that has no price.
+create or replace function devart_private.alert_unpriced(p_call devart.model_calls, p_units jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_unit text;
+begin
+    for v_unit in
+        insert into devart_private.unpriced_units as n (service_id, unit)
+        select m.id, u.unit from devart.models m, jsonb_array_elements_text(p_units) as u (unit)
+        where m.id = p_call.service_id
+        on conflict do nothing
+        returning n.unit
+    loop
+        perform devart_private.alert('usage_unpriced', p_call.service_id::text, jsonb_build_object(
+            'service_id', p_call.service_id, 'service', p_call.model_used, 'unit', v_unit,
+            'call_id', p_call.id));
+    end loop;
+end
+$$;
+
+-- A unit of a request's tools or service tiers that this model has used, and that has no price.
+create or replace function devart_private.unpriced_unit(
+    p_model devart.models, p_tools jsonb, p_tiers jsonb
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_prices jsonb;
+    v_tiers text[];
+begin
+    if not exists (select from devart_private.unpriced_units u where u.service_id = p_model.id) then
+        return null;
+    end if;
+    v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
+    v_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).unknown_tiers;
+    return (
+        select min(u.unit) from devart_private.unpriced_units u
+        where u.service_id = p_model.id and not v_prices ? u.unit and case u.unit
+            when 'regional_request' then 'us' = any (v_tiers)
+            when 'priority_request' then 'us' <> any (v_tiers)
+            when 'maps_search' then p_tools ? u.unit and not v_prices ? 'web_search'
+            else p_tools ? u.unit end);
+end
+$$;
+
+-- The refusal of a call that has such a unit under a hard limit, or null.
+create or replace function devart_private.unpriced_refusal(
+    p_call devart.model_calls, p_model devart.models, p_tools jsonb, p_tiers jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_unit constant text := case when p_tools <> '[]' or p_tiers <> '[]'
+        then devart_private.unpriced_unit(p_model, p_tools, p_tiers) end;
+begin
+    if v_unit is null then
+        return null;
+    end if;
+    return case when devart_private.has_hard_limit(p_call, p_model.id) then jsonb_build_object(
+        'code', 'usage_unpriced', 'reason', format(
+            'its unit %1$s has no price, so no budget can limit it. An admin sets one, which may '
+            'be 0, on the model''s page under Services, or with: '
+            'select devart.set_service_price(%2$L, %1$L, USD)', v_unit, p_model.id)) end;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/gateway/model_call_plans.sql ----
 
 begin;
@@ -30512,8 +30940,9 @@ begin
     elsif p_objects <> '[]' and devart_private.has_foreign_object(p_call, p_objects) then
         v_plan.verdict := jsonb_build_object(
             'verdict', 'refused', 'code', 'object_not_allowed', 'reason',
-            'the request refers to a stored response, conversation or container of another '
-            'project or user');
+            'the request refers to a response, conversation, container, file or store of another '
+            'project or user. To share it, an admin adds its id to the setting '
+            'shared_provider_objects');
     end if;
     return v_plan;
 end
@@ -30627,27 +31056,6 @@ create or replace function devart_private.note_client_left(p_call_id uuid)
 returns void language sql security definer
 set search_path = pg_catalog, pg_temp as $$
     update devart.model_calls c set client_left = true where c.id = p_call_id
-$$;
-
--- Alerts once for each model and unit that has no price.
-create or replace function devart_private.alert_unpriced(p_call devart.model_calls, p_units jsonb)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_unit text;
-begin
-    for v_unit in
-        insert into devart_private.unpriced_units as n (service_id, unit)
-        select m.id, u.unit from devart.models m, jsonb_array_elements_text(p_units) as u (unit)
-        where m.id = p_call.service_id
-        on conflict do nothing
-        returning n.unit
-    loop
-        perform devart_private.alert('usage_unpriced', p_call.service_id::text, jsonb_build_object(
-            'service_id', p_call.service_id, 'service', p_call.model_used, 'unit', v_unit,
-            'call_id', p_call.id));
-    end loop;
-end
 $$;
 
 -- Defers a model whose provider returned 429, for at most max_agent_defer_seconds.
@@ -30815,12 +31223,19 @@ begin
         if v_result -> 'objects' <> '[]' then
             perform devart_private.own_provider_objects(v_call, v_result -> 'objects');
         end if;
+        if v_result -> 'uploads' <> '[]' then
+            perform devart_private.own_uploads(v_call, v_result -> 'uploads');
+        end if;
         if v_result ->> 'continues' is not null then
             p_usages[v_at] := devart_private.estimate_stored_context(
                 p_usages[v_at], (v_result ->> 'continues')::uuid);
         elsif v_result -> 'prefixes' <> '[]' then
             p_usages[v_at] := devart_private.estimate_from_earlier_turn(
                 v_call, p_usages[v_at], v_result -> 'prefixes');
+        end if;
+        if v_result ->> 'cache_unit' is not null then
+            p_usages[v_at] := devart_private.estimate_cache_write(
+                v_call.id, p_usages[v_at], v_result ->> 'cache_unit');
         end if;
         if v_result -> 'tiers' <> '[]' or v_result ->> 'billed_usd' is not null then
             p_usages[v_at] := devart_private.reprice_model_call(
@@ -31184,7 +31599,7 @@ begin
             task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
             digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
             choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb,
-            ticket uuid, objects jsonb, named_customer jsonb, named_input jsonb
+            ticket uuid, objects jsonb, named_customer jsonb, named_input jsonb, billed_tools jsonb
         )) with ordinality r
         order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
     loop
@@ -31233,7 +31648,12 @@ begin
             v_request.input_tokens :=
                 v_request.input_tokens + devart_private.recorded_context(v_request.named_input);
             continue when v_request.input_tokens is null
-                or v_request.named_input @> '{"has_other": true}';
+                or not v_request.named_input
+                    @> '{"has_other": false, "images": 0, "audio_tokens": 0}';
+        end if;
+        if v_request.billed_tools <> '[]' or v_request.tiers <> '[]' then
+            continue when devart_private.unpriced_unit(
+                v_model, v_request.billed_tools, v_request.tiers) is not null;
         end if;
         -- calls_left does not include the calls planned in this batch.
         continue when v_limits_calls and v_call.task_id is not null
@@ -32309,6 +32729,10 @@ begin
     end if;
     -- check_workflow limits the definition's size, so call it before converting any part to text.
     v_templates := devart_private.check_workflow(create_workflow.definition);
+    perform devart_private.require_known_exceptions(
+        format('templates.%s.assign.repositories.except', t ->> 'key'),
+        t #> '{assign,repositories}')
+    from jsonb_array_elements(v_templates) t where t #> '{assign,repositories,except}' <> '[]';
     v_name := create_workflow.definition ->> 'name';
     v_version := (create_workflow.definition ->> 'version')::int;
     -- The lock keeps concurrent calls from choosing the same version number.
@@ -39014,11 +39438,26 @@ returns devart.tool_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_rule devart.tool_rules;
+    v_tools text[];
+    v_intended text;
 begin
     perform devart_private.require_admin('people');
     perform devart_private.check_tool_pattern('pattern', set_tool_rule.pattern);
     if coalesce(set_tool_rule.action, '') not in ('allow', 'ask', 'deny') then
         perform devart_private.refuse_argument('action', 'must be allow, ask or deny');
+    end if;
+    -- A misspelled rule would leave the tool that it was meant for allowed.
+    if set_tool_rule.action <> 'allow' and strpos(set_tool_rule.pattern, '*') = 0 then
+        v_tools := array(
+            select s.name || '/' || t.name
+            from devart.server_tools t join devart.tool_servers s on s.id = t.server_id
+            where devart_private.service_usable(s.id, devart.current_project()));
+        v_intended := devart_private.intended_tool(set_tool_rule.pattern, v_tools);
+        if v_intended is not null and set_tool_rule.pattern <> all (v_tools) then
+            perform devart_private.refuse_argument('pattern', format(
+                'No server offers %s. Did you mean %s? For a tool that does not exist yet, end the '
+                'pattern with *.', set_tool_rule.pattern, v_intended));
+        end if;
     end if;
     insert into devart.tool_rules as r (pattern, action)
     values (set_tool_rule.pattern, set_tool_rule.action)
@@ -40003,8 +40442,8 @@ $$;
 -- files: the digest of the workspaces' files; a hash of each that has changed since the previous
 --   call; the unrecorded changes to a plain sandbox; and whether the call is patient.
 -- identified_by: the arguments that identify the effect, with dots for nested fields.
--- denied says that a policy has just denied the call, and by_code that no model will read a new or
--- replayed denial. The verdict is one of:
+-- denied says that a policy has just denied the call, and by_code that no model asked for a call
+-- that is rejected or denied. The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error
 --   rejected  it must not run; error says why
@@ -40142,14 +40581,26 @@ begin
     if v_written ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
         v_written['verdict'] := '"run"';
-    elsif v_written ->> 'verdict' = 'rejected' and v_decided.is_under_policy then
-        v_by_code := exists (select from unnest(v_call.nested_in) n where n like 'tool:%')
-            or not exists (
+    elsif v_written ->> 'verdict' = 'rejected' then
+        -- An earlier attempt's response may seem to ask for a call, so its first record must agree.
+        -- Inside another tool, only a sub-agent's response, which began later, can ask for it.
+        v_by_code := exists (
+            select from unnest(array[v_call.asked_by, (
+                select c.asked_by from devart.tool_calls c
+                where c.task_id = task_id and c.digest = v_call.digest
+                  and c.occurrence = v_call.occurrence order by c.created_at limit 1)]) as a (id)
+            where not exists (
                 select from devart.model_calls m
-                where m.id = v_call.asked_by and (m.outcome = 'running'
-                    or devart_private.times_called(m.turn, null, tool) > 0));
+                where m.id = a.id and (m.outcome = 'running'
+                    or devart_private.times_called(m.turn, null, tool) > 0))
+        ) or exists (
+            select from devart.tool_calls c
+            where c.task_id = task_id and c.id::text = any (nested_in) and not exists (
+                select from devart.model_calls m
+                where m.task_id = task_id and coalesce(m.replay_of, m.id) = v_call.asked_by
+                  and m.created_at > c.created_at));
     end if;
-    if v_by_code and not approval then
+    if v_by_code and v_decided.is_under_policy and not approval then
         -- Code that expects no rejection would continue as if the call had run. Every SDK raises a
         -- replayed error. TypeScript's reads the name, and Python's the other members.
         v_written := v_written || jsonb_build_object(
@@ -40169,7 +40620,7 @@ begin
     end if;
     return query select d.*, coalesce(v_call.occurrence, occurrence),
         d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text),
-        v_written ? 'denied', v_by_code and v_decision ->> 'kind' in ('policies', 'denied')
+        v_written ? 'denied', v_by_code
     from jsonb_to_record(v_written)
         as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
 end
@@ -50118,23 +50569,25 @@ begin
 end
 $$;
 
--- Registers the bridge's embedding model.
+-- Registers the bridge's embedding model, and returns the model that is used.
 --
 -- - models: all models that the bridge supports, or null for any.
 -- - free_models: the models that cost nothing.
 -- - service, usd_per_token: the service charged for the others, and its price.
 -- - replaces: the models whose vectors this one may replace, or null for any, when the operator has
---   named the model. A missing setting must not re-embed the knowledge base.
+--   named the model. A missing setting must not re-embed the knowledge base. A bridge that has a
+--   provider therefore keeps the provider's model of the stored vectors.
 --
 -- A model change recreates all vectors in the background, and searches use the old ones until then
 -- (renew_vectors). Rejected texts are retried once, since a wrong setting may have been the cause.
 -- Errors: 42501 another login, 55000 it would replace the vectors of another model.
-drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric);
-create or replace function devart_private.use_embedder(
+drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric),
+    devart_private.use_embedder(text, text[], text[], text, numeric, text[]);
+create function devart_private.use_embedder(
     model text, models text[], free_models text[], service text, usd_per_token numeric,
     replaces text[] default null
 )
-returns void language plpgsql security definer
+returns text language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_before devart_private.embedder;
@@ -50148,7 +50601,12 @@ begin
             use_embedder.service, use_embedder.usd_per_token);
     end if;
     select s.* into v_before from devart_private.embedder s for update;
-    if v_before.model <> use_embedder.model and use_embedder.replaces is not null then
+    if use_embedder.models is null and use_embedder.replaces is not null
+        and v_before.model <> all (use_embedder.replaces || use_embedder.free_models)
+        and exists (select from devart.knowledge_base k where k.embedding_model = v_before.model)
+    then
+        use_embedder.model := v_before.model;
+    elsif v_before.model <> use_embedder.model and use_embedder.replaces is not null then
         select k.embedding_model into v_stored from devart.knowledge_base k
         where k.embedding is not null
           and k.embedding_model <> all (use_embedder.replaces || use_embedder.model)
@@ -50169,6 +50627,7 @@ begin
     update devart_private.embeddings e set due_at = now()
     where e.embedding is null and not e.is_query and e.due_at = 'infinity'
       and e.model = use_embedder.model;
+    return use_embedder.model;
 end
 $$;
 
@@ -53242,6 +53701,28 @@ begin
 end
 $$;
 
+-- Revokes a user's keys in the projects that they have left, so that a key which has leaked in the
+-- meantime does not work again if they rejoin. A suspension only pauses keys.
+create or replace function devart_private.revoke_keys_of_former_member()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.end_gateway_key(k)
+    from devart.gateway_keys k join devart.projects p on p.id = k.project_id
+    where k.user_id = old.user_id and k.revoked_at is null
+      and not exists (
+          select from devart.user_roles r
+          where r.user_id = k.user_id and (r.role = 'admin' or p.id = devart.default_project()))
+      and not exists (
+          select from devart.project_members m where m.user_id = k.user_id and m.project_id = p.id);
+    return null;
+end
+$$;
+create or replace trigger user_roles_revoke_keys after delete or update of role on devart.user_roles
+    for each row execute function devart_private.revoke_keys_of_former_member();
+create or replace trigger project_members_revoke_keys after delete on devart.project_members
+    for each row execute function devart_private.revoke_keys_of_former_member();
+
 -- Errors: P0002, 42501.
 create or replace function devart.revoke_gateway_key(key_id uuid)
 returns void language plpgsql security definer
@@ -55166,10 +55647,7 @@ begin
         where {batch}
           and (devart_private.is_erased(($1).id, devart_private.event_digest(r.name, r.key))
                or ($1).kind <> 'retention' and devart_private.is_erased(($1).id, r.task_id))
-          and not exists (
-              select from devart.task_waits w
-              where w.kind = 'event'
-                and (w.event_name, w.event_key, w.project_id) = (r.name, r.key, r.project_id))
+          and not exists (select from devart_private.waiters_of_event(r))
         $sql$),
     ('alerts', v_has_ids, 'devart.alerts', 'id', 'true', $sql$
         delete from {source} r
@@ -55355,6 +55833,13 @@ begin
         from devart_private.erasures e
         where e.id = v_id and e.counts - 'budgets' = '{}'
           and l.table_name = 'erasures' and l.row_id = v_id::text;
+        -- It repeats one that a restore has undone. Which customer or tag that had is not stored.
+        delete from devart_private.undone_erasures d where d.id = (
+            select u.id from devart_private.undone_erasures u
+            join devart_private.erasures e on (e.project_id, e.kind) = (u.project_id, u.kind)
+            where e.id = v_id
+              and coalesce(e.subject_id = u.subject_id, e.counts - 'budgets' <> '{}')
+            order by u.id limit 1);
     end if;
     return 1;
 end
@@ -59147,6 +59632,11 @@ begin
             id bigint, name text, default_branch text, topics text[], is_archived boolean,
             installation_id bigint)
         order by l.id, l.installation_id
+    ), remembered as (
+        insert into devart_private.former_repository_names (name, repository_id)
+        select lower(r.name), r.id from devart_private.github_repositories r
+        where not exists (select from listed l where l.id = r.id and lower(l.name) = lower(r.name))
+        on conflict (name, repository_id) do update set ended_at = now()
     ), removed as (
         delete from devart_private.github_repositories r
         where not exists (select from listed l where l.id = r.id)
@@ -63235,11 +63725,57 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
         from jsonb_array_elements_text(p_patterns) p where strpos(p, '*') > 0))
 $$;
 
+-- The repositories that were renamed, and that these names or patterns matched before. A pattern
+-- matches only the names that they had after p_since, when it was written.
+create or replace function devart_private.repositories_formerly_like(
+    p_patterns jsonb, p_since timestamptz
+)
+returns table (id bigint) language sql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select f.repository_id
+    from jsonb_array_elements_text(p_patterns) p, devart_private.former_repository_names f
+    where f.name like replace(replace(lower(p), '_', '\_'), '*', '%')
+      and (strpos(p, '*') = 0 or f.ended_at > p_since)
+$$;
+
+-- The names without * in a selection's `except` that no listed repository has ever had.
+create or replace function devart_private.unknown_exceptions(p_selection jsonb)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select e from jsonb_array_elements_text(nullif(p_selection -> 'except', 'null')) e
+        where strpos(e, '*') = 0
+          and not exists (
+              select from devart_private.github_repositories g where lower(g.name) = lower(e))
+          and not exists (
+              select from devart_private.former_repository_names f where f.name = lower(e)))
+$$;
+
+-- After a typo, a campaign would change the repository that it was to leave out. Nothing can be
+-- checked before the bridge has listed the repositories. Errors: 22023 for p_field.
+create or replace function devart_private.require_known_exceptions(p_field text, p_selection jsonb)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_unknown constant text[] := devart_private.unknown_exceptions(p_selection);
+begin
+    if v_unknown <> '{}' and exists (
+        select from devart_private.github_bridge b where b.repositories_listed_at is not null
+    ) then
+        perform devart_private.refuse_argument(p_field, format(
+            'The list `except` names %s, which the GitHub bridge has never listed. Correct the '
+            'name. For a repository that does not exist yet, end it with *.',
+            array_to_string(v_unknown[:10], ', ')));
+    end if;
+end
+$$;
+
 -- p_selection has match, except and topic. left_out is archived, not_assignable or null. A name
--- without * is never left out, so that its assignment can fail with the cause.
--- Errors: 55000 there is no list yet.
+-- without * is never left out, so that its assignment can fail with the cause. p_since is when the
+-- selection was first stored. Errors: 55000 there is no list yet.
+drop function if exists devart_private.selected_repositories(uuid, jsonb);
 create or replace function devart_private.selected_repositories(
-    p_project_id uuid, p_selection jsonb
+    p_project_id uuid, p_selection jsonb, p_since timestamptz default 'infinity'
 )
 returns table (name text, left_out text) language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = on set enable_hashjoin = on as $$
@@ -63259,6 +63795,9 @@ begin
         select l.id from devart_private.repositories_like(p_selection -> 'match') l
         except
         select l.id from devart_private.repositories_like(p_selection -> 'except') l
+        except
+        select f.id
+        from devart_private.repositories_formerly_like(p_selection -> 'except', p_since) f
     )
     select g.name, case when lower(g.name) in (select n.name from named n) then null
         when (r.project_id = p_project_id and r.assignable) is not true then 'not_assignable'
@@ -63320,11 +63859,7 @@ begin
             ) order by lower(s.name) collate "C") filter (where s.left_out is null), '[]'),
             'archived', count(*) filter (where s.left_out = 'archived'),
             'not_assignable', count(*) filter (where s.left_out = 'not_assignable'),
-            'unknown_except', array(
-                select e from jsonb_array_elements_text(v_selection -> 'except') e
-                where strpos(e, '*') = 0 and not exists (
-                    select from devart_private.github_repositories g
-                    where lower(g.name) = lower(e))),
+            'unknown_except', devart_private.unknown_exceptions(v_selection),
             'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
         from devart_private.selected_repositories(v_project_id, v_selection) s
         left join open_work o on o.name = lower(s.name));
@@ -63373,8 +63908,12 @@ begin
             return next;
             continue;
         end if;
+        perform devart_private.require_known_exceptions('repositories', v_selection);
         v_names := array(
-            select s.name from devart_private.selected_repositories(p_run.project_id, v_selection) s
+            select s.name from devart_private.selected_repositories(p_run.project_id, v_selection, (
+                select min(v.created_at) from devart.workflows w
+                join devart.workflows v on (v.project_id, v.name) = (w.project_id, w.name)
+                where w.id = p_run.workflow_id)) s
             where s.left_out is null order by lower(s.name) collate "C");
         if v_names = '{}' then
             perform devart_private.refuse_argument('repositories', 'No repository matches that the '
@@ -68198,6 +68737,39 @@ begin
 end
 $$;
 
+-- Refuses a pattern that matches no known tool, but nearly matches one that the policy leaves out.
+-- Errors: 22023.
+create or replace function devart_private.check_policy_spelling(
+    p_project_id uuid, p_policy devart.policies
+)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_typo record;
+begin
+    with known as materialized (
+        select coalesce(k.server || '/' || k.tool, k.tool) as name,
+            devart_private.policy_subject(k.server, k.tool) as subject
+        from devart_private.known_tools(p_project_id) k
+        union
+        select 'publish_change', devart_private.policy_subject(null, 'publish_change')
+    )
+    select t as written, i.tool into v_typo
+    from jsonb_array_elements_text(p_policy.definition -> 'tools') t,
+        devart_private.intended_tool(t, array(
+            select k.name from known k where not k.subject like any (p_policy.patterns))) i (tool)
+    where i.tool is not null and (p_policy.definition -> 'new_tools' ? t) is not true
+      and not exists (select from known k where k.subject like devart_private.policy_pattern(t))
+    limit 1;
+    if found then
+        perform devart_private.refuse_argument('tools', format(
+            'No known tool matches %1$s. Did you mean %2$s? If it is another tool that has not '
+            'been called yet, add `new_tools: [%3$s]` to the policy.',
+            v_typo.written, v_typo.tool, to_json(v_typo.written)));
+    end if;
+end
+$$;
+
 -- The log has the fields of the definition, so that an entry shows which of them changed.
 create or replace function devart_private.audit_policy()
 returns trigger language plpgsql security definer
@@ -68226,6 +68798,7 @@ declare
 begin
     perform devart_private.require_admin('people');
     v_policy := devart_private.checked_policy(set_policy.name, set_policy.definition);
+    perform devart_private.check_policy_spelling(v_project_id, v_policy);
     if (select count(*) from devart.policies p
         where p.project_id = v_project_id and p.name <> v_policy.name) >= 100 then
         perform devart_private.refuse_argument(
@@ -70501,6 +71074,7 @@ begin
     when 'woken_by_events' then return devart_private.go_on_with_events(1000);
     when 'waits_ended' then return devart_private.end_waits(1000);
     when 'parents_woken' then return devart_private.look_after_parents(1000);
+    when 'descendants_cancelled' then return devart_private.cancel_late_descendants(100);
     when 'events_forgotten' then return devart_private.forget_old_events(1000);
     when 'timed_out' then return devart_private.end_overdue_tasks(1000);
     when 'lanes_deleted' then return devart_private.tidy_lanes(100);
@@ -70570,7 +71144,7 @@ declare
         'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
         'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
         'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
-        'assignments_advanced', 'slots_offered', 'turns_reported',
+        'assignments_advanced', 'descendants_cancelled', 'slots_offered', 'turns_reported',
         'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
     v_done jsonb;
     v_failed jsonb := '{}';
@@ -70791,7 +71365,36 @@ begin
 end
 $$;
 
+-- Records an erasure of the replaced database, unless this one has it too or lacks its subject.
+create or replace function devart_private.note_undone_erasure(
+    p_id uuid, p_project_id uuid, p_kind text, p_subject_id uuid, p_description text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.undone_erasures
+    select p_id, p.id, p_kind, p_subject_id, p_description from devart.projects p
+    where p.id = p_project_id
+      and not exists (select from devart_private.erasures e where e.id = p_id)
+      and case p_kind
+          when 'task' then exists (select from devart.task_events e where e.task_id = p_subject_id)
+          when 'call' then exists (select from devart.model_calls c where c.id = p_subject_id)
+              or exists (select from devart.tool_calls c where c.id = p_subject_id)
+          else true end
+    on conflict do nothing
+$$;
+
+create or replace function devart_private.waive_undone_erasures()
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    with waived as (delete from devart_private.undone_erasures u where u.id is not null returning *)
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
+    select devart_private.actor(), 'waive', 'recovery', w.id::text,
+        jsonb_build_object('erasure', w.description), w.project_id
+    from waived w
+$$;
+
 -- Ends the pauses of begin_recovery, and sends its messages. Effects still need a decision.
+-- Errors: 55000 erased data is back, which the work could use or send.
 create or replace function devart_private.resume_restored_work()
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -70799,6 +71402,11 @@ declare
     v_ids bigint[];
 begin
     lock table devart.stops in exclusive mode;
+    if exists (select from devart_private.undone_erasures) then
+        perform devart_private.refuse_argument('erasures', 'The restore has brought erased data '
+            'back. Repeat the erasures that `devart recovery status` lists, or run: devart '
+            'recovery waive-erasures', '55000');
+    end if;
     perform devart_private.audit_recovery('resume', null);
     delete from devart.stops s where s.reason = devart_private.restore_reason();
     loop
@@ -71475,6 +72083,8 @@ select jsonb '{
       "properties": {
         "tools": {"type": "array", "items": {"type": "string"},
           "description": "Function tools as NAME and those of servers as SERVER/TOOL, with *."},
+        "new_tools": {"type": "array", "items": {"type": "string"},
+          "description": "Those of `tools` that resemble a known tool, but are not misspelled."},
         "require": {"$ref": "#/definitions/expression"},
         "with": {"type": "object", "additionalProperties": {"$ref": "#/definitions/expression"}},
         "total": {"type": "object", "additionalProperties": false, "required": ["max"],
@@ -73096,8 +73706,8 @@ comment on function devart.update_task is
     'Edits a task that is neither in progress nor finished. changes maps columns to new values. '
     'Editing approved content requires a new approval.';
 comment on function devart.cancel_task is
-    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends. With '
-    'descendants, it also cancels its unfinished descendants.';
+    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends. Its '
+    'unfinished descendants are cancelled too, unless descendants is false.';
 comment on function devart.retry_task is
     'Requeues a failed or cancelled task with all its retries. Saved steps are kept.';
 comment on function devart.fork_task is
@@ -73256,7 +73866,8 @@ comment on function devart.sleep_until is
     'Waits until a time. Returns the outcome, or null if the task is now WAITING.';
 comment on function devart.emit_event is
     'Emits an event and wakes the tasks that wait for it. Only the first event with a name and '
-    'key counts; it is kept for 30 days.';
+    'key counts; it is kept for 30 days. Without a key, a task gets the first one after its '
+    'creation.';
 reset role;
 commit;
 
@@ -74149,6 +74760,10 @@ comment on column devart.charges.kind is
     'hold) or adjustment (a correction).';
 comment on column devart.events.task_id is
     'The task that emitted it, if known. Erasing that task erases the event.';
+comment on column devart.holds.unheld_usd is
+    'Null, except in old holds, whose margin did not cover this much of their input.';
+comment on column devart.events.number is
+    '0, except for the later events of a name without a key.';
 comment on column devart.events.is_waking is
     'Whether the scheduler still has waiting tasks to wake.';
 comment on column devart.github_rules.event is

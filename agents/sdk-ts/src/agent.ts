@@ -161,7 +161,7 @@ export class Agent {
     return this.#api.request("GET", `/api/tasks/${encodeURIComponent(id)}`);
   }
 
-  /** Emits an event. Returns whether it is the first with its name and key; later ones are ignored. */
+  /** Emits an event. Returns false if an earlier one has its name and key, so that it is ignored. */
   async emitEvent(name: string, options: Omit<Api["NewEvent"], "name"> = {}): Promise<boolean> {
     const body: Api["NewEvent"] = { task_id: currentContext()?.lease.task.task_id ?? null, ...options, name };
     return (await this.#api.request<Api["EmittedEvent"]>("POST", "/api/events", body)).first;

@@ -264,7 +264,10 @@ export interface components {
         };
         /** @description The result of emitting an event. */
         EmittedEvent: {
-            /** @description False if an event with this name and key already existed; this one then has no effect. */
+            /**
+             * @description False if it has no effect, because an earlier event has this name and key, or without a key
+             *     also this task and payload.
+             */
             first: boolean;
             /**
              * Format: int64
@@ -426,7 +429,10 @@ export interface components {
         };
         /** @description An event to emit. */
         NewEvent: {
-            /** @description The event's key. Only the first event with a given name and key takes effect. */
+            /**
+             * @description The event's key. Only the first event with a given name and key takes effect. An event
+             *     without a key reaches the tasks that exist when it is emitted.
+             */
             key?: string;
             name: string;
             /** @description Passed to the waiting tasks. */
@@ -1108,7 +1114,7 @@ export interface components {
         ToolCallPermit: {
             /** Format: uuid */
             approval_id?: string | null;
-            /** @description Present if a policy denied the call, now or earlier, and no model asked for the call. */
+            /** @description Present if the call is rejected or denied, and no model asked for it. */
             by_code?: boolean;
             /** Format: uuid */
             call_id?: string | null;

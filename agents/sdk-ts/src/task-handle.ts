@@ -52,9 +52,9 @@ export class TaskHandle extends RemoteTask {
     return this.record.result;
   }
 
-  /** Cancels the task, and with `descendants` its unfinished descendants too. */
-  override async cancel({ descendants }: { descendants?: boolean } = {}): Promise<void> {
-    await this.api.request("POST", `${this.path}/cancel`, descendants ? { descendants } : {});
+  /** Cancels the task, and its unfinished descendants unless `descendants` is false. */
+  override async cancel({ descendants = true }: { descendants?: boolean } = {}): Promise<void> {
+    await this.api.request("POST", `${this.path}/cancel`, { descendants });
   }
 
   /** Returns a token with which a browser follows this task. It lasts 15 minutes by default. */

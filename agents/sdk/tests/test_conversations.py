@@ -165,7 +165,7 @@ def test_an_unseen_turn_is_kept_and_descendants_are_cancelled(
     unseen.cancel()
     [task] = client.claim(wait_seconds=30)
     child = client.create_task("Child", parent=task, required_capabilities=[chat])
-    seen.cancel(descendants=True)
+    seen.cancel()
     with Devart(admin.api_url, application_key) as app:
         assert app.tasks.get(child.id).record.status == "CANCELLED"
 

@@ -31,4 +31,5 @@ comment on function devart.sleep_until is
     'Waits until a time. Returns the outcome, or null if the task is now WAITING.';
 comment on function devart.emit_event is
     'Emits an event and wakes the tasks that wait for it. Only the first event with a name and '
-    'key counts; it is kept for 30 days.';
+    'key counts; it is kept for 30 days. Without a key, a task gets the first one after its '
+    'creation.';

@@ -13808,7 +13808,10 @@ export interface components {
         };
         /** @description The result of emitting an event. */
         EmittedEvent: {
-            /** @description False if an event with this name and key already existed; this one then has no effect. */
+            /**
+             * @description False if it has no effect, because an earlier event has this name and key, or without a key
+             *     also this task and payload.
+             */
             first: boolean;
             /**
              * Format: int64
@@ -15196,7 +15199,10 @@ export interface components {
         };
         /** @description An event to emit. */
         NewEvent: {
-            /** @description The event's key. Only the first event with a given name and key takes effect. */
+            /**
+             * @description The event's key. Only the first event with a given name and key takes effect. An event
+             *     without a key reaches the tasks that exist when it is emitted.
+             */
             key?: string;
             name: string;
             /** @description Passed to the waiting tasks. */
@@ -17745,6 +17751,8 @@ export interface components {
             else: components["schemas"]["PolicyAction"];
             /** @description All that the model is told of a denial. */
             message?: string;
+            /** @description Those of `tools` that nearly match a known tool, but are not misspelled. */
+            new_tools?: string[];
             /**
              * Format: int32
              * @description The number of approvals that `ask` needs.
@@ -18427,7 +18435,7 @@ export interface components {
              */
             not_assignable: number;
             repositories: components["schemas"]["RepositoryMatch"][];
-            /** @description The names without `*` in `except` that the GitHub bridge does not list. */
+            /** @description The names without `*` in `except` that the GitHub bridge has never listed. */
             unknown_except: string[];
         };
         /** @description Repositories, as in `assign.repositories` of a workflow. */
@@ -19449,7 +19457,7 @@ export interface components {
         };
         /** @description Why and how a task is cancelled. */
         TaskCancellation: {
-            /** @description Also cancel its unfinished descendants. */
+            /** @description False keeps its unfinished descendants, which are otherwise cancelled too. */
             descendants?: boolean | null;
             reason?: string | null;
         };
@@ -19941,7 +19949,7 @@ export interface components {
         ToolCallPermit: {
             /** Format: uuid */
             approval_id: string | null;
-            /** @description Present if a policy denied the call, now or earlier, and no model asked for the call. */
+            /** @description Present if the call is rejected or denied, and no model asked for it. */
             by_code: boolean;
             /** Format: uuid */
             call_id: string | null;

@@ -74,7 +74,7 @@ class Devart:
         self._api.transport.close()
 
     def emit_event(self, name: str, payload: object = None, key: str = "") -> bool:
-        """Emit an event for waiting tasks. Return whether it is the first of this name and key."""
+        """Emit an event for waiting tasks. Return False if one with this name and key exists."""
         body = {"name": name, "key": key, "payload": payload}
         return self._api.post("/api/events", body, lambda it: bool(it["first"]))
 

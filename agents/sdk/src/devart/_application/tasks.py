@@ -79,11 +79,9 @@ class TaskHandle:
         which = segment("question", question.id if isinstance(question, Question) else question)
         self._api.post(f"{self._path}/questions/{which}/answer", {"answer": answer}, bool)
 
-    def cancel(self, reason: str | None = None, *, descendants: bool = False) -> None:
-        """Cancel the task, and with `descendants` those too. Raises `Conflict` if it has ended."""
-        body: dict[str, object] = {"reason": reason}
-        if arguments.flag("descendants", descendants):
-            body["descendants"] = True
+    def cancel(self, reason: str | None = None, *, descendants: bool = True) -> None:
+        """Cancel the task, and by default its descendants. Raises `Conflict` if it has ended."""
+        body = {"reason": reason, "descendants": arguments.flag("descendants", descendants)}
         self.record = self._api.post(f"{self._path}/cancel", body, TaskRecord.from_json)
 
     def access_token(self, expires_in: float = 900) -> str:

@@ -109,8 +109,8 @@ class Durable(Calls):
         """Wait for an event and return it, or None on timeout. The event may already exist.
 
         While the task waits it uses no agent: this raises `TaskWaits`, and the handler runs again
-        later. The first event with a name and key wins. Agents cannot emit names that start with
-        `people.`.
+        later. The first event with a name and key wins, and without a key the first after the task
+        was created. Agents cannot emit names that start with `people.`.
 
         Args:
             name: the event's name, up to 100 characters.
@@ -169,7 +169,8 @@ class Durable(Calls):
         """Emit an event for tasks that wait for it now or later.
 
         Returns:
-            Whether it is the first with this name and key. Later ones have no effect.
+            False if it has no effect, because an earlier one has this name and key, or without a
+            key also this task and payload.
         """
         body = {
             "name": arguments.text("name", name),

@@ -185,7 +185,8 @@ pub struct Wait {
 pub struct NewEvent {
     #[schema(min_length = 1, max_length = 100)]
     pub name: String,
-    /// The event's key. Only the first event with a given name and key takes effect.
+    /// The event's key. Only the first event with a given name and key takes effect. An event
+    /// without a key reaches the tasks that exist when it is emitted.
     #[serde(default)]
     #[schema(max_length = 200)]
     pub key: String,
@@ -199,7 +200,8 @@ pub struct NewEvent {
 /// The result of emitting an event.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct EmittedEvent {
-    /// False if an event with this name and key already existed; this one then has no effect.
+    /// False if it has no effect, because an earlier event has this name and key, or without a key
+    /// also this task and payload.
     pub first: bool,
     /// How many tasks were woken.
     pub woken: i64,

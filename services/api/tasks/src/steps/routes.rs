@@ -139,7 +139,8 @@ async fn wait(Id(id): Id, change: Change<NewWait>) -> ApiResult<Response> {
 /// Emit an event
 ///
 /// Wakes the tasks that wait for it, and is kept for 30 days for tasks that wait later. Only the
-/// first event with a given name and key takes effect.
+/// first event with a given name and key takes effect. Without a key, a task gets the first one
+/// after its creation.
 #[utoipa::path(
     post, path = "/api/events", tag = "tasks", request_body = NewEvent,
     responses((status = 202, body = EmittedEvent), Problems),
