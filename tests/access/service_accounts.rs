@@ -324,6 +324,7 @@ const SETTINGS: &[(&str, bool)] = &[
     ("self_approval", false),
     ("session_idle_seconds", false),
     ("session_max_hours", false),
+    ("shared_provider_objects", false),
     ("sign_up_open", false),
     ("weak_signs", false),
 ];

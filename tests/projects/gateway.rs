@@ -37,6 +37,10 @@ impl World {
     /// A client with the personal key of a new viewer.
     async fn key(&self, project: &Project) -> Result<Http> {
         let member = project.member(&self.db, "viewer").await?;
+        let name = &project.name;
+        let budget =
+            format!("set devart.project = '{name}'; select devart.set_member_budget(1000)");
+        self.sql(&budget).await?;
         Ok(self
             .gateway
             .http

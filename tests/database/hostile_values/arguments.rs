@@ -141,7 +141,8 @@ const SENSIBLE: &[(&str, &str)] = &[
     // policies
     (
         "set_policy.definition",
-        r#"'{"tools": ["t"], "total": {"per": "customer", "max": 5}, "else": "ask"}'"#,
+        r#"'{"tools": ["t"], "new_tools": ["t"], "total": {"per": "customer", "max": 5},
+            "else": "ask"}'"#,
     ),
     ("delete_policy.name", "<policy.name>"),
     ("reset_policy_counts.policy", "<policy.name>"),

@@ -160,6 +160,7 @@ insert into devart.server_tools select id, 't', null, 'once' from devart.tool_se
 -- Only the policy `text` covers tools that are called.
 select devart.set_policy(n, jsonb_build_object(
     'tools', case n when 'text' then '{finished,t}' else '{refund}'::text[] end,
+    'new_tools', case n when 'text' then '{t}' else '{}'::text[] end,
     'total', jsonb_build_object('per', '''text''', 'max', 1000000), 'else', 'ask'))
 from (select 'text' union all select 'named' || n from generate_series(1, 30) n) p (n);
 insert into devart_private.policy_counts (project_id, policy, per_digest, window_end, basis, used)

@@ -117,4 +117,6 @@ def client_credentials(form: dict[str, list[str]]) -> Response:
 
 
 sockets = [socket.create_server(("127.0.0.1", port)) for port in set(PORTS)]
-uvicorn.Server(uvicorn.Config(app, log_level="warning", lifespan="on")).run(sockets)
+# Closing an idle connection would fail a request that is sent on it at that moment.
+config = uvicorn.Config(app, log_level="warning", lifespan="on", timeout_keep_alive=3600)
+uvicorn.Server(config).run(sockets)
