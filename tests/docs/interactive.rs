@@ -60,6 +60,7 @@ async fn logs() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn runner() -> Result<()> {
     follow("runner").await
 }

@@ -65,7 +65,7 @@ async fn every_route_refuses_a_fetch_for_a_restricted_token() -> Result<()> {
             .post(route, with(body, json!({"model": "smart"})))
             .await?;
         assert!(
-            answer.text.contains("--no-provider-fetch"),
+            answer.text.contains("--allow-provider-fetch"),
             "{route}: {}",
             answer.text
         );

@@ -50,9 +50,7 @@ async fn repairs_its_change(preset: &str, call: fn(&str) -> String) -> Result<()
         "advice": call("git add -f lib && git commit -q --amend --no-edit && echo now-$(ls lib)"),
     });
     team.push("main", files).await?;
-    let mut runner =
-        team.world
-            .command(&["--preset", preset, "--sandbox", "--no-provider-fetch"])?;
+    let mut runner = team.world.command(&["--preset", preset, "--sandbox"])?;
     let _runner = runner.env("PATH", path).spawn()?;
     team.label(&call(
         "mkdir lib; touch lib/util; echo cat lib/util | tee code; git commit -qam 'fix: util'",

@@ -64,14 +64,15 @@ impl Trial {
     }
 
     fn runner(&self, options: &[&str]) -> Result<Command> {
-        let mut runner = self.world.command(&["--preset", self.preset])?;
-        runner.args(options).env("PATH", &self.path);
+        let mut runner = self
+            .world
+            .command(&[&["--preset", self.preset], options].concat())?;
+        runner.env("PATH", &self.path);
         Ok(runner)
     }
 
     fn sandboxed(&self, name: &str) -> Result<Child> {
         let mut runner = self.runner(&["--sandbox", "--workspace", "--mount", "gate"])?;
-        runner.arg("--no-provider-fetch");
         runner.args(["--egress", &self.origin, "--env", &format!("RUNNER={name}")]);
         Ok(runner.args(["--save-interval", "1"]).spawn()?)
     }

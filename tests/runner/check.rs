@@ -84,9 +84,14 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
         (json!({"setup": "echo $PATH; exit 1"}), "\n/usr/bin:/bin\n"),
         (json!({"steup": "true"}), "steup"),
         (
-            json!({"setup": "false && true"}),
+            json!({"setup": "false && true\ntrue"}),
             "setup in .github/devart.yml failed (exit status: 1)",
         ),
+        (
+            json!({"services": "! true; true"}),
+            "A command with && or ! failed",
+        ),
+        (json!({"setup": "cat /opt/absent"}), "--mount PATH"),
         (
             json!({"setup": "curl -f https://packages.invalid"}),
             "add --egress packages.invalid:443",
@@ -111,7 +116,10 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
         let error = check(&home, &file, &[])?;
         assert!(error.contains(cause), "{file}: {error}");
     }
-    assert_eq!(check(&home, &json!({"setup": "echo 2 >code"}), &[])?, "");
+    assert_eq!(
+        check(&home, &json!({"setup": "true && echo 2 >code\ntrue"}), &[])?,
+        ""
+    );
     let error = check(&home, &json!({"services": "sleep 300"}), &["--timeout=1"])?;
     assert!(error.contains("start servers in the background"), "{error}");
     Ok(())
@@ -239,15 +247,10 @@ async fn discovery_prints_every_host_and_reaches_no_unlisted_private_address() -
     assert!(failed.stdout.contains(&flags), "{}", failed.stdout);
     check(file(""), &Vec::from_iter(flags.split(' ')))?.ok();
 
-    check(file(""), &["--discover-egress", "--secret=A=12345678"])?.refused("cannot be used with");
-    let runner = [
-        "agent",
-        "run",
-        "--sandbox",
-        "--discover-egress",
-        "--",
-        "true",
-    ];
+    for secret in ["--secret=A=12345678", "--env=NPM_TOKEN=12345678"] {
+        check(file(""), &["--discover-egress", secret])?.refused("cannot be used with");
+    }
+    let runner = ["agent", "run", "--discover-egress", "--", "true"];
     cli::run(&mut cli::without_database(&home, &runner)?)?.refused("unexpected argument");
     Ok(())
 }

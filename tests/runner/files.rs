@@ -1,6 +1,6 @@
 //! Input and output files.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use serde_json::json;
 
 use super::World;
@@ -11,7 +11,7 @@ async fn inputs_are_provided_and_outputs_collected_without_links() -> Result<()>
     world.folder.write("elsewhere/private", "not an output")?;
     let script = format!(
         "cat; mkdir -p outputs/sub; tr a-z A-Z < 'inputs/a b.txt' > 'outputs/sub/a&b.txt'
-         cd outputs; ln -s {0} folder; ln -s {0}/private link; mkfifo pipe; truncate -s 26M huge",
+         cd outputs; ln -s {0} folder; ln -s {0}/private link; mkfifo pipe; ln -s sub latest",
         world.folder.path("elsewhere")
     );
     let _runner = world.run(&[], &script)?;
@@ -42,10 +42,47 @@ async fn inputs_are_provided_and_outputs_collected_without_links() -> Result<()>
         ("folder", "a link"),
         ("link", "a link"),
         ("pipe", "not a regular file"),
-        ("huge", "larger than 25 MiB"),
+        ("latest", "a link"),
     ] {
         let line = format!("outputs/{name} was not saved: it is {cause}");
         assert!(log.contains(&line), "{log}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_output_that_cannot_be_stored_fails_the_task_and_is_kept() -> Result<()> {
+    let world = World::start().await?;
+    let _runner = world.run(
+        &["--resume", "--env=NPM_TOKEN=npm_hidden"],
+        "mkdir outputs; cd outputs; sh",
+    )?;
+    for (script, cause, kept) in [
+        (
+            "truncate -s 27M huge",
+            "outputs/huge was not saved: it is larger",
+            "outputs/huge",
+        ),
+        ("env >report", "contains a secret", "outputs/report"),
+        ("touch $(seq 101)", "more than 100 files", "outputs/101"),
+        (
+            "touch ../report; ln -s ../report .",
+            "it is a link",
+            "report",
+        ),
+        (
+            "touch proposal.progress",
+            "needs that name",
+            "outputs/proposal.progress",
+        ),
+    ] {
+        let id = world.create(json!({"title": script})).await?;
+        let task = world.reaches(id, "FAILED").await;
+        world.prints(&format!("task {id}: failed")).await;
+        let error = task.last_error.context("an error")?;
+        assert!(task.attempt == 1 && error.contains(cause), "{error}");
+        let folder = error.split_once("keeps the files in ").context("a path")?.1;
+        assert!(std::fs::exists(format!("{folder}/{kept}"))?, "{error}");
     }
     Ok(())
 }

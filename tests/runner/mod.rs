@@ -94,8 +94,18 @@ impl World {
         })
     }
 
-    /// `devart agent run` as this world's agent, in its folder.
+    /// A runner that also takes tasks without a capability. Unless the arguments have `--sandbox`,
+    /// it has none, so it needs no user namespaces and shares the test's files.
     pub fn command(&self, arguments: &[&str]) -> Result<Command> {
+        let flags: &[&str] = match arguments.contains(&"--sandbox") {
+            true => &["--general-tasks"],
+            false => &["--general-tasks", "--no-sandbox"],
+        };
+        self.command_with_only(&[flags, arguments].concat())
+    }
+
+    /// `devart agent run` as this world's agent, in its folder.
+    pub fn command_with_only(&self, arguments: &[&str]) -> Result<Command> {
         let mut command = Command::new(program::path("devart")?);
         command
             .args(["agent", "run"])

@@ -1,4 +1,4 @@
-//! `--no-provider-fetch` restricts the command's gateway token, and changes a preset's arguments.
+//! A sandbox restricts the command's gateway token, and changes a preset's arguments.
 
 use anyhow::Result;
 use serde_json::json;
@@ -19,7 +19,8 @@ except urllib.error.HTTPError as error:
 "#;
 
 #[tokio::test]
-async fn the_flag_refuses_a_search_unless_a_later_flag_cancels_it() -> Result<()> {
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn a_sandbox_refuses_a_search_unless_a_flag_allows_it() -> Result<()> {
     for (more, result) in [
         (None, "403 offline"),
         (Some("--allow-provider-fetch"), "200"),
@@ -33,7 +34,7 @@ async fn the_flag_refuses_a_search_unless_a_later_flag_cancels_it() -> Result<()
             format!("command = ['python3', '{script}']\nno_provider_fetch.arguments = ['offline']");
         let preset = world.folder.write("preset.toml", preset)?;
         let id = world.create(json!({"title": "t"})).await?;
-        let mut runner = world.command(&["--no-provider-fetch", "--preset", &preset])?;
+        let mut runner = world.command_with_only(&["--general-tasks", "--preset", &preset])?;
         let _runner = runner.args(more).spawn()?;
         assert_eq!(world.reaches(id, "DONE").await.result, Some(json!(result)));
     }

@@ -12,7 +12,7 @@ async fn a_command_gets_its_task_as_data_and_no_key() -> Result<()> {
     let world = World::start().await?;
     let script = r#"
 import json, os, sys
-print("working", os.environ["DEVART_TASK_TOKEN"], file=sys.stderr)
+print("working", os.environ["DEVART_TASK_TOKEN"], os.environ["NPM_TOKEN"], file=sys.stderr)
 task = json.load(open(os.environ["DEVART_TASK_FILE"]))
 print(json.dumps({"stdin": sys.stdin.read(), "task": task, "env": dict(os.environ),
                   "cwd": os.getcwd(), "files": os.listdir()}))
@@ -22,9 +22,18 @@ print(json.dumps({"stdin": sys.stdin.read(), "task": task, "env": dict(os.enviro
     let task = json!({"title": title, "description": "More", "payload": {"n": 1}});
     let id = world.create(task).await?;
     let mut runner = world
-        .command(&["--env", "WANTED", "--", "python3", "agent.py"])?
+        .command(&[
+            "--env",
+            "WANTED",
+            "--env",
+            "NPM_TOKEN",
+            "--",
+            "python3",
+            "agent.py",
+        ])?
         .envs([
             ("WANTED", "yes"),
+            ("NPM_TOKEN", "npm_secret_value"),
             ("OPENAI_API_KEY", "secret"),
             ("DATABASE_URL", "secret"),
         ])
@@ -46,7 +55,12 @@ print(json.dumps({"stdin": sys.stdin.read(), "task": task, "env": dict(os.enviro
     assert_eq!(seen["files"], json!([]));
     assert_eq!(seen["env"]["WANTED"], "yes");
     assert_eq!(seen["env"]["ANTHROPIC_AUTH_TOKEN"], "[token]");
-    assert!(world.log(id).await?.contains(&"working [token]".to_owned()));
+    assert!(
+        world
+            .log(id)
+            .await?
+            .contains(&"working [token] [token]".to_owned())
+    );
 
     terminate(&runner)?;
     assert!(runner.wait().await?.success());
@@ -86,6 +100,17 @@ async fn a_failing_or_noisy_command_harms_only_its_task() -> Result<()> {
     let text = result.as_str().context("a string")?;
     assert!(text.starts_with("[earlier output was cut]\n") && text.ends_with("\n100000"));
     assert_eq!(world.log(noisy).await?[..2], ["␀�1", "2"]);
+    let output = world
+        .admin
+        .get(&format!("/api/tasks/{noisy}/output"))
+        .await?;
+    let file = &output.expect(200)["files"][0];
+    assert_eq!(file["name"], "devart-stdout.txt");
+    let path = format!(
+        "/api/tasks/{noisy}/files/{}",
+        file["id"].as_str().context("an id")?
+    );
+    assert_eq!(world.admin.get(&path).await?.text.lines().count(), 100_000);
     Ok(())
 }
 
@@ -112,6 +137,29 @@ async fn untrusted_tasks_are_left_to_others_unless_they_are_allowed() -> Result<
 }
 
 #[tokio::test]
+async fn a_task_that_requires_nothing_is_left_to_others_unless_it_is_allowed() -> Result<()> {
+    let world = World::start().await?;
+    let refund = world.create(json!({"title": "Refund"})).await?;
+    let flags = ["--no-sandbox", "--capability=coding", "--", "cat"];
+    let mut runner = world.command_with_only(&flags)?.spawn()?;
+    for _ in 0..2 {
+        let task = json!({"title": "Code", "required_capabilities": ["coding"]});
+        world.reaches(world.create(task).await?, "DONE").await;
+    }
+    assert_eq!(queue::task(&world.db.owner, refund).await?.attempt, 0);
+    let why = sqlx::query_scalar("select devart.why($1) ->> 'why'").bind(refund);
+    let why: String = why.fetch_one(&world.db.owner).await?;
+    assert!(why.contains("--general-tasks"), "{why}");
+    terminate(&runner)?;
+    runner.wait().await?;
+
+    let flags = [&["--general-tasks"], &flags[..]].concat();
+    let _runner = world.command_with_only(&flags)?.spawn()?;
+    world.reaches(refund, "DONE").await;
+    Ok(())
+}
+
+#[tokio::test]
 async fn mistakes_are_named_before_any_task_is_claimed() -> Result<()> {
     let world = World::start().await?;
     let id = world.create(json!({"title": "t"})).await?;
@@ -128,6 +176,7 @@ async fn mistakes_are_named_before_any_task_is_claimed() -> Result<()> {
         ("-- no-such-program", "not on PATH"),
         ("-- ./script", "chmod +x"),
         ("--env OPENAI_API_KEY=k -- true", "gets a token"),
+        ("--env NPM_TOKEN=short -- true", "--plain-env NPM_TOKEN"),
         (
             "--capability other -- true",
             "does not have the capability other",

@@ -26,7 +26,10 @@ async fn the_output_of_a_command_reaches_the_next_task() -> Result<()> {
     devart(&db.url(), &["workflow", "apply", &file])?.ok();
     devart(&db.url(), &["workflow", "run", "shout"])?.ok();
 
-    let runner = without_database(&folder, &["agent", "run", "--", "tr", "a-z", "A-Z"])?;
+    let runner = without_database(
+        &folder,
+        &["agent", "run", "--no-sandbox", "--", "tr", "a-z", "A-Z"],
+    )?;
     let _runner = tokio::process::Command::from(runner)
         .env("PATH", "/usr/bin:/bin")
         .env("TMPDIR", folder.path(""))

@@ -51,7 +51,7 @@ test("a workflow passes through Python, a killed TypeScript agent and a shell", 
   assert.doesNotMatch(restarted.output, /running first/);
   await assertTask(id, { status: "DONE", result: "python typescript", attempt: 2 });
 
-  const command = ["agent", "run", "--", "sh", "-c", 'read -r text; echo "$text shell"'];
+  const command = ["agent", "run", "--no-sandbox", "--", "sh", "-c", 'read -r text; echo "$text shell"'];
   const runner = start(t, shell.key, setting("DEVART_TEST_CLI"), command);
   const ended = await eventually(async () => {
     assert.equal(runner.child.exitCode, null, runner.output);

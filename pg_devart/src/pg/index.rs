@@ -436,6 +436,12 @@ impl Found<'_> {
         unsafe { columns::get(self.scan.found, column) }
     }
 
+    /// Whether the table has this column. An older schema may not have it yet.
+    pub fn has_column(&self, column: &CStr) -> bool {
+        // SAFETY: the slot belongs to the open table, so its descriptor is valid.
+        unsafe { pg_sys::SPI_fnumber((*self.scan.found).tts_tupleDescriptor, column.as_ptr()) > 0 }
+    }
+
     /// Returns the row's `ctid`, which is stable while the row is locked and not updated.
     pub fn place(&self) -> pg_sys::ItemPointerData {
         // SAFETY: the slot holds a row of the table.

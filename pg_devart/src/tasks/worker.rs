@@ -1,5 +1,6 @@
 //! Loads the claiming agent and the lanes that it can serve.
 
+use std::ffi::CStr;
 use std::rc::Rc;
 
 use devart_core::capabilities;
@@ -18,6 +19,7 @@ const AGENTS: Index = Index {
     table: c"agents",
     name: c"agents_pkey",
 };
+const TAKES_GENERAL: &CStr = c"takes_general_tasks";
 
 /// An agent that is not deactivated.
 pub struct Worker {
@@ -60,25 +62,32 @@ pub fn load(session: &Session, agent_id: Uuid) -> Result<Worker, Error> {
     let agent = AGENTS.first_by_now(session, &[Key::equals(agent_id)], |found| {
         (!agent_status::is_deactivated(found)).then(|| {
             let capabilities: Vec<String> = found.required(c"capabilities");
-            (projects::of_found(found), capabilities)
+            let takes_general = !found.has_column(TAKES_GENERAL) || found.required(TAKES_GENERAL);
+            (projects::of_found(found), capabilities, takes_general)
         })
     });
-    let (project_id, capabilities) = agent
+    let (project_id, capabilities, takes_general) = agent
         .ok_or_else(|| Error::not_found("agent_id", format!("No agent has the id {agent_id}.")))?
         .ok_or(agent_status::DEACTIVATED)?;
     let settings = settings::current(session);
     Ok(Worker {
         agent_id,
         project_id,
-        lanes: lanes_for(session, project_id, &capabilities),
+        lanes: lanes_for(session, project_id, &capabilities, takes_general),
         lease_seconds: settings.lease_seconds,
         aging_us: settings.aging_us,
         stops: stops::current(),
     })
 }
 
-fn lanes_for(session: &Session, project_id: Uuid, capabilities: &[String]) -> Vec<i32> {
+fn lanes_for(
+    session: &Session,
+    project_id: Uuid,
+    capabilities: &[String],
+    takes_general: bool,
+) -> Vec<i32> {
     let lanes = lanes::of(session, project_id);
-    let can_serve = |lane: &&Lane| capabilities::serves(capabilities, &lane.required);
+    let can_serve =
+        |lane: &&Lane| capabilities::serves(capabilities, takes_general, &lane.required);
     lanes.iter().filter(can_serve).map(|lane| lane.id).collect()
 }

@@ -214,7 +214,7 @@ services:
       KUBERNETES_CONFIG: /run/secrets/kubeconfig
     secrets: [kubeconfig]
 
-  # `devart agent run --sandbox`, with DEVART_API_KEY in runner.env. See docs/operations/runners.md.
+  # `devart agent run`, with DEVART_API_KEY in runner.env. See docs/operations/runners.md.
   runner:
     profiles: [runner]
     extends: {file: images.yaml, service: "runner${RUNNER_IMAGE:+-own}${DEVART_REGISTRY:+-prebuilt}"}

@@ -1,4 +1,4 @@
-# `devart agent run --sandbox`, as a base for an image with your coding agent and toolchains.
+# `devart agent run`, as a base for an image with your coding agent and toolchains.
 # See docs/operations/runners.md.
 #
 #   docker build -f runner.Containerfile --build-context packages=../../../dist .
@@ -16,4 +16,4 @@ RUN --mount=type=bind,from=packages,target=/packages \
     && install -d -o devart -g devart -m 700 /home/devart/.cache
 ENV LANG=C.UTF-8 TMPDIR=/var/tmp
 USER 10001:10001
-ENTRYPOINT ["tini", "--", "devart", "agent", "run", "--sandbox", "--no-provider-fetch"]
+ENTRYPOINT ["tini", "--", "devart", "agent", "run", "--allow-untrusted=sandboxed"]

@@ -47,8 +47,9 @@ pub fn check(caller: &Credential, request: &ModelRequest) -> Result<(), GatewayE
         return Ok(());
     };
     let message = format!(
-        "This task may not have the provider fetch URLs, search the web or call MCP servers \
-         (--no-provider-fetch). Remove `{cause:.60}` from the request, and send files inline."
+        "This task may not have the provider fetch URLs, search the web or call MCP servers. \
+         Remove `{cause:.60}` from the request and send files inline, or start the runner with \
+         --allow-provider-fetch."
     );
     Err(GatewayError::new(
         StatusCode::FORBIDDEN,

@@ -94,7 +94,7 @@ fn of_starvation(starvation: &Starvation) -> Text {
     let since = minute(starvation.since);
     let text = Text::default().plain(format!("🏜️ Tasks have been queued since {since} UTC"));
     match starvation.capabilities.is_empty() {
-        true => text.plain(", and no agent is online"),
+        true => text.plain(", and no online agent takes tasks that require no capability"),
         false => text
             .plain(", and no online agent has ")
             .excerpt(&starvation.capabilities.join(", "), LONGEST_REASON),

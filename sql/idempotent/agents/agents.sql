@@ -77,6 +77,22 @@ $$;
 create or replace trigger agents_make_lanes after insert or update of capabilities on devart.agents
     for each row execute function devart_private.agents_make_lanes();
 
+-- Keeps takes_general_tasks in step with the heartbeat's detail, which is too large to read in
+-- every claim. An agent without capabilities could take no other tasks, so it always takes those.
+create or replace function devart_private.agents_note_general_tasks()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.takes_general_tasks := not new.takes_general_tasks;
+    return new;
+end
+$$;
+create or replace trigger agents_note_general_tasks before update of detail, capabilities
+    on devart.agents
+    for each row when (new.takes_general_tasks <> (
+        new.capabilities = '{}' or new.detail -> 'takes_general_tasks' is distinct from 'false'))
+    execute function devart_private.agents_note_general_tasks();
+
 -- Errors: P0002.
 create or replace function devart_private.require_agent(p_agent_id uuid)
 returns void language plpgsql stable

@@ -59,7 +59,7 @@ declare
     v_runners constant uuid[] := array(
         select a.id from devart.agents a
         where a.status in ('IDLE', 'BUSY') and a.project_id = v_project_id
-          and a.capabilities @> v_needs);
+          and a.capabilities @> v_needs and (a.takes_general_tasks or v_needs <> '{}'));
     -- The best model that is not the local stack's mock.
     v_model constant devart.model_status := (
         select m from devart.model_status m
@@ -113,7 +113,7 @@ begin
                  from unnest(v_needs) c),
                 ' --preset ', case v_model.provider when 'anthropic' then 'claude' else 'codex' end,
                 ' --model ', devart_private.shell_word(coalesce(v_model.name, 'gpt-6.1-terra')),
-                ' --sandbox --no-provider-fetch')),
+                ' --allow-untrusted')),
         (devart_private.setting('self_approval') <> 'true' and (v_runners = '{}' or exists (
                 select from unnest(v_runners) r, devart_private.owners_of_agent(r) o
                 where o = devart.my_user_id())) and devart.my_user_id()

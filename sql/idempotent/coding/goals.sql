@@ -33,8 +33,8 @@ create or replace function devart_private.decline_unless_goal_runs(
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_reason constant text := 'The assignment has a goal, which only `devart agent run --sandbox` '
-        'of 0.11.0 or later can run.';
+    v_reason constant text := 'The assignment has a goal, which only `devart agent run` of '
+        '0.11.0 or later can run, and only in its sandbox. Start a runner without --no-sandbox.';
 begin
     if not exists (
         select from devart_private.issue_turns u

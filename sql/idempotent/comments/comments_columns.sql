@@ -34,6 +34,8 @@ comment on column devart.agents.active_task_count is
     'Tasks in progress, as of the last heartbeat or scheduler round.';
 comment on column devart.agents.item_id is
     'The marketplace item that it was installed from.';
+comment on column devart.agents.takes_general_tasks is
+    'Whether it gets tasks that require no capability, as of the last heartbeat.';
 comment on column devart.approval_votes.is_revision is
     'Whether this vote sends the request back for changes.';
 comment on column devart.approvals.decision is

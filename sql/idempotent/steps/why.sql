@@ -71,6 +71,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.agents a
     where a.status in ('IDLE', 'BUSY') and a.project_id = p_task.project_id
       and a.capabilities @> p_task.required_capabilities
+      and (a.takes_general_tasks or p_task.required_capabilities <> '{}')
 $$;
 
 -- Returns when a task that this agent declined will be offered to it again
@@ -110,6 +111,7 @@ set search_path = pg_catalog, pg_temp as $$
         from devart_private.agents_at_limit() l join devart.agents a on a.id = l.id
         where (a.status in ('IDLE', 'BUSY') or a.last_heartbeat_at is null)
           and a.project_id = p_task.project_id and a.capabilities @> p_task.required_capabilities
+          and (a.takes_general_tasks or p_task.required_capabilities <> '{}')
           and not exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)
           and devart_private.offered_again_at(p_task.id, a.id) is null
     )
@@ -188,6 +190,11 @@ begin
                 'again at %s.', devart_private.minute(v_again))
             when not v_are_paused then coalesce(
                 devart_private.why_all_full(p_task), 'Queued for the next available agent.')
+            when p_task.required_capabilities = '{}' and exists (
+                select from devart.agents a
+                where a.status in ('IDLE', 'BUSY') and a.project_id = p_task.project_id) then
+                'Queued, but it requires no capability, and no online agent takes such tasks. '
+                'Give it a capability, or start a runner with --general-tasks.'
             when p_task.required_capabilities = '{}' then
                 'Queued, but no agent is online.'
             else format(

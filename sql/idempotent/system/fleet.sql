@@ -29,7 +29,7 @@ $$;
 create or replace function devart_private.agent_states(p_ids uuid[], p_claim_keys uuid[])
 returns table (
     item bigint, project_id uuid, capabilities text[], active_task_count int, has_claimed boolean,
-    is_paused boolean, is_passed_over boolean
+    is_paused boolean, is_passed_over boolean, takes_general_tasks boolean
 ) language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_bitmapscan = off set enable_hashjoin = off
@@ -46,7 +46,8 @@ begin
            exists (
                select from devart_private.declined_tasks d
                where d.agent_id = i.id and d.until > now())
-           and devart_private.is_passed_over(i.id)
+           and devart_private.is_passed_over(i.id),
+           a.takes_general_tasks is not false
     from unnest(p_ids, p_claim_keys) with ordinality i (id, key, n)
     left join devart.agents a on a.id = i.id
     order by i.n;
@@ -60,7 +61,7 @@ create or replace function devart_private.claimants_as(
 )
 returns table (
     project_id uuid, capabilities text[], must_claim boolean, is_blocked boolean,
-    is_passed_over boolean
+    is_passed_over boolean, takes_general_tasks boolean
 ) language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
@@ -73,6 +74,7 @@ begin
         project_id := v_agent.project_id;
         capabilities := v_agent.capabilities;
         is_passed_over := v_agent.is_passed_over;
+        takes_general_tasks := v_agent.takes_general_tasks;
         begin
             is_blocked := devart.room_for_tasks() = 0 or v_agent.is_paused;
             must_claim := v_agent.has_claimed;

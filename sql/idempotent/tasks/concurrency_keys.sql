@@ -53,6 +53,7 @@ declare
             select from devart.agents a
             where a.status in ('IDLE', 'BUSY') and a.project_id = l.project_id
               and a.capabilities @> l.required_capabilities
+              and (a.takes_general_tasks or l.required_capabilities <> '{}')
               and not exists (
                   select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)));
 begin

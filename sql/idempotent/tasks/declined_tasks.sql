@@ -13,6 +13,7 @@ set jit = off set max_parallel_workers_per_gather = 0 as $$
         join devart.agents a
             on a.project_id = t.project_id and a.capabilities @> t.required_capabilities
         where t.id = p_task_id and a.id <> p_agent_id and a.status <> all (p_but)
+          and (a.takes_general_tasks or t.required_capabilities <> '{}')
           and not exists (
               select from devart_private.declined_tasks d
               where d.task_id = t.id and d.agent_id = a.id and d.until > clock_timestamp()))

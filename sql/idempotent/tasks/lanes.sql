@@ -172,7 +172,8 @@ set search_path = pg_catalog, pg_temp as $$
     select exists (
         select from devart.agents a
         where a.status in ('IDLE', 'BUSY') and a.project_id = p_lane.project_id
-          and a.capabilities @> p_lane.required_capabilities)
+          and a.capabilities @> p_lane.required_capabilities
+          and (a.takes_general_tasks or p_lane.required_capabilities <> '{}'))
 $$;
 
 -- Returns the ready_at of a lane's oldest queued task, with one index probe per priority.

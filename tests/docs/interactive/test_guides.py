@@ -39,7 +39,8 @@ def test_cli(reader: Reader) -> None:
     reader.env["CI_JOB_ID"] = "17"
 
     printed = ""
-    with reader.start("devart agent run --capability summarize --capability coding -- tr a-z A-Z"):
+    runner = "devart agent run --no-sandbox --capability summarize --capability coding"
+    with reader.start(f"{runner} -- tr a-z A-Z"):
         for block in blocks("cli", "sh"):
             script = f"cd\n{block}"
             for example, value in examples.items():

@@ -163,7 +163,7 @@ async fn only_a_pass_of_the_stored_commands_on_the_proposed_tree_needs_no_approv
         (
             json!({"skipped": "no_sandbox"}),
             "not_verified",
-            "--sandbox",
+            "--no-sandbox",
         ),
         (Value::Null, "not_verified", "SDK or an older runner"),
     ];

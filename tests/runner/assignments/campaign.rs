@@ -49,7 +49,7 @@ fn name(number: usize) -> String {
 }
 
 fn start_runner(site: &Site) -> Result<Child> {
-    site.start_agent("--sandbox --concurrency 2")
+    site.start_agent("--concurrency 2")
 }
 
 impl Campaign {

@@ -46,8 +46,8 @@ const STAGES: &[Stage] = &[
 ];
 pub(super) const ALL: &[Victim] = &[Runner, Bridge, Postgres];
 const ISOLATION: &str = match cfg!(no_namespaces) {
-    true => "--allow-untrusted",
-    false => "--sandbox --mount ~/gates",
+    true => "--allow-untrusted --no-sandbox",
+    false => "--allow-untrusted --mount ~/gates",
 };
 /// `pass NAME` logs that it waits at that gate until the test opens it.
 const PASS: &str = r#"echo "at $1"; until [ -e "$GATES/$1" ]; do sleep 0.05; done"#;

@@ -84,13 +84,15 @@ async fn a_goal_that_is_met_broken_or_only_tried_calls_no_model() -> Result<()> 
         &[r#""status":403"#, "lease_lost", "it has a goal"],
     );
     // Without a sandbox, the runner sends the request of 0.10.0.
-    let mut runner = site.start_agent("--allow-untrusted")?;
-    site.until("select count(*) = 2 from devart_private.declined_tasks where reason ~ '--sandbox'")
-        .await;
+    let mut runner = site.start_agent("--no-sandbox")?;
+    site.until(
+        "select count(*) = 2 from devart_private.declined_tasks where reason ~ '--no-sandbox'",
+    )
+    .await;
     runner.kill().await?;
     site.expire_leases().await;
 
-    let _runner = site.start_agent("--sandbox --concurrency 2")?;
+    let _runner = site.start_agent("--concurrency 2")?;
     let dry = site.assign(
         "Lazy",
         "! git grep -n old; ! git grep -n gone",
@@ -125,7 +127,7 @@ async fn a_goal_that_is_met_broken_or_only_tried_calls_no_model() -> Result<()> 
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn an_agent_that_only_says_done_is_asked_to_meet_the_goal() -> Result<()> {
     let site = Site::for_goals().await?;
-    let _runner = site.start_agent("--sandbox --concurrency 3")?;
+    let _runner = site.start_agent("--concurrency 3")?;
     let [lazy, idle, wrong] = ["Lazy", "Idle", "Wrong"].map(|it| site.assign(it, GOAL, ""));
     let (lazy, idle, wrong) = (lazy?, idle?, wrong?);
     let summary = |it: Value| {

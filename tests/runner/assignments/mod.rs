@@ -160,14 +160,13 @@ impl Site {
 
     /// A runner of the script `agent/run` in `home`.
     fn start_agent(&self, options: &str) -> Result<tokio::process::Child> {
-        let mount = if options.contains("--sandbox") {
-            "--mount ~/agent"
-        } else {
-            ""
+        let mount = match options.contains("--no-sandbox") {
+            true => "",
+            false => "--mount ~/agent",
         };
         self.start_runner(&format!(
-            "devart agent run --capability coding {options} {mount} -- sh -e ~/agent/run \
-             >>~/runner.log 2>&1"
+            "devart agent run --capability coding --allow-untrusted {options} {mount} \
+             -- sh -e ~/agent/run >>~/runner.log 2>&1"
         ))
     }
 

@@ -59,10 +59,8 @@ async fn follow(home: Folder, codex: &Path, prompt: &str) -> Result<(Site, tokio
         .sh("devart assign Round")?
         .refused("nothing was assigned");
     assert_eq!(advice(&missing.stderr, "devart model")?, model);
-    assert_has(
-        &missing.stderr,
-        &["rules set acme/shop --event work", "devart agent run"],
-    );
+    assert_has(&missing.stderr, &["rules set acme/shop --event work"]);
+    assert!(runner.starts_with(advice(&missing.stderr, "devart agent run")?));
 
     site.sh(&format!("{model}\n{rule}"))?.ok();
     assert_has(&site.sh(check)?.ok().stdout, &["reached no host"]);

@@ -39,7 +39,7 @@ async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
     let id = team.task(1).await;
     team.publish(id).await?;
     let changed =
-        "code\ninputs/new\nlock\nmy [env]/b\nnode_modules/new\nrun.bat\ntracked.log\nwanted.log";
+        "code\ninputs/new\nmy [env]/b\nnode_modules/new\nrun.bat\ntracked.log\nwanted.log";
     assert_eq!(team.git("diff --name-only main BRANCH")?, changed);
     assert_eq!(team.git("show BRANCH:code BRANCH:run.bat")?, "fixed\na\nb");
     let files = team.as_user(&format!("task files {id}")).await?;
@@ -92,7 +92,8 @@ async fn the_next_turn_has_the_fix_of_a_turn_that_also_edited_a_submodule() -> R
 #[tokio::test]
 async fn the_shared_cases_are_proposed_after_a_restore() -> Result<()> {
     let team = Team::start().await?;
-    let cases: Vec<Value> = serde_json::from_str(include_str!("cases.json"))?;
+    let mut cases: Vec<Value> = serde_json::from_str(include_str!("cases.json"))?;
+    cases.retain(|it| it["only_sdks"] != true);
     let mut files = json!({});
     for (number, case) in cases.iter().enumerate() {
         for (name, content) in case["files"].as_object().into_iter().flatten() {
@@ -202,17 +203,52 @@ async fn a_checkout_has_tags_the_base_branch_and_public_submodules() -> Result<(
 }
 
 #[tokio::test]
-async fn the_prompt_lists_the_files_of_setup_and_its_credential_is_not_proposed() -> Result<()> {
+async fn the_edits_of_setup_are_never_proposed_but_the_agents_own_are() -> Result<()> {
     let team = Team::start().await?;
-    team.push("main", json!({".npmrc": "", "lock": ""})).await?;
-    let setup = "--setup=echo $NPM_TOKEN >.npmrc; echo 2 >lock; touch generated";
-    let script = "grep -q 'settings: lock, generated$'; git commit -qam All";
-    let _runner = team.run(&["--env=NPM_TOKEN=not-for-github", setup], script)?;
+    let lines = "a\nb\nc\n";
+    let files = json!({
+        ".npmrc": lines, "both \"ways\"": lines, "tool": lines, "undone": lines,
+        "uv.lock": lines, "yarn.lock": lines,
+    });
+    team.push("main", files).await?;
+    let setup = "--setup=for it in .npmrc both* undone; do echo password=hunter2 >>\"$it\"; done
+        chmod +x tool; echo setup | tee -a uv.lock >>yarn.lock; touch generated";
+    let script = r#"case $(cat) in
+        *Append*) echo own >>.npmrc ;;
+        *Move*) git mv .npmrc npmrc ;;
+        *Sort*) sed -i '$d; 1i password=hunter2' .npmrc ;;
+        *Again*) git add yarn.lock; exit ;;
+        *'settings: generated'*'fails the turn: .npmrc'*) sed -i s/^a/own/ both* tool uv.lock
+            git checkout undone ;;
+        esac; git commit -qam All"#;
+    let _runner = team.run(&[setup], script)?;
     team.label("It crashes.").await?;
     let id = team.task(1).await;
-    team.publish(id).await?;
-    assert_eq!(team.git("diff --name-only main BRANCH")?, "lock");
-    team.world.logs(id, "staged it: .npmrc").await;
+    let first = team.proposal(id).await?["files"].to_string();
+    assert!(
+        !first.contains("hunter2") && !first.contains("yarn"),
+        "{first}"
+    );
+    team.world.logs(id, "its changes to .npmrc").await;
+    team.as_user(&format!("revise {} Again", team.approval(id).await?))
+        .await?;
+    team.publish(team.task(2).await).await?;
+    let changed = "1\t1\t\"both \\\"ways\\\"\"\n1\t1\ttool\n2\t1\tuv.lock\n1\t0\tyarn.lock";
+    assert_eq!(team.git("diff --numstat --summary main BRANCH")?, changed);
+
+    for (number, (text, path)) in
+        (3..).zip([("Append", ".npmrc"), ("Move", "npmrc"), ("Sort", ".npmrc")])
+    {
+        team.label(text).await?;
+        let error = team
+            .reaches(team.task(number).await, "FAILED")
+            .await
+            .last_error;
+        assert_has(
+            &error.unwrap_or_default(),
+            &[&format!("{path:?} cannot be separated")],
+        );
+    }
     Ok(())
 }
 

@@ -81,7 +81,8 @@ async fn only_the_setup_of_a_clean_start_enters_the_cache() -> Result<()> {
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn the_cache_stays_if_the_change_fails_setup_and_goes_if_it_is_at_fault() -> Result<()> {
-    let download = "[ -e ~/package ] || { echo downloading; touch ~/package; }; ! grep typo code";
+    let download =
+        "[ -e ~/.cache/pip ] || { echo downloading; mkdir -p ~/.cache/pip; }; ! grep typo code";
     let team = team_with(json!({"setup": download, "verify": {"tests": "true"}})).await?;
     let script = "if grep -q Typo; then echo typo >>code; else echo fixed >code; fi";
     let _runner = team.run(&[], script)?;
@@ -99,7 +100,7 @@ async fn the_cache_stays_if_the_change_fails_setup_and_goes_if_it_is_at_fault() 
     team.approval(second).await?;
     assert_eq!([downloads(first).await?, downloads(second).await?], [1, 0]);
 
-    let file = json!({"setup": "mkdir ~/only-once", "verify": {"tests": "true"}});
+    let file = json!({"setup": "mkdir -p ~/.cache; mkdir ~/.cache/downloads", "verify": {"tests": "true"}});
     team.push("main", json!({".github/devart.yml": file.to_string()}))
         .await?;
     team.label("It crashes.").await?;
@@ -111,12 +112,26 @@ async fn the_cache_stays_if_the_change_fails_setup_and_goes_if_it_is_at_fault() 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_change_that_needs_more_than_the_cache_knows_is_tested_without_it() -> Result<()> {
-    let setup = "[ -e ~/index ] || cp code ~/index; cmp code ~/index";
+    let setup = "mkdir -p ~/.cache/downloads; index=~/.cache/downloads/index
+        [ -e $index ] || cp code $index; cmp code $index";
     let team = team_with(json!({"setup": setup, "verify": {"tests": "true"}})).await?;
     let _runner = team.run(&[], "touch $DEVART_STATE_DIR/session; echo newer >code")?;
     team.label("It crashes.").await?;
     let proposal = team.proposal(team.task(1).await).await?;
     assert_eq!(proposal["verification"]["status"], "passed");
+    Ok(())
+}
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn a_package_that_the_change_removes_is_not_left_in_the_cached_home() -> Result<()> {
+    let setup = "mkdir -p ~/.local; for it in $(cat code); do touch ~/.local/$it; done";
+    let team = team_with(json!({"setup": setup, "verify": {"tests": "cat ~/.local/bug"}})).await?;
+    let _runner = team.run(&[], "echo other >code")?;
+    team.label("It crashes.").await?;
+    let verification = &team.proposal(team.task(1).await).await?["verification"];
+    assert_eq!(verification["status"], "failed");
+    assert_eq!(verification["also_fails_without_change"], false);
     Ok(())
 }
 

@@ -139,14 +139,11 @@ async fn a_test_that_hangs_fails_and_a_command_without_a_session_is_not_run_agai
 #[tokio::test]
 async fn nothing_is_verified_without_a_sandbox() -> Result<()> {
     let team = team_with(json!({"verify": {"tests": "true"}})).await?;
-    let script = "mkdir -p .devart-task/outputs; touch new .devart-task/outputs/proposal.progress";
+    let script = "touch new";
     let _runner = team.world.run(&["--allow-untrusted"], script)?;
     let verification = &proposal(&team, 1, "It crashes.").await?["verification"];
     assert_eq!(verification["status"], "not_verified");
-    assert_has(&verification["reason"].to_string(), &["--sandbox"]);
-    team.world
-        .logs(team.task(1).await, "proposal.progress was not saved")
-        .await;
+    assert_has(&verification["reason"].to_string(), &["--no-sandbox"]);
     Ok(())
 }
 

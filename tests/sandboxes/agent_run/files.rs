@@ -12,7 +12,7 @@ use super::{create, output, shell, through, write_program};
 use crate::runner::World;
 use crate::support::program;
 
-const OPTIONS: [&str; 3] = ["--sandbox", "--concurrency", "2"];
+const OPTIONS: [&str; 2] = ["--concurrency", "2"];
 
 async fn has_only_its_own_files(world: &World, mut runner: Command) -> Result<()> {
     let key = &world.agent.key;

@@ -1,4 +1,4 @@
-//! `devart agent run --sandbox`, and the command's processes with and without it.
+//! The sandbox of `devart agent run`, and the command's processes with and without it.
 
 mod files;
 mod network;
@@ -20,7 +20,7 @@ use crate::support::wait::eventually;
 
 /// A runner whose command is a shell, which reads each task's text as its script.
 fn shell(world: &World, options: &[&str]) -> Result<Command> {
-    world.command(&[options, &["--", "sh", "-e"]].concat())
+    world.command_with_only(&[options, &["--general-tasks", "--", "sh", "-e"]].concat())
 }
 
 /// The same runner, started by another command line.

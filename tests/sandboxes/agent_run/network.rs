@@ -27,7 +27,7 @@ async fn command_reaches_only_devart_its_egress_and_its_own_server() -> Result<(
     let world = World::start().await?;
     let host = address().context("this machine has no address but loopback")?;
     let (listed, other) = (format!("{host}:{}", server().await?), server().await?);
-    let _runner = shell(&world, &["--sandbox", "--egress", &listed])?.spawn()?;
+    let _runner = shell(&world, &["--egress", &listed])?.spawn()?;
     let script = format!("{SERVICES} curl -fsS {listed}");
     assert_eq!(output(&world, &script).await?, "reached");
 
@@ -59,8 +59,6 @@ async fn an_api_at_a_private_address_needs_no_egress() -> Result<()> {
             );
         }
     });
-    let _runner = shell(&world, &["--sandbox"])?
-        .env("DEVART_API_URL", url)
-        .spawn()?;
+    let _runner = shell(&world, &[])?.env("DEVART_API_URL", url).spawn()?;
     output(&world, SERVICES).await.map(drop)
 }

@@ -51,11 +51,11 @@ async fn all_processes_end(options: &[&str]) -> Result<()> {
 
 #[tokio::test]
 async fn processes_in_other_sessions_end_with_the_attempt() -> Result<()> {
-    all_processes_end(&[]).await
+    all_processes_end(&["--no-sandbox"]).await
 }
 
 #[tokio::test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_sandboxs_processes_end_with_the_attempt() -> Result<()> {
-    all_processes_end(&["--sandbox"]).await
+    all_processes_end(&[]).await
 }

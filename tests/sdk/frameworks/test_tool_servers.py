@@ -51,7 +51,7 @@ def test_a_slow_tool_beside_an_agent_that_asks_runs_once(agent: Agent) -> None:
 def test_a_script_that_is_killed_under_the_runner_is_replayed(world: World, folder: Path) -> None:
     api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "allow"})
     runner = [os.environ["DEVART_TEST_CLI"], "agent", "run", "--tools", "time,mail"]
-    runner += ["--env", "PYTHONPYCACHEPREFIX", "--"]
+    runner += ["--no-sandbox", "--env", "PYTHONPYCACHEPREFIX", "--"]
     case = Case([["time"], ["time"], ["post"], ["last"]])
     with closing(Agent(world, [*runner, RUNTIME, folder / "script.py"], folder)) as agent:
         task_id = agent.submit(case)

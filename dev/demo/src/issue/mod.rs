@@ -143,14 +143,15 @@ async fn start_runner(layout: &Layout, api: &Api, steps: &Steps) -> Result<Examp
     let agent = registered::register(api, "demo-coder", CAPABILITY, steps).await?;
     // The sandbox's user can run the installed copy, whatever the umask of the build was.
     let mut command = Command::new(layout.bin_dir().join("devart"));
-    let flags = match has_namespaces() {
-        true => ["--sandbox", "--cache-size=0"],
-        false => ["--allow-untrusted", "--env=SKIP_BUG=1"],
+    let flags: &[&str] = match has_namespaces() {
+        true => &["--cache-size=0"],
+        false => &["--no-sandbox", "--env=SKIP_BUG=1"],
     };
     command
         .args([
             "agent",
             "run",
+            "--allow-untrusted",
             "--concurrency=4",
             "--capability",
             CAPABILITY,

@@ -251,7 +251,7 @@ fn valid_record<'a>(
         expected.insert(0, RUNNERS_SETUP);
     }
     if record.skipped.is_some() {
-        Err("The runner has no --sandbox.")
+        Err("The runner runs without a sandbox (--no-sandbox).")
     } else if record.tree.as_ref() != Some(&facts.tree) {
         Err("The commands ran on another tree.")
     } else if !facts.is_tree_confirmed {
@@ -309,7 +309,7 @@ mod tests {
             ("/environment", Value::Null, "has no verify"),
             ("/environment/verify", json!([]), "has no verify"),
             ("/record", Value::Null, "an SDK or an older runner"),
-            ("/record/skipped", json!("no_sandbox"), "no --sandbox"),
+            ("/record/skipped", json!("no_sandbox"), "--no-sandbox"),
             ("/record/tree", json!("b"), "another tree"),
             ("/is_tree_confirmed", json!(false), "not confirmed"),
             ("/record/commands/2/command", json!("true"), "differ"),

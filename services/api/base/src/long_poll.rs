@@ -175,7 +175,11 @@ impl Room {
 impl Lane {
     fn is_served_by(&self, claimant: &Claimant) -> bool {
         claimant.project_id == self.ready.project_id
-            && capabilities::serves(&claimant.capabilities, &self.ready.required_capabilities)
+            && capabilities::serves(
+                &claimant.capabilities,
+                claimant.takes_general_tasks,
+                &self.ready.required_capabilities,
+            )
     }
 
     fn call(&mut self, seats: &mut Seats) {
@@ -242,6 +246,7 @@ mod tests {
     fn seat<'a>(poll: &'a LongPoll, capability: &str) -> Seat<'a> {
         poll.take_seat(Claimant {
             capabilities: vec![capability.to_owned()],
+            takes_general_tasks: true,
             ..Claimant::default()
         })
     }
@@ -269,6 +274,14 @@ mod tests {
         assert_eq!(uncalled(&poll), [1, 3, 4]);
         poll.room().update(vec![lane(3, None)], false);
         assert_eq!(uncalled(&poll), [3, 4]);
+    }
+
+    #[test]
+    fn general_lane_skips_an_agent_that_takes_no_general_tasks() {
+        let poll = LongPoll::default();
+        let _seats = [poll.take_seat(Claimant::default()), seat(&poll, "a")];
+        poll.room().update(vec![lane(1, None)], false);
+        assert_eq!(uncalled(&poll), [1]);
     }
 
     #[tokio::test]

@@ -10,7 +10,7 @@ mod turn;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use devart_common::{output::one_line, say, warn};
 use devart_snapshot::TooLarge;
 use reqwest::Method;
@@ -31,7 +31,11 @@ use crate::options::Options;
 use crate::output::{self, ERROR_BYTES, Printed};
 use crate::program::Program;
 use crate::sandbox::Sandbox;
+use crate::secrets;
 
+const RESULT_BYTES: usize = 128 * 1024;
+/// The output file with all of a result that is longer.
+const WHOLE_RESULT_FILE: &str = "devart-stdout.txt";
 /// The API takes 256 KiB, and JSON needs six bytes for each escape character of colored output.
 const RESULT_JSON_BYTES: usize = 255 * 1024;
 /// How long to wait for the gateway to record the end of a stream.
@@ -46,6 +50,8 @@ enum Outcome {
     Failed(String),
     /// Another attempt would fail in the same way.
     FailedPermanently(String),
+    /// The command has succeeded, but its output files cannot be stored. It must not run again.
+    Unsaved(String),
     Crashed(String),
     /// The command failed, and devart was unavailable while it ran.
     MetOutage(String),
@@ -89,8 +95,7 @@ pub struct Attempt<'a> {
 impl Attempt<'_> {
     pub async fn run(self, mut interrupted: oneshot::Receiver<Interruption>) {
         let id = self.lease.task_id;
-        let takes_untrusted = self.options.allow_untrusted || self.options.sandbox.is_enabled;
-        let outcome = if self.task["trust"] == "external" && !takes_untrusted {
+        let outcome = if self.task["trust"] == "external" && !self.options.takes_untrusted() {
             Outcome::Untrusted
         } else {
             say!("task {id}: started: {}", one_line(self.text_of("title")));
@@ -109,6 +114,7 @@ impl Attempt<'_> {
                 | Outcome::Proposed(_)
                 | Outcome::Ended(_)
                 | Outcome::FailedPermanently(_)
+                | Outcome::Unsaved(_)
         );
         let reported = self.report(outcome).await;
         let has_ended = is_final && reported.is_ok();
@@ -146,18 +152,11 @@ impl Attempt<'_> {
             false => Some(format!("the command failed ({status})")),
         };
         let Some(cause) = cause else {
-            let folder = launcher.directory.join("work").join(launcher.own_folder());
-            for problem in files::upload_outputs(self.api, self.lease, &folder).await? {
-                warn!("task {}: {}", self.lease.task_id, one_line(&problem));
-                self.log(&problem).await;
-            }
-            if needs_reply && result.is_empty() {
-                return Ok(Outcome::Completed("(No reply.)".to_owned()));
-            }
-            return Ok(Outcome::Completed(output::end_of(
-                result,
-                RESULT_JSON_BYTES,
-            )));
+            let result = match needs_reply && result.is_empty() {
+                true => "(No reply.)",
+                false => result,
+            };
+            return self.store_results(launcher, result).await;
         };
         // Send a heartbeat now: the command may have failed because of a stop, which the gateway
         // enforces before the next heartbeat reports it.
@@ -166,6 +165,34 @@ impl Attempt<'_> {
             return Ok(Outcome::Interrupted(interruption));
         }
         Ok(self.diagnose(status, cause, &printed.ends()).await)
+    }
+
+    /// Stores the files of a command that has succeeded, and a result that is too long for the task.
+    async fn store_results(&self, launcher: &Launcher<'_>, result: &str) -> Result<Outcome> {
+        let (api, lease) = (self.api, self.lease);
+        let (work, folder) = (launcher.directory.join("work"), launcher.own_folder());
+        let uploading = files::upload_outputs(api, lease, &work, folder, &self.program.secrets);
+        if let Some(problem) = uploading.await? {
+            return Ok(Outcome::Unsaved(secrets::masked(
+                &problem,
+                &launcher.secrets(),
+            )));
+        }
+        let limit = if result.len() > RESULT_BYTES {
+            RESULT_BYTES
+        } else {
+            RESULT_JSON_BYTES
+        };
+        let end = output::end_of(result, limit);
+        if end != result {
+            let stored = files::store(api, lease, WHOLE_RESULT_FILE, result.as_bytes()).await;
+            stored.with_context(|| format!("uploading the long result as {WHOLE_RESULT_FILE}"))?;
+            self.log(&format!(
+                "the result is cut; the file {WHOLE_RESULT_FILE} has its beginning"
+            ))
+            .await;
+        }
+        Ok(Outcome::Completed(end))
     }
 
     /// Why the work is not done despite an exit status of 0.
@@ -236,7 +263,7 @@ impl Attempt<'_> {
     async fn report(&self, outcome: Outcome) -> Result<String, Failure> {
         let retryable = !matches!(
             outcome,
-            Outcome::FailedPermanently(_) | Outcome::Proposed(_)
+            Outcome::FailedPermanently(_) | Outcome::Unsaved(_) | Outcome::Proposed(_)
         );
         let error = match outcome {
             Outcome::Completed(result) => {
@@ -260,7 +287,9 @@ impl Attempt<'_> {
                 }
             },
             Outcome::Ended(reason) => return Ok(format!("ended: {}", one_line(&reason))),
-            Outcome::Failed(error) | Outcome::FailedPermanently(error) => error,
+            Outcome::Failed(error)
+            | Outcome::FailedPermanently(error)
+            | Outcome::Unsaved(error) => error,
             // Let the lease expire, because reporting a failure would disable replay.
             Outcome::Crashed(cause) => {
                 self.log(&cause).await;
@@ -280,8 +309,7 @@ impl Attempt<'_> {
                 return Ok(format!("requeued: {}", one_line(&reason)));
             }
             Outcome::Untrusted => {
-                let reason = "it has untrusted input, and --allow-untrusted is not set. Start the \
-                    runner with --sandbox";
+                let reason = "it has untrusted input. Start the runner with --allow-untrusted";
                 let body = json!({"error": reason, "for_now": true});
                 self.change(Method::POST, "decline", body).await?;
                 return Ok(format!("left to other agents: {reason}"));

@@ -20,6 +20,19 @@ use sha2::{Digest, Sha256};
 use crate::directory;
 use crate::sandbox::Sandbox;
 
+/// The folders of `HOME` in which tools keep what they have downloaded, or derived from its content.
+/// No program finds a package there that the checkout does not ask for. The first is for scripts.
+const DOWNLOADS: &str = ".cache/downloads .bun/install/cache .bundle/cache .cache/Cypress \
+    .cache/ccache .cache/composer .cache/coursier .cache/deno .cache/go-build .cache/huggingface \
+    .cache/ms-playwright .cache/node-gyp .cache/node/corepack .cache/pdm .cache/pip .cache/pipenv \
+    .cache/pnpm .cache/puppeteer .cache/pypoetry/artifacts .cache/pypoetry/cache .cache/sccache \
+    .cache/uv .cache/yarn .cargo/git .cargo/registry .composer/cache .gradle/caches/modules-2 \
+    .gradle/wrapper .hex/packages .ivy2/cache .local/share/pnpm/store .local/share/uv/python \
+    .m2/repository .m2/wrapper .npm/_cacache .nuget/packages .pnpm-store .pub-cache/hosted \
+    .yarn/berry/cache .yarn/berry/metadata go/pkg/mod";
+/// Marks a module that `mvn install` has put among the downloads.
+const INSTALLED_BY_MAVEN: &str = "maven-metadata-local.xml";
+
 /// The caches of all repositories.
 pub struct Caches {
     folder: PathBuf,
@@ -30,6 +43,7 @@ pub struct Caches {
 pub struct Cache<'a> {
     caches: &'a Caches,
     key: String,
+    has_only_downloads: bool,
 }
 
 impl Caches {
@@ -50,7 +64,11 @@ impl Caches {
     /// `inputs` are everything that the content depends on.
     pub fn of(&self, inputs: &Value) -> Cache<'_> {
         let key = hex::encode(Sha256::digest(inputs.to_string()));
-        Cache { caches: self, key }
+        Cache {
+            caches: self,
+            key,
+            has_only_downloads: false,
+        }
     }
 
     /// The newest is first.
@@ -80,6 +98,15 @@ impl Caches {
 }
 
 impl Cache<'_> {
+    /// For scripts whose result counts. A package that an earlier `setup` has installed into `HOME`
+    /// would hide that the checkout no longer declares it.
+    pub fn with_only_downloads(self) -> Self {
+        Self {
+            has_only_downloads: true,
+            ..self
+        }
+    }
+
     /// Copies the cache into the empty `home`. Returns whether there is one.
     pub fn restore(&self, home: &Path) -> Result<bool> {
         for path in self.caches.copies() {
@@ -92,6 +119,11 @@ impl Cache<'_> {
                     "files were deleted from {}",
                     path.display()
                 );
+                if self.has_only_downloads {
+                    let home = Folder::open(home)?;
+                    home.keep_only(&Vec::from_iter(DOWNLOADS.split(' ').map(Path::new)))?;
+                    home.remove_marked(".m2".as_ref(), INSTALLED_BY_MAVEN.as_ref())?;
+                }
                 return Ok(true);
             }
         }
@@ -176,6 +208,39 @@ mod tests {
         fs::write(home.path().join("package"), [0; 3000])?;
         assert!(save(4).is_err());
         assert_eq!(caches.copies().len(), 2);
+        Ok(())
+    }
+
+    #[test]
+    fn a_verification_gets_the_downloads_and_nothing_that_was_installed() -> Result<()> {
+        let (folder, home, copy) = (tempdir()?, tempdir()?, tempdir()?);
+        let caches = Caches {
+            folder: folder.path().into(),
+            max_bytes: 100_000,
+        };
+        let files = [
+            (".cache/pip/http-v2/a", true),
+            (".m2/repository/org/junit/junit.jar", true),
+            ("go/pkg/mod/a/go.mod", true),
+            (".local/lib/python3.11/site-packages/six.py", false),
+            (".cache/pypoetry/virtualenvs/a/six.py", false),
+            (".cache/pip-target/six.py", false),
+            (".m2/repository/org/own/maven-metadata-local.xml", false),
+            (".m2/repository/org/own/1.0/own.jar", false),
+            ("go/bin/tool", false),
+            (".cargo", false),
+        ];
+        for (path, _) in files {
+            Folder::open(home.path())?.write(path, "")?;
+        }
+        caches.of(&json!(1)).save(home.path())?;
+        caches
+            .of(&json!(1))
+            .with_only_downloads()
+            .restore(copy.path())?;
+        for (path, is_kept) in files {
+            assert_eq!(copy.path().join(path).exists(), is_kept, "{path}");
+        }
         Ok(())
     }
 

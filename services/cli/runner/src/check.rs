@@ -17,7 +17,7 @@ use crate::directory::Directory;
 use crate::environment::{self, Variables};
 use crate::executable;
 use crate::obstacle::Interruption;
-use crate::options::SandboxOptions;
+use crate::options::{SandboxOptions, VariableOptions};
 use crate::output::{Log, without_tabs};
 use crate::sandbox::Sandbox;
 use crate::scripts::{Checks, Scripts, Start};
@@ -31,20 +31,12 @@ pub struct CheckOptions {
     #[arg(long)]
     init: bool,
     /// Let this run reach any public host, and print the --egress flags that it needed
-    #[arg(long, conflicts_with = "secrets")]
+    #[arg(long)]
     discover_egress: bool,
-    /// A host and port, or a network, that the sandbox can reach; may be repeated
-    #[arg(long, value_name = "HOST:PORT")]
-    egress: Vec<String>,
-    /// A file or folder that the sandbox can read; may be repeated
-    #[arg(long = "mount", value_name = "PATH")]
-    mounts: Vec<PathBuf>,
-    /// Pass a variable to the scripts, as NAME or NAME=VALUE; may be repeated
-    #[arg(long = "env", value_name = "NAME")]
-    variables: Vec<String>,
-    /// Like --env, but the value is masked in output; may be repeated
-    #[arg(long = "secret", value_name = "NAME")]
-    secrets: Vec<String>,
+    #[command(flatten)]
+    sandbox: SandboxOptions,
+    #[command(flatten)]
+    variables: VariableOptions,
     /// Fail a script that runs longer than this; by default, 30 minutes
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
     timeout: Option<u32>,
@@ -65,16 +57,16 @@ pub async fn check(options: CheckOptions) -> Result<()> {
     let missing = || format!("cannot read {PATH}; `devart agent check --init` writes a first one");
     let file = RepositoryFile::parse(&content.with_context(missing)?)?;
     let mut variables = without_own_environment(&clone);
-    let secret = environment::passed("--secret", &options.secrets)?;
-    variables.extend(environment::passed("--env", &options.variables)?);
-    variables.extend(secret.clone());
-    let confinement = SandboxOptions {
-        is_enabled: true,
-        egress: options.egress,
-        mounts: options.mounts,
-    };
-    let mut sandbox =
-        Sandbox::new(&confinement, &variables, &executable::find("bash")?, &[]).await?;
+    let (passed, secrets) = secrets::read(&options.variables)?;
+    ensure!(
+        secrets.is_empty() || !options.discover_egress,
+        "--discover-egress cannot be used with a secret, which the scripts could send to any host. \
+         Leave out the variable, or pass it with --plain-env if it is no secret"
+    );
+    variables.extend(passed);
+    let bash = executable::find("bash")?;
+    let mut sandbox = Sandbox::new(&options.sandbox, &variables, &bash, &[])?;
+    sandbox.check(&bash).await?;
     if options.discover_egress {
         sandbox.discover_egress();
     }
@@ -88,7 +80,7 @@ pub async fn check(options: CheckOptions) -> Result<()> {
         directory: &directory.path,
         timeout: None,
         log: Log::Terminal,
-        secrets: secrets::values(&secret)?,
+        secrets,
         interrupted: &mut on_ctrl_c(),
     };
     let checkout = working_tree(&clone, &directory.path.join("index"))?;
@@ -100,7 +92,7 @@ pub async fn check(options: CheckOptions) -> Result<()> {
     shell.timeout = options.timeout;
     let mut scripts = Scripts::new(&file, &repository, Start::Clean, variables);
     let result = scripts.run_all(shell, None, Checks::All).await;
-    report_egress(&sandbox, &confinement.egress, result.is_ok());
+    report_egress(&sandbox, &options.sandbox.egress, result.is_ok());
     for note in uncovered {
         say!("Not covered: {note}");
     }

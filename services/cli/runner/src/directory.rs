@@ -102,6 +102,16 @@ impl Directory {
             .ok_or(InUse(path))?)
     }
 
+    /// Moves the working directory to a private folder that no attempt or cleanup removes.
+    pub fn keep_work(&self, task_id: Uuid) -> std::io::Result<PathBuf> {
+        let name = format!("devart-unsaved-{task_id}-{}", random::word(6));
+        let folder = self.path.with_file_name(name);
+        DirBuilder::new().mode(0o700).create(&folder)?;
+        let kept = folder.join("work");
+        fs::rename(self.path.join("work"), &kept)?;
+        Ok(kept)
+    }
+
     pub fn last_attempt(&self) -> Option<u64> {
         fs::read_to_string(self.path.join(ATTEMPT_FILE))
             .ok()?

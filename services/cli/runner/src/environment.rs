@@ -55,7 +55,7 @@ pub fn is_reserved(name: &str) -> bool {
     name.starts_with("DEVART_") || of_shell.contains(&name)
 }
 
-/// The variables of `--env` or `--secret`.
+/// The variables of `--env` or a similar flag.
 pub fn passed(flag: &str, options: &[String]) -> Result<Variables> {
     let variable = |option: &String| {
         let (name, value) = match option.split_once('=') {

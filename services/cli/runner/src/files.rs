@@ -5,11 +5,12 @@ use std::io::Read;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use devart_snapshot::Folder;
 use nix::fcntl::OFlag;
 use reqwest::{Method, Url};
 
+use crate::access::TMPDIR;
 use crate::api::{Api, Failure};
 use crate::leases::Lease;
 
@@ -57,33 +58,55 @@ pub async fn download_inputs(
     Ok(paths)
 }
 
-/// Returns a message for each file that was not saved. Those do not fail the task, since a command
-/// may use the folder for other purposes.
-pub async fn upload_outputs(api: &Api, lease: Lease, folder: &Path) -> Result<Vec<String>> {
+/// Stores the files of `outputs/`, which is in `folder` within `work`. Returns the problem if that
+/// would lose one. An error means that a later attempt may store them.
+pub async fn upload_outputs(
+    api: &Api,
+    lease: Lease,
+    work: &Path,
+    folder: &Path,
+    secrets: &[String],
+) -> Result<Option<String>> {
+    let (folder, mut paths) = (work.join(folder), Vec::new());
     let root = folder.join("outputs");
-    let (mut paths, mut problems) = (Vec::new(), Vec::new());
     if root.symlink_metadata().is_ok() && !folder.is_symlink() {
         collect(root.clone(), &mut paths);
     }
     if paths.len() > MAX_FILES {
-        problems.push(format!(
-            "only the first {MAX_FILES} files of outputs/ were saved"
-        ));
+        let problem = format!("outputs/ has more than {MAX_FILES} files. Put them into an archive");
+        return Ok(Some(problem));
     }
-    for path in paths.iter().take(MAX_FILES) {
-        if let Err(error) = upload(api, lease, &root, path).await {
-            let problem = format!(
-                "{} was not saved: {error}",
-                path.strip_prefix(folder)?.display()
-            );
-            ensure!(
-                !error.downcast_ref().is_some_and(Failure::is_temporary),
-                problem
-            );
-            problems.push(problem);
+    let mut problems = Vec::new();
+    for path in &paths {
+        let Err(error) = upload(api, lease, &root, path, secrets).await else {
+            continue;
+        };
+        let name = path.strip_prefix(&folder)?.display();
+        let problem = format!("{name} was not saved: {error}");
+        match error.downcast_ref::<Failure>() {
+            Some(it) if it.is_temporary() || it.is_lease_lost() => bail!(problem),
+            _ if would_be_lost(path, &root, work) => problems.push(problem),
+            _ => lease.log(api, &problem).await,
         }
     }
-    Ok(problems)
+    Ok((!problems.is_empty()).then(|| problems.join("\n")))
+}
+
+/// A pipe has no content. Nor has a link, unless its target is deleted with the task's directory.
+fn would_be_lost(path: &Path, root: &Path, work: &Path) -> bool {
+    let Ok(target) = path.read_link() else {
+        return !path
+            .metadata()
+            .is_ok_and(|it| !it.is_file() && !it.is_dir());
+    };
+    let real = |path: &Path| path.canonicalize().ok();
+    let leads_into = |folder: &Path| {
+        real(path)
+            .zip(real(folder))
+            .is_some_and(|(it, to)| it.starts_with(to))
+    };
+    let is_stored = !root.is_symlink() && leads_into(root);
+    target.starts_with(TMPDIR) || work.parent().is_some_and(leads_into) && !is_stored
 }
 
 /// Adds everything below `path` except readable folders, without following links.
@@ -101,7 +124,13 @@ fn collect(path: PathBuf, found: &mut Vec<PathBuf>) {
     }
 }
 
-async fn upload(api: &Api, lease: Lease, root: &Path, path: &Path) -> Result<()> {
+async fn upload(
+    api: &Api,
+    lease: Lease,
+    root: &Path,
+    path: &Path,
+    secrets: &[String],
+) -> Result<()> {
     let name = path.strip_prefix(root)?.to_str();
     let name = name.context("its name is not UTF-8")?;
     let is_reserved = name == PROGRESS_FILE || name.starts_with(OUTPUT_PREFIX);
@@ -113,6 +142,12 @@ async fn upload(api: &Api, lease: Lease, root: &Path, path: &Path) -> Result<()>
     let mut content = Vec::new();
     let size = file.take(MAX_BYTES + 1).read_to_end(&mut content)?;
     ensure!(size as u64 <= MAX_BYTES, "it is larger than 25 MiB");
+    let has_secret =
+        |it: &String| name.contains(it) || String::from_utf8_lossy(&content).contains(it);
+    ensure!(
+        !secrets.iter().any(has_secret),
+        "it contains a secret of --secret or --env (if that is none, use --plain-env)"
+    );
     store(api, lease, name, &content).await
 }
 

@@ -271,7 +271,7 @@ fn task_text(task: &Value, checkout: Option<&Checkout>) -> String {
 
 fn task_json(task: &Value, notes: Option<&Notes>) -> String {
     let mut task = task.clone();
-    // With the lease token, the command could get a gateway key without `--no-provider-fetch`.
+    // With the lease token, the command could get a gateway key that lets the provider fetch.
     task.as_object_mut().and_then(|it| it.remove("lease_token"));
     if let Some(notes) = notes {
         task["later_calls"] = json!(notes.later_calls);
@@ -326,7 +326,9 @@ async fn gateway_access(api: &Api, program: &Program, lease: Lease) -> Result<Va
             Ok(Variables::new())
         }
         Err(failure) if program.no_provider_fetch && matches!(failure.status, Some(400 | 422)) => {
-            let cause = format!("--no-provider-fetch needs a server of 0.10.0 or later: {failure}");
+            let cause = format!(
+                "upgrade the server to 0.10.0 or later, or add --allow-provider-fetch: {failure}"
+            );
             Err(Obstacle::Temporary(cause).into())
         }
         Err(failure) => Err(failure.into()),

@@ -74,12 +74,14 @@ pub struct Leases {
     /// Shared by the heartbeats in flight.
     beats: Arc<RwLock<()>>,
     concurrency: u16,
+    takes_general_tasks: bool,
 }
 
 impl Leases {
-    pub fn new(concurrency: u16) -> Self {
+    pub fn new(concurrency: u16, takes_general_tasks: bool) -> Self {
         Self {
             concurrency,
+            takes_general_tasks,
             ..Self::default()
         }
     }
@@ -164,6 +166,7 @@ impl Leases {
         let runner = concat!("devart-runner/", env!("CARGO_PKG_VERSION"));
         let mut body =
             json!({"detail": {"sdk": runner, "pid": std::process::id(), "lease_tokens": tokens}});
+        body["detail"]["takes_general_tasks"] = json!(self.takes_general_tasks);
         if leases.len() >= self.concurrency.into() {
             body["detail"]["full_at"] = json!(self.concurrency);
         }

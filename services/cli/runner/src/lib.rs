@@ -14,6 +14,7 @@ mod directory;
 mod environment;
 mod executable;
 mod files;
+mod hints;
 mod identity;
 mod issue;
 mod launch;
@@ -35,7 +36,7 @@ mod summary;
 mod worker;
 mod workspace;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 #[cfg(target_os = "linux")]
 use devart_sandbox::supervised as process;
 
@@ -43,6 +44,9 @@ pub use check::{CheckOptions, check};
 pub use options::Options;
 #[cfg(target_os = "linux")]
 pub use process::supervise_if_asked;
+
+const WITHOUT_SANDBOX: &str = "To run the command without a sandbox, add --no-sandbox. It can \
+    then read and change your files, and reach any host.";
 
 /// Works on tasks until a signal arrives or the agent is deactivated. `register` creates an agent
 /// from a name and capabilities and returns its key; it is called only if there is no key yet.
@@ -54,15 +58,16 @@ pub async fn run(
 ) -> Result<()> {
     environment::hide_own()?;
     let mut program = program::Program::new(&options)?;
-    let sandbox = if options.sandbox.is_enabled {
-        let (variables, files) = (environment::with(&program.passed), program.files());
-        Some(
-            sandbox::Sandbox::new(&options.sandbox, &variables, &program.executable, &files)
-                .await?,
-        )
-    } else {
+    let sandbox = if options.no_sandbox {
         program.check_own_sandbox().await?;
         None
+    } else {
+        let (variables, files) = (environment::with(&program.passed), program.files());
+        let sandbox =
+            sandbox::Sandbox::new(&options.sandbox, &variables, &program.executable, &files)?;
+        let checked = sandbox.check(&program.executable).await;
+        checked.map_err(|error| anyhow!("{error:#}\n{WITHOUT_SANDBOX}"))?;
+        Some(sandbox)
     };
     let api = identity::connect(
         api_url,

@@ -27,7 +27,8 @@ const LOG_INTERVAL: Duration = Duration::from_millis(100);
 const QUEUED_BYTES: usize = 16 * 1024 * 1024;
 const BYTES_PER_QUEUED_LINE: usize = 64;
 const CUT_MARK: &str = "[earlier output was cut]\n";
-const RESULT_BYTES: usize = 128 * 1024;
+/// How much of a command's standard output is kept. It fits into one of the task's files.
+const COMMAND_BYTES: usize = 16 * 1024 * 1024;
 /// The same for a repository's script.
 const SCRIPT_BYTES: usize = 4 * 1024 * 1024;
 /// A turn runs its scripts up to five times, and its log must still have room for the verdict.
@@ -101,7 +102,7 @@ impl Capture {
         log: Log,
         secrets: Vec<String>,
     ) -> Self {
-        Self::start([RESULT_BYTES, QUEUED_BYTES], stdout, stderr, log, secrets)
+        Self::start([COMMAND_BYTES, QUEUED_BYTES], stdout, stderr, log, secrets)
     }
 
     pub fn of_script(

@@ -59,7 +59,7 @@ pub struct Preset {
     pub no_provider_fetch: NoProviderFetch,
 }
 
-/// What changes with `--no-provider-fetch`.
+/// What changes if the provider may not fetch.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct NoProviderFetch {
@@ -67,7 +67,7 @@ pub struct NoProviderFetch {
     pub arguments: Vec<String>,
 }
 
-/// What changes with `--sandbox`.
+/// What changes in the runner's sandbox.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct InSandbox {
@@ -75,7 +75,7 @@ pub struct InSandbox {
     pub arguments: Vec<String>,
     /// Programs that must be on `PATH`.
     pub needs: Vec<String>,
-    /// For a runner without `--sandbox`: the arguments with which the program tests, without a
+    /// For a runner with `--no-sandbox`: the arguments with which the program tests, without a
     /// model call, that its own sandbox can start.
     pub check: Vec<String>,
     /// An argument of the user that contains one of these turns that sandbox off.

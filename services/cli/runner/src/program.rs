@@ -16,6 +16,7 @@ use crate::environment::{self, Variables};
 use crate::executable::find;
 use crate::options::Options;
 use crate::preset::{Preset, Servers};
+use crate::scripts::strict_setup;
 use crate::secrets;
 
 const CHECK_TIMEOUT: Duration = Duration::from_secs(60);
@@ -27,7 +28,9 @@ pub struct Program {
     pub has_preset: bool,
     pub arguments: Vec<String>,
     pub passed: Variables,
-    /// The values of `--secret`.
+    /// The script of `--setup`.
+    pub setup: Option<String>,
+    /// The values to mask.
     pub secrets: Vec<String>,
     pub model: Option<String>,
     pub tools: Vec<String>,
@@ -47,13 +50,14 @@ impl Program {
                 "--tools: the preset {name} does not support tool servers"
             );
         }
-        if options.sandbox.is_enabled {
+        if !options.no_sandbox {
             preset.command.append(&mut preset.sandbox.arguments);
             for name in &preset.sandbox.needs {
-                find(name).context("--sandbox: the preset needs another program")?;
+                find(name)
+                    .context("unless there is --no-sandbox, the preset needs another program")?;
             }
         }
-        if options.no_provider_fetch {
+        if options.refuses_provider_fetch() {
             preset
                 .command
                 .append(&mut preset.no_provider_fetch.arguments);
@@ -63,28 +67,22 @@ impl Program {
             true => arguments.remove(0),
             false => preset.command.remove(0),
         };
-        let passed = environment::passed("--env", &options.variables)?;
-        for name in secrets::suspected(&passed).keys() {
-            warn!(
-                "warning: --env {name} looks like a secret. Use --secret {name} to keep its value \
-                 out of logs, replies and changes"
-            );
-        }
-        let secret = environment::passed("--secret", &options.secrets)?;
+        let (passed, secrets) = secrets::read(&options.variables)?;
         Ok(Self {
             executable: find(&executable)?,
             preset,
             has_preset: options.preset.is_some(),
             arguments: arguments.into_iter().map(absolute_if_file).collect(),
-            secrets: secrets::values(&secret)?,
-            passed: passed.into_iter().chain(secret).collect(),
+            setup: options.setup.as_deref().map(strict_setup).transpose()?,
+            secrets,
+            passed,
             model: options.model.clone().filter(|it| !it.is_empty()),
             tools: options
                 .tools
                 .iter()
                 .map(|it| it.trim().to_owned())
                 .collect(),
-            no_provider_fetch: options.no_provider_fetch,
+            no_provider_fetch: options.refuses_provider_fetch(),
             sandbox_problem: None,
         })
     }
@@ -126,8 +124,8 @@ impl Program {
             Err(elapsed) => elapsed.to_string(),
         };
         let problem = format!(
-            "the sandbox of {} cannot start on this runner ({}). Allow user namespaces, and use \
-             --sandbox; see docs/operations/runners.md",
+            "the sandbox of {} cannot start on this runner ({}). Allow user namespaces, and remove \
+             --no-sandbox; see docs/operations/runners.md",
             self.name(),
             one_line(cause.trim().lines().last().unwrap_or_default())
         );

@@ -23,6 +23,7 @@ use crate::shell::{Ended, Group, Shell};
 use crate::{directory, executable};
 use goal::Finding;
 pub use record::Run;
+pub use strict::strict_setup;
 
 /// Runs the script `$2`, and writes its variables to the file `$1` before each command. So they are
 /// known even if it is killed, calls `exec`, or has an exit trap of its own.
@@ -343,12 +344,10 @@ impl<'a> Scripts<'a> {
             .await;
         let bash = executable::find("bash")?;
         let mut command = Command::new(&bash);
-        let code = if name.starts_with("verify.") {
+        if name.starts_with("verify.") {
             command.envs(CI);
-            block_in_place(|| strict::with_checks(&bash, script))?
-        } else {
-            script.to_owned()
-        };
+        }
+        let code = block_in_place(|| strict::with_checks(&bash, script))?;
         command
             .args(["-eo", "pipefail", "-c", WRAPPER, name])
             .arg(shell.directory.join("state").join(EXPORTS))

@@ -12,6 +12,7 @@ use tokio::sync::oneshot::Receiver;
 use tokio::time::sleep;
 
 use crate::access::{Access, TMPDIR};
+use crate::hints;
 use crate::obstacle::Interruption;
 use crate::output::{Capture, Log, Printed};
 use crate::process::Process;
@@ -55,10 +56,17 @@ pub struct Ended {
     pub printed: Printed,
     /// Names the hosts that the proxy has refused.
     pub refusal: Option<String>,
+    is_confined: bool,
     pub duration: Duration,
 }
 
 impl Ended {
+    /// The flags of the sandbox that may help after a failure, in one line each.
+    pub fn hints(&self) -> Vec<String> {
+        let guessed = hints::of(&self.printed).filter(|_| self.is_confined);
+        self.refusal.iter().cloned().chain(guessed).collect()
+    }
+
     /// `None` after a success. The first line has no output of the script, so it can be published.
     pub fn error(&self, name: &str) -> Option<String> {
         let cause = match &self.status {
@@ -67,7 +75,7 @@ impl Ended {
             Err(timeout) => timeout.clone(),
         };
         let mut lines = vec![format!("{name} failed ({cause})")];
-        lines.extend(self.refusal.clone());
+        lines.extend(self.hints());
         lines.push(self.printed.ends());
         Some(lines.join("\n").trim_end().to_owned())
     }
@@ -120,6 +128,7 @@ impl Shell<'_> {
             status: status?,
             printed,
             refusal,
+            is_confined: self.sandbox.is_some(),
             duration,
         })
     }
@@ -162,6 +171,7 @@ impl Shell<'_> {
             status: status?,
             printed,
             refusal,
+            is_confined: self.sandbox.is_some(),
             duration,
         })
     }

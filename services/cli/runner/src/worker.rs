@@ -24,6 +24,7 @@ use crate::program::Program;
 use crate::sandbox::Sandbox;
 
 const CLAIM_WAIT_SECONDS: u32 = 20;
+const REFUSED: &str = "the API no longer accepts the agent's key";
 
 struct Worker {
     api: Api,
@@ -52,8 +53,8 @@ pub async fn run(
         api,
         program,
         sandbox,
+        leases: Leases::new(concurrency, options.general_tasks),
         options,
-        leases: Leases::new(concurrency),
         crashes: Crashes::default(),
         slots: Arc::new(Semaphore::new(concurrency.into())),
     });
@@ -105,6 +106,16 @@ fn handle_signals(
 
 /// Returns only if the API refuses the agent.
 async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
+    // A heartbeat tells the database which tasks the agent takes, so one must precede the claims.
+    loop {
+        match worker.leases.beat(&worker.api).await {
+            Some(Ok(_)) => break,
+            Some(Err(failure)) if failure.status == Some(401) => {
+                return Err(failure).context(REFUSED);
+            }
+            _ => tokio::time::sleep(Duration::from_secs(1)).await,
+        }
+    }
     loop {
         let slot = worker.slots.clone().acquire_owned().await?;
         let Some(task) = claim(&worker.api).await? else {
@@ -143,7 +154,7 @@ async fn claim(api: &Api) -> Result<Option<Value>> {
         {
             Ok(claimed) => return Ok(claimed["items"].get(0).cloned()),
             Err(failure) if failure.status == Some(401) => {
-                return Err(failure).context("the API no longer accepts the agent's key");
+                return Err(failure).context(REFUSED);
             }
             // A deactivated agent is refused here, and learns why from its next heartbeat.
             Err(failure) if !has_warned => warn!("cannot claim tasks, retrying: {failure}"),

@@ -9,6 +9,7 @@ mod export;
 mod folder;
 mod git;
 mod manifest;
+mod prune;
 mod restore;
 mod scan;
 

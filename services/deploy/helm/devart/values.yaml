@@ -136,7 +136,7 @@ services:
     enabled: false
     serviceAccountName: devart-kubernetes
 
-# `devart agent run --sandbox`. See docs/operations/runners.md. `defaults` does not apply to it.
+# `devart agent run`. See docs/operations/runners.md. `defaults` does not apply to it.
 runner:
   enabled: false
   # An existing namespace with the Pod Security level "privileged". Default: the release's.

@@ -125,7 +125,7 @@ impl Bench<'_> {
         let workflow = self.apply("acme", true).await?;
         let (home, started) = (tempfile::tempdir()?, Instant::now());
         let _runner = Command::new(std::env::current_exe()?.with_file_name("devart"))
-            .args(["agent", "run", "--capability=coding", "--sandbox"])
+            .args(["agent", "run", "--capability=coding", "--allow-untrusted"])
             .args(["--concurrency", CONCURRENCY, "--", "false"])
             .env("DEVART_API_URL", self.api)
             .env("DEVART_API_KEY", &self.runner_key)

@@ -151,7 +151,14 @@ impl Bench<'_> {
             .cluster
             .register_agent(&format!("{name} {}", self.files))?;
         let mut child = Command::new(std::env::current_exe()?.with_file_name("devart"))
-            .args(["agent", "run", "--workspace", "--setup", SETUP])
+            .args([
+                "agent",
+                "run",
+                "--no-sandbox",
+                "--workspace",
+                "--setup",
+                SETUP,
+            ])
             .args(["--save-interval", interval, "--", "sh", "-c", script])
             .env("DEVART_API_URL", &self.api.url)
             .env("DEVART_API_KEY", key)

@@ -10,7 +10,7 @@ use crate::model::agent::HeartbeatAnswer;
 const HEARTBEATS: &str = "select * from devart_private.agent_heartbeats_as($1, $2, $3)";
 
 const CLAIMANTS: &str = "
-    select project_id, capabilities, must_claim, is_blocked, is_passed_over
+    select project_id, capabilities, takes_general_tasks, must_claim, is_blocked, is_passed_over
     from devart_private.claimants_as($1, $2, $3)";
 
 const LANES: &str = "
@@ -29,6 +29,8 @@ pub struct AgentItem<T> {
 pub struct Claimant {
     pub project_id: Uuid,
     pub capabilities: Vec<String>,
+    /// It also gets tasks that require no capability.
+    pub takes_general_tasks: bool,
     /// The claim must run instead of waiting, because it would be refused or would return the tasks
     /// already claimed under its key.
     pub must_claim: bool,

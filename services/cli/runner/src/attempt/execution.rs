@@ -69,7 +69,7 @@ impl Attempt<'_> {
         }
         let shell = &mut self.shell(&directory.path, &launcher, interrupted);
         let repository = checkout.map(|it| Repository::create(it, &directory.path));
-        match &repository.transpose()? {
+        let outcome = match &repository.transpose()? {
             Some(repository) if is_turn => {
                 turn::run(self, shell, launcher, repository, saved).await
             }
@@ -77,7 +77,21 @@ impl Attempt<'_> {
                 self.run_task(shell, &launcher, repository.as_ref(), saved)
                     .await
             }
-        }
+        };
+        outcome.map_err(|outcome| match outcome {
+            Outcome::Unsaved(problem) => {
+                Outcome::Unsaved(match directory.keep_work(lease.task_id) {
+                    Ok(path) => format!(
+                        "{problem}\nThe runner keeps the files in {}",
+                        path.display()
+                    ),
+                    Err(error) => {
+                        format!("{problem}\nThe runner could not keep the files: {error}")
+                    }
+                })
+            }
+            outcome => outcome,
+        })
     }
 
     pub(super) fn shell<'s>(
@@ -147,7 +161,12 @@ impl Attempt<'_> {
                 workspace.saver.as_mut(),
             )
             .await?;
-        let (status, mut printed) = (ended.status.map_err(Outcome::Failed)?, ended.printed);
+        let hints = ended.hints();
+        let failed = |error| Outcome::Failed([vec![error], hints].concat().join("\n"));
+        let (status, mut printed) = match ended.status {
+            Ok(status) => (status, ended.printed),
+            Err(timeout) => return Err(failed(timeout)),
+        };
         if let Some(events) = launcher.events()
             && let Some(message) = events.last_message(&printed.result)
             && (status.success() || !message.is_empty())
@@ -163,6 +182,7 @@ impl Attempt<'_> {
         );
         match outcome.await? {
             Outcome::Completed(result) => Ok(result),
+            Outcome::Failed(error) => Err(failed(error)),
             outcome => Err(outcome),
         }
     }

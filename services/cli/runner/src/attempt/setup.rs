@@ -83,15 +83,12 @@ impl Attempt<'_> {
         if carries && !is_confined {
             repository.run(shell, Stage::Carry).await?;
         }
-        let secrets = [
-            launcher.secrets(),
-            secrets::suspected(&scripts.variables)
-                .into_values()
-                .collect(),
-        ]
-        .concat();
+        let mut secrets = launcher.secrets();
+        secrets.extend(secrets::suspected(&scripts.variables));
         let paths = repository.begin(shell, &secrets).await?;
-        let mut instructions = scripts.prompt() + &about_generated(&paths);
+        let mut instructions = scripts.prompt()
+            + &about_generated(&paths)
+            + &about_edited(&repository.listed("edited")?);
         if has_patch {
             let note = about_patch(
                 repository,
@@ -127,8 +124,9 @@ impl Attempt<'_> {
             environment::with(&self.program.passed),
         );
         let mut scripts = Scripts::new(file, fresh, start, variables);
+        let cache = cache.map(Cache::with_only_downloads);
         let running = async {
-            if let (None, Some(script)) = (&file.setup, &self.options.setup) {
+            if let (None, Some(script)) = (&file.setup, &self.program.setup) {
                 let command = launcher.setup_in(shell.directory, script)?;
                 let mut group = shell.open(&Access::for_scripts()).await?;
                 let ended = shell.run_script(&mut group, command).await;
@@ -156,7 +154,7 @@ impl Attempt<'_> {
         shell: &mut Shell<'_>,
         launcher: &Launcher<'_>,
     ) -> Result<Option<String>, Outcome> {
-        let Some(script) = &self.options.setup else {
+        let Some(script) = &self.program.setup else {
             return Ok(None);
         };
         let ended = shell
@@ -181,6 +179,19 @@ fn about_generated(paths: &[String]) -> String {
         "\nThe setup made or changed these files ({} in all), so they are left out. Use `git add \
          --force` for those that belong to your change, such as a lock file or generated code, but \
          not for local settings: {}\n",
+        paths.len(),
+        paths[..paths.len().min(30)].join(", ")
+    )
+}
+
+fn about_edited(paths: &[String]) -> String {
+    if paths.is_empty() {
+        return String::new();
+    }
+    format!(
+        "\nThe setup edited these tracked files ({} in all). Its edits are never proposed, even if \
+         you commit them. Your own edits there are, unless they touch or adjoin its lines, which \
+         fails the turn: {}\n",
         paths.len(),
         paths[..paths.len().min(30)].join(", ")
     )

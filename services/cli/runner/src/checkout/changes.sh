@@ -32,18 +32,77 @@ begin() {
     untracked '' | ignore
     git write-tree >"$GIT_DIR/before"
     altered "$(cat "$GIT_DIR/before")"
+    sort_altered
     staged >"$GIT_DIR/staged-before"
     ignored >"$GIT_DIR/ignored-before"
     edited_submodules | sort >"$GIT_DIR/submodules-before"
 }
 
-# Prints the tree $1 without those changes of the scripts that the command has staged or committed,
-# so that they count as its own.
+# Divides the files that the scripts have altered. A lock file is only valid as a whole:
+#   edited  all others, of which only the command's own edits are proposed
+#   locks   the lock files that count as the command's once it stages them: new ones, and those that
+#           may follow from an earlier turn's change
+sort_altered() {
+    is_clean=1
+    [ ! -e "$GIT_DIR/carried" ] && [ "$COMMIT" = "${BASE_COMMIT:-$COMMIT}" ] || is_clean=0
+    # shellcheck disable=SC2086
+    git ls-files -- $LOCK_FILES >"$GIT_DIR/raw"
+    awk -F '\t' 'FILENAME == ARGV[1] { lock[$0]; next } !($2 in lock)' \
+        "$GIT_DIR/raw" "$GIT_DIR/altered" >"$GIT_DIR/edited"
+    awk -F '\t' -v is_clean=$is_clean \
+        'FILENAME == ARGV[1] { lock[$0]; next } $2 in lock && (/^000000/ || !is_clean)' \
+        "$GIT_DIR/raw" "$GIT_DIR/altered" >"$GIT_DIR/locks"
+}
+
+# Whether the file $1 has a line that is in the file prepared, but not in the file original.
+has_line_of_scripts() {
+    awk 'FILENAME == ARGV[1] { old[$0]; next }
+        FILENAME == ARGV[2] { if (!($0 in old) && /[[:alnum:]]/) added[$0]; next }
+        $0 in added { found = 1 } END { exit !found }' "$GIT_DIR/original" "$GIT_DIR/prepared" "$1"
+}
+
+# Prints the blob $1 with the command's edit, which led from the scripts' blob $2 to $3. Fails if
+# the edits cannot be separated. $4 is not empty if the command has renamed or copied the file.
+own_edit() {
+    if [ "$2" = "$1" ] || [ "$3" = "$1" ]; then echo "$3" && return; fi
+    if [ "$2" = "$3" ]; then echo "$1" && return; fi
+    git cat-file blob "$1" >"$GIT_DIR/original" && git cat-file blob "$2" >"$GIT_DIR/prepared" &&
+        git cat-file blob "$3" >"$GIT_DIR/own" || return
+    if [ -z "$4" ] || has_line_of_scripts "$GIT_DIR/own"; then
+        git merge-file -q "$GIT_DIR/own" "$GIT_DIR/prepared" "$GIT_DIR/original" 2>/dev/null || return
+    fi
+    ! has_line_of_scripts "$GIT_DIR/own" && git hash-object -w --no-filters "$GIT_DIR/own"
+}
+
+# Prints the tree $1 without the scripts' edits of the files that the command has changed, renamed
+# or copied from $2 to $3. Where that fails, the file is left out, and listed in the file entangled.
+without_edits_of_scripts() (
+    export GIT_INDEX_FILE="$GIT_DIR/overlay"
+    : >"$GIT_DIR/entangled"
+    [ -s "$GIT_DIR/edited" ] || exec echo "$1"
+    git read-tree "$1" && git diff-tree -r -C "$2" "$3" >"$GIT_DIR/raw" || exit
+    awk -F '\t' 'FILENAME == ARGV[1] { original[$2] = $1; next }
+        $2 in original && $1 !~ / [AD]$/ { print original[$2], substr($1, 2), $NF }' \
+        "$GIT_DIR/edited" "$GIT_DIR/raw" |
+        while read -r mode blob prepared_mode own_mode prepared own status path; do
+            [ "$own_mode" != "$prepared_mode" ] || own_mode=$mode
+            if own=$(own_edit "$blob" "$prepared" "$own" "${status#[MT]}"); then
+                printf '%s %s\t%s\n' "$own_mode" "$own" "$path"
+            else
+                printf '%s\n' "$path" >>"$GIT_DIR/entangled"
+                [ -z "${status#[MT]}" ] || mode=0
+                printf '%s %s\t%s\n' "$mode" "$blob" "$path"
+            fi
+        done | git update-index --index-info && git write-tree
+)
+
+# Prints the tree $1 without the scripts' changes to those lock files that the command has staged or
+# committed, so that they count as its own.
 without_staged() (
     export GIT_INDEX_FILE="$GIT_DIR/overlay"
     git read-tree "$1" &&
         awk -F '\t' 'FILENAME == ARGV[1] { staged[$2]; next } $2 in staged' \
-            "$GIT_DIR/staged" "$GIT_DIR/altered" | git update-index --index-info &&
+            "$GIT_DIR/staged" "$GIT_DIR/locks" | git update-index --index-info &&
         git write-tree
 )
 
@@ -111,6 +170,7 @@ collect() {
     staged | comm -13 "$GIT_DIR/staged-before" - >"$GIT_DIR/staged"
     before=$(without_staged "$before")
     tree=$(overlay "$carried" "$before" "$after")
+    tree=$(without_edits_of_scripts "$tree" "$before" "$after")
     describe "$tree"
     rm -f "$GIT_DIR/untouched" "$GIT_DIR/stranded"
     [ "$before" != "$after" ] || touch "$GIT_DIR/untouched"
@@ -125,7 +185,7 @@ collect() {
         ignored | grep -v -e __pycache__ -e "^$OWN_FOLDER/" |
             sed -n '1,20s/^/not proposed, because it is ignored or from --setup: /p'
         git diff-tree -r --no-renames --name-only "$tree" "$after" |
-            sed -n '1,20s/^/not proposed, because the command neither changed nor staged it: /p'
+            sed -n '1,20s/^/not proposed, because they are from the setup: its changes to /p'
     } >"$GIT_DIR/notes"
     if [ "$before" = "$after" ]; then
         git for-each-ref --format='^%(objectname)' |

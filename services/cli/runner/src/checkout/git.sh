@@ -7,7 +7,7 @@
 # stages leave their results there. They use three trees:
 #   carried  $COMMIT with the unpublished change of an earlier turn, and merged with $MERGE
 #   before   the tracked files as the command finds them, also with the changes of setup
-#   tree     carried, with each path that the command has changed or staged
+#   tree     carried, with the command's own changes
 
 export HOME="$GIT_DIR" GIT_WORK_TREE="$PWD" GIT_CONFIG_NOSYSTEM=1 GIT_ATTR_NOSYSTEM=1 LC_ALL=C
 export GIT_TERMINAL_PROMPT=0

@@ -142,32 +142,33 @@ impl<'a> Repository<'a> {
     /// The tracked files that scripts have changed or deleted.
     pub async fn altered_paths(&self, shell: &mut Shell<'_>) -> Result<Vec<String>> {
         self.run(shell, Stage::Inspect).await?;
-        self.listed_as_altered()
+        self.listed("altered")
     }
 
-    /// Ends the scripts' part, and returns the files that they have made or changed. A file to which
-    /// they wrote a secret is not proposed merely because `git commit --all` has staged it.
+    /// Ends the scripts' part, and returns their files that the command can add to its change. A lock
+    /// file to which they wrote a secret is not proposed merely because `git add --all` has staged it.
     pub async fn begin(&self, shell: &mut Shell<'_>, secrets: &[String]) -> Result<Vec<String>> {
         self.run(shell, Stage::Begin).await?;
-        let (work, altered) = (
+        let (work, locks) = (
             Folder::open(&shell.directory.join("work"))?,
-            self.text("altered")?,
+            self.text("locks")?,
         );
         let is_harmless = |line: &&str| {
             let file = work.read(line.rsplit('\t').next().unwrap_or_default());
             let text = file.and_then(|it| std::io::read_to_string(it.take(MAX_BYTES)));
             !text.is_ok_and(|text| secrets.iter().any(|it| text.contains(it)))
         };
-        let harmless = Vec::from_iter(altered.lines().filter(is_harmless));
-        self.write("altered", harmless.join("\n").as_bytes())?;
-        let mut paths = self.listed_as_altered()?;
+        let harmless = Vec::from_iter(locks.lines().filter(is_harmless));
+        self.write("locks", harmless.join("\n").as_bytes())?;
+        let mut paths = self.listed("locks")?;
         paths.extend(self.text("made")?.lines().map(str::to_owned));
         Ok(paths)
     }
 
-    fn listed_as_altered(&self) -> Result<Vec<String>> {
+    /// The paths in a file of index entries.
+    pub fn listed(&self, name: &str) -> Result<Vec<String>> {
         let path = |line: &str| Some(line.split_once('\t')?.1.to_owned());
-        Ok(self.text("altered")?.lines().filter_map(path).collect())
+        Ok(self.text(name)?.lines().filter_map(path).collect())
     }
 
     fn command(&self, arguments: &[&str], remote: Option<&Remote>) -> Command {

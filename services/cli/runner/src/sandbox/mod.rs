@@ -1,4 +1,4 @@
-//! `--sandbox`: decides what the command can see and reach. `devart_sandbox` enforces it.
+//! The sandbox: decides what the command can see and reach. `devart_sandbox` enforces it.
 
 mod programs;
 mod toolchains;
@@ -37,9 +37,8 @@ pub struct Sandbox {
 }
 
 impl Sandbox {
-    /// Fails if the executable cannot run in a sandbox on this machine. `files` are those that its
-    /// arguments name.
-    pub async fn new(
+    /// `files` are those that the executable's arguments name.
+    pub fn new(
         options: &SandboxOptions,
         variables: &Variables,
         executable: &Path,
@@ -47,7 +46,7 @@ impl Sandbox {
     ) -> Result<Self> {
         let roots = toolchains::roots(variables);
         let view = programs::view(variables, &roots, executable, files, &options.mounts)?;
-        let sandbox = Self {
+        Ok(Self {
             defaults: roots
                 .into_iter()
                 .map(|it| (it.variable.into(), it.path.into()))
@@ -55,12 +54,11 @@ impl Sandbox {
             view,
             egress: Egress::read(&options.egress).context("--egress")?,
             discovery: None,
-        };
-        sandbox.check(executable).await?;
-        Ok(sandbox)
+        })
     }
 
-    async fn check(&self, executable: &Path) -> Result<()> {
+    /// Fails if the executable cannot run in a sandbox on this machine.
+    pub async fn check(&self, executable: &Path) -> Result<()> {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", r#"test -x "$0""#]).arg(executable);
         let mut process = Process::open_in(self.confinement())
@@ -69,7 +67,7 @@ impl Sandbox {
         process.start(&command, None).await?;
         ensure!(
             process.wait().await?.success(),
-            "--sandbox: the user nobody may not run {}; run `chmod a+rx` on it and its folder",
+            "the sandbox's user, nobody, may not run {}; run `chmod a+rx` on it and its folder",
             executable.display()
         );
         Ok(())
@@ -144,14 +142,16 @@ fn requirements() -> String {
         && program.metadata().is_ok_and(|it| it.mode() & 0o001 == 0)
     {
         let program = program.display();
-        return format!("--sandbox: the user nobody may not run {program}; run `chmod a+rx` on it");
+        return format!(
+            "the sandbox's user, nobody, may not run {program}; run `chmod a+rx` on it"
+        );
     }
     let cause = match std::fs::read_to_string(APPARMOR_SETTING) {
         Ok(setting) if setting.trim() == "1" => "which AppArmor restricts on this machine",
         _ => "which containers forbid by default",
     };
     format!(
-        "--sandbox needs bubblewrap 0.8 and user namespaces, {cause} (see docs/operations/runners.md)"
+        "the sandbox needs bubblewrap 0.8 and user namespaces, {cause} (see docs/operations/runners.md)"
     )
 }
 

@@ -59,7 +59,7 @@ pub fn view(
     for (path, contents, variable) in secrets() {
         ensure!(
             !view.shows(&path),
-            "--sandbox: the command could read {contents} in {}; --mount a narrower folder, or \
+            "the sandboxed command could read {contents} in {}; --mount a narrower folder, or \
              set {variable} to another one",
             path.display()
         );

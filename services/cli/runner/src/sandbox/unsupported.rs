@@ -1,4 +1,4 @@
-//! Refuses `--sandbox` on systems other than Linux.
+//! Refuses to start a sandbox on systems other than Linux.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,8 +13,15 @@ use crate::process::Process;
 pub enum Sandbox {}
 
 impl Sandbox {
-    pub async fn new(_: &SandboxOptions, _: &Variables, _: &Path, _: &[&Path]) -> Result<Self> {
-        bail!("--sandbox needs Linux; run the runner in a container instead")
+    pub fn new(_: &SandboxOptions, _: &Variables, _: &Path, _: &[&Path]) -> Result<Self> {
+        bail!(
+            "the sandbox needs Linux. Use a container, or start `devart agent run` with \
+             --no-sandbox, whose command can read and change your files"
+        )
+    }
+
+    pub async fn check(&self, _: &Path) -> Result<()> {
+        match *self {}
     }
 
     pub fn discover_egress(&mut self) {

@@ -1,10 +1,14 @@
-//! Makes a `verify` script stop at a failed `a && b` or `! a`, both of which `bash -e` ignores.
-//! A later command would otherwise turn a failed test into a pass.
+//! Makes a script stop at a failed `a && b` or `! a`, both of which `bash -e` ignores.
+//! A later command would otherwise turn a failed build or test into a pass.
 
 use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::process::Command;
+
+use anyhow::{Context, Result};
+
+use crate::executable;
 
 /// Repeats the last status in a command that `-e` does not ignore. In a condition or after
 /// `set +e`, it leaves that status as it is.
@@ -15,10 +19,29 @@ pub const EXPLANATION: &str = concat!(
     r#"trap '[[ $- != *e* || $BASH_COMMAND != "( exit \$? )" ]] || echo "A command with && or ! "#,
     r#"failed. If it may fail, write it with \"if\" or end it with \"|| true\"." >&2' ERR; "#,
 );
+/// `sh` has no `ERR` trap, so it cannot tell which command has failed.
+const SH_EXPLANATION: &str = concat!(
+    r#"trap '[ $? = 0 ] || echo "--setup also stops at a failed command with && or !. If one may "#,
+    r#"fail, write it with \"if\" or end it with \"|| true\"." >&2' EXIT; "#,
+);
 
 /// Returns the script with a check after each such command, and with the same line numbers.
-/// Bash's own parser decides where a command ends.
 pub fn with_checks(bash: &Path, script: &str) -> io::Result<String> {
+    insert_checks(bash, script, EXPLANATION)
+}
+
+/// The same for `--setup`, which `sh` runs. Only a script of several commands needs bash.
+pub fn strict_setup(script: &str) -> Result<String> {
+    let has_operator = script.contains("&&") || script.contains("! ");
+    if !has_operator || !script.trim_end().contains([';', '\n']) {
+        return Ok(script.to_owned());
+    }
+    let bash = executable::find("bash").context("checking the commands of --setup")?;
+    Ok(insert_checks(&bash, script, SH_EXPLANATION)?)
+}
+
+/// Bash's own parser decides where a command ends.
+fn insert_checks(bash: &Path, script: &str, explanation: &str) -> io::Result<String> {
     let mut ends = BTreeSet::new();
     for (start, operator) in script.match_indices("&&").chain(script.match_indices("! ")) {
         let start = start + operator.len();
@@ -39,7 +62,7 @@ pub fn with_checks(bash: &Path, script: &str) -> io::Result<String> {
         checked.insert_str(*end, CHECK);
     }
     if !ends.is_empty() {
-        checked.insert_str(0, EXPLANATION);
+        checked.insert_str(0, explanation);
     }
     Ok(checked)
 }
@@ -125,6 +148,28 @@ mod tests {
             assert_eq!(output.status.code(), Some(1), "{script}");
             assert_eq!(output.stdout, b"", "{script}");
             assert!(output.stderr.starts_with(b"A command with &&"), "{script}");
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn the_setup_flag_stops_there_too() -> Result<()> {
+        for (script, printed) in [
+            ("false && true\necho later", ""),
+            ("! true; echo later", ""),
+            ("true && true\nfalse && true || true\necho later", "later\n"),
+        ] {
+            let output = Command::new("sh")
+                .arg("-ec")
+                .arg(strict_setup(script)?)
+                .output()?;
+            assert_eq!(output.stdout, printed.as_bytes(), "{script}");
+            assert_eq!(output.status.success(), !printed.is_empty(), "{script}");
+            assert_eq!(
+                output.stderr.starts_with(b"--setup"),
+                printed.is_empty(),
+                "{script}"
+            );
         }
         Ok(())
     }

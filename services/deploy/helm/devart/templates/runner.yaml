@@ -59,7 +59,7 @@ spec:
           command: [
             /usr/bin/unshare, --mount-proc,
             /usr/bin/setpriv, --reuid=10001, --regid=10001, --clear-groups, --inh-caps=-all, --no-new-privs,
-            tini, --, devart, agent, run, --sandbox, --no-provider-fetch]
+            tini, --, devart, agent, run, --allow-untrusted=sandboxed]
           {{- end }}
           args: {{ toJson $runner.args }}
           env:

@@ -59,6 +59,11 @@ impl Turn<'_, '_> {
         let stranded = self.repository.text("stranded")?;
         if let Some(path) = self.repository.text("submodules")?.lines().next() {
             return Err(self.refuse(&format!("it edits files in the submodule {path:?}")));
+        } else if let Some(path) = self.repository.text("entangled")?.lines().next() {
+            return Err(self.refuse(&format!(
+                "the agent's edit of {path:?} cannot be separated from that of the setup. Have the \
+                 setup write to HOME or to an untracked file"
+            )));
         } else if !stranded.is_empty() {
             return Err(self.refuse(&format!(
                 "it is not in the working tree, but in a stash or on another branch ({stranded})"
@@ -123,7 +128,8 @@ impl Turn<'_, '_> {
         let change = Change::read(self.repository)?;
         match change.find_secret(&self.shell.secrets) {
             Some(path) => Err(self.refuse(&format!(
-                "{path:?} contains a token of the task or the value of a --secret"
+                "{path:?} contains a token of the task or the value of a --secret or of an --env \
+                 that looks like one (if it is none, use --plain-env)"
             ))),
             None => Ok(change),
         }
