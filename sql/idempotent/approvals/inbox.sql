@@ -53,9 +53,10 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.stops_in(devart.current_project()) s
     where (s.id = any (p_ids)) = p_are_in
     union all
-    select t.id, 'starved', t.title::text, format(
-        'no online agent has the required capabilities: %s',
-        array_to_string(l.required_capabilities, ', ')),
+    select t.id, 'starved', t.title::text, coalesce(
+        'no online agent has the required capabilities: '
+            || nullif(array_to_string(l.required_capabilities, ', '), ''),
+        'no online agent takes tasks that require no capability'),
         l.starved_since
     from devart_private.lanes l cross join lateral (
         select w.id, w.title from devart.tasks w

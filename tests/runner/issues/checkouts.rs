@@ -208,18 +208,19 @@ async fn the_edits_of_setup_are_never_proposed_but_the_agents_own_are() -> Resul
     let lines = "a\nb\nc\n";
     let files = json!({
         ".npmrc": lines, "both \"ways\"": lines, "tool": lines, "undone": lines,
-        "uv.lock": lines, "yarn.lock": lines,
+        "uv.lock": lines, "yarn.lock": lines, "moved": "x\r\ny\r\n",
     });
     team.push("main", files).await?;
-    let setup = "--setup=for it in .npmrc both* undone; do echo password=hunter2 >>\"$it\"; done
+    let setup =
+        "--setup=for it in .npmrc both* moved undone; do echo password=hunter2 >>\"$it\"; done
         chmod +x tool; echo setup | tee -a uv.lock >>yarn.lock; touch generated";
     let script = r#"case $(cat) in
         *Append*) echo own >>.npmrc ;;
-        *Move*) git mv .npmrc npmrc ;;
+        *Move*) git mv .npmrc npmrc; echo own >>npmrc ;;
         *Sort*) sed -i '$d; 1i password=hunter2' .npmrc ;;
         *Again*) git add yarn.lock; exit ;;
         *'settings: generated'*'fails the turn: .npmrc'*) sed -i s/^a/own/ both* tool uv.lock
-            git checkout undone ;;
+            git checkout undone; git mv moved renamed ;;
         esac; git commit -qam All"#;
     let _runner = team.run(&[setup], script)?;
     team.label("It crashes.").await?;
@@ -233,7 +234,8 @@ async fn the_edits_of_setup_are_never_proposed_but_the_agents_own_are() -> Resul
     team.as_user(&format!("revise {} Again", team.approval(id).await?))
         .await?;
     team.publish(team.task(2).await).await?;
-    let changed = "1\t1\t\"both \\\"ways\\\"\"\n1\t1\ttool\n2\t1\tuv.lock\n1\t0\tyarn.lock";
+    let changed = "1\t1\t\"both \\\"ways\\\"\"\n0\t0\tmoved => renamed\n1\t1\ttool\n\
+        2\t1\tuv.lock\n1\t0\tyarn.lock\n rename moved => renamed (100%)";
     assert_eq!(team.git("diff --numstat --summary main BRANCH")?, changed);
 
     for (number, (text, path)) in

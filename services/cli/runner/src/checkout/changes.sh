@@ -52,6 +52,9 @@ sort_altered() {
     awk -F '\t' -v is_clean=$is_clean \
         'FILENAME == ARGV[1] { lock[$0]; next } $2 in lock && (/^000000/ || !is_clean)' \
         "$GIT_DIR/raw" "$GIT_DIR/altered" >"$GIT_DIR/locks"
+    # A file with a new mode and the same content does not count as altered.
+    git diff-tree -r --no-renames "$(carried)" "$(cat "$GIT_DIR/before")" |
+        sed -nE 's/^:([0-7]+) [0-7]+ ([0-9a-f]+) \2 M/\1 \2/p' >>"$GIT_DIR/edited"
 }
 
 # Whether the file $1 has a line that is in the file prepared, but not in the file original.
