@@ -611,6 +611,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.is_ready()"),
     ("authenticator", "select devart_private.can_grow()"),
     ("authenticator", "select devart_private.ready_lanes()"),
+    ("devart_agent", r#"select devart.agent_heartbeat(detail => '{"takes_general_tasks": false}')"#),
     ("authenticator", "select devart_private.agent_states(array['{agent}'::pg_catalog.uuid], null)"),
     ("authenticator", "select devart_private.repeat_heartbeats(array['{agent}'::pg_catalog.uuid], null)"),
     ("authenticator", "select devart_private.is_passed_over('{agent}')"),
