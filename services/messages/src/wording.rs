@@ -392,7 +392,10 @@ mod tests {
             of(&serde_json::from_value(alert).expect("an alert")).to_string()
         };
         let since = "🏜️ Tasks have been queued since 2026-01-01 00:00 UTC, and no";
-        assert_eq!(text(json!([])), format!("{since} agent is online"));
+        assert_eq!(
+            text(json!([])),
+            format!("{since} online agent takes tasks that require no capability")
+        );
         assert_eq!(
             text(json!(["a.b", "c"])),
             format!("{since} online agent has a.b, c")

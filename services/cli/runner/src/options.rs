@@ -58,7 +58,8 @@ pub struct Options {
     /// Disk space for the package caches of repositories; 0 turns them off
     #[arg(long, value_name = "GB", default_value_t = 10)]
     pub cache_size: u32,
-    /// Also take tasks with untrusted input, such as issues, assignments and pull requests
+    /// Also take tasks with untrusted input, such as issues, assignments and pull requests. With
+    /// =sandboxed, --no-sandbox cancels this
     #[arg(
         long,
         value_name = "WHEN",
@@ -77,7 +78,6 @@ pub struct Options {
 #[derive(Clone, Copy, ValueEnum)]
 enum Untrusted {
     Always,
-    /// Unless there is --no-sandbox
     Sandboxed,
 }
 
