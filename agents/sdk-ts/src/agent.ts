@@ -83,7 +83,8 @@ export class Agent {
    * Wraps a tool so that its calls are recorded, and replayed in later attempts. The first
    * parameter has the model's arguments; a second one is the framework's context, whose changes are
    * replayed too. Plain data is returned as JSON, as for steps. A rejected or denied call throws
-   * `ToolRejected`. Outside a task the function just runs, unless the call needs approval.
+   * `ToolRejected`. Outside a task the function just runs, unless the call needs approval. The
+   * options must have `effect` or `approval`.
    */
   tool<Args extends unknown[], Result>(
     name: string,
@@ -95,7 +96,7 @@ export class Agent {
     }
     if (typeof work !== "function") throw new TypeError(`tool ${name} must be a function`);
     const { approval: asks = false } = options;
-    const settings = toolSettings(options, this.#noEffectErrors);
+    const settings = toolSettings(name, options, this.#noEffectErrors);
     const given = leaseOf(options.task);
     return async (...args): Promise<Awaited<Result>> => {
       // An approver would not see them, and calls that differ only there would look identical.
@@ -160,7 +161,7 @@ export class Agent {
     return this.#api.request("GET", `/api/tasks/${encodeURIComponent(id)}`);
   }
 
-  /** Emits an event. Returns whether it is the first with its name and key; later ones are ignored. */
+  /** Emits an event. Returns false if an earlier one has its name and key, so that it is ignored. */
   async emitEvent(name: string, options: Omit<Api["NewEvent"], "name"> = {}): Promise<boolean> {
     const body: Api["NewEvent"] = { task_id: currentContext()?.lease.task.task_id ?? null, ...options, name };
     return (await this.#api.request<Api["EmittedEvent"]>("POST", "/api/events", body)).first;

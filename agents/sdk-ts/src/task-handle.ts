@@ -44,6 +44,7 @@ export class TaskHandle extends RemoteTask {
         timeoutSeconds: seconds + 15,
         // The task outlasts an outage of the API, and so does the wait for it.
         retrySeconds: left,
+        exactIntegers: true,
         signal: options.signal,
       });
     } while (!hasEnded(this.record) && performance.now() < deadline);
@@ -51,9 +52,9 @@ export class TaskHandle extends RemoteTask {
     return this.record.result;
   }
 
-  /** Cancels the task, and with `descendants` its unfinished descendants too. */
-  override async cancel({ descendants }: { descendants?: boolean } = {}): Promise<void> {
-    await this.api.request("POST", `${this.path}/cancel`, descendants ? { descendants } : {});
+  /** Cancels the task, and its unfinished descendants unless `descendants` is false. */
+  override async cancel({ descendants = true }: { descendants?: boolean } = {}): Promise<void> {
+    await this.api.request("POST", `${this.path}/cancel`, { descendants });
   }
 
   /** Returns a token with which a browser follows this task. It lasts 15 minutes by default. */

@@ -27,6 +27,7 @@ from devart import (
     StepRefused,
     Task,
     TaskHandle,
+    ToolRejected,
     Turn,
 )
 from devart.testing import Recording, Rehearsal, offline_environment
@@ -95,7 +96,7 @@ def test_an_async_customer_answers_parallel_tools_and_decides_a_call(
 ) -> None:
     sdk, refunds = AsyncAgentSDK(admin.api_url, agent.api_key), []
 
-    @sdk.tool
+    @sdk.tool(effect="idempotent")
     async def ask(text: str) -> Any:
         return await sdk.ask(text)
 
@@ -103,9 +104,14 @@ def test_an_async_customer_answers_parallel_tools_and_decides_a_call(
     async def refund(order: str) -> None:
         refunds.append(order)
 
-    async def handle(_: Task) -> None:
+    async def handle(_: Task) -> str:
         await sdk.stream("Hello")
-        await refund("".join(await asyncio.gather(ask("a"), ask("b"))))
+        order = "".join(await asyncio.gather(ask("a"), ask("b")))
+        try:
+            await refund(order)
+        except ToolRejected:
+            return "declined"
+        return "refunded"
 
     async def main() -> list[Any]:
         seen = []
@@ -120,7 +126,7 @@ def test_an_async_customer_answers_parallel_tools_and_decides_a_call(
                     await task.answer(event.data, confirms)
                 elif event.type == "question":
                     await task.answer(event.data, event.data.text.upper())
-            await task.result()
+            assert await task.result() == ("refunded" if confirms else "declined")
             await worker
         return seen
 
@@ -130,7 +136,7 @@ def test_an_async_customer_answers_parallel_tools_and_decides_a_call(
 
 def test_an_approver_without_an_approval_is_refused() -> None:
     with pytest.raises(ValueError, match="approval=True"):
-        Rehearsal().sdk.tool(approver="customer")
+        Rehearsal().sdk.tool(approver="customer", effect="idempotent")
     with pytest.raises(ValueError, match="approver must be"):
         Rehearsal().sdk.tool(approval=True, approver="user")
 
@@ -159,7 +165,7 @@ def test_an_unseen_turn_is_kept_and_descendants_are_cancelled(
     unseen.cancel()
     [task] = client.claim(wait_seconds=30)
     child = client.create_task("Child", parent=task, required_capabilities=[chat])
-    seen.cancel(descendants=True)
+    seen.cancel()
     with Devart(admin.api_url, application_key) as app:
         assert app.tasks.get(child.id).record.status == "CANCELLED"
 

@@ -93,7 +93,6 @@ async fn the_next_turn_has_the_fix_of_a_turn_that_also_edited_a_submodule() -> R
 async fn the_shared_cases_are_proposed_after_a_restore() -> Result<()> {
     let team = Team::start().await?;
     let mut cases: Vec<Value> = serde_json::from_str(include_str!("cases.json"))?;
-    cases.retain(|it| it["only_sdks"] != true);
     let mut files = json!({});
     for (number, case) in cases.iter().enumerate() {
         for (name, content) in case["files"].as_object().into_iter().flatten() {

@@ -10,6 +10,7 @@ from decimal import Decimal
 from typing import Any
 
 from devart._application.api import Api, given, segment
+from devart._application.derived_keys import start_once
 from devart._application.ending import Ending
 from devart._application.events import Events, Question, StreamEvent
 from devart._core import arguments
@@ -78,11 +79,9 @@ class TaskHandle:
         which = segment("question", question.id if isinstance(question, Question) else question)
         self._api.post(f"{self._path}/questions/{which}/answer", {"answer": answer}, bool)
 
-    def cancel(self, reason: str | None = None, *, descendants: bool = False) -> None:
-        """Cancel the task, and with `descendants` those too. Raises `Conflict` if it has ended."""
-        body: dict[str, object] = {"reason": reason}
-        if arguments.flag("descendants", descendants):
-            body["descendants"] = True
+    def cancel(self, reason: str | None = None, *, descendants: bool = True) -> None:
+        """Cancel the task, and by default its descendants. Raises `Conflict` if it has ended."""
+        body = {"reason": reason, "descendants": arguments.flag("descendants", descendants)}
         self.record = self._api.post(f"{self._path}/cancel", body, TaskRecord.from_json)
 
     def access_token(self, expires_in: float = 900) -> str:
@@ -165,7 +164,8 @@ class Tasks:
             timeout_seconds: the time limit of one attempt.
             concurrency_key: tasks with the same key share a limit. Not with `conversation`.
             concurrency_limit: the most tasks of that key that run at once.
-            key: an idempotency key: another call with it returns the same task.
+            key: an idempotency key: another call with it returns the same task. In a handler, None
+                derives one from the arguments, so that a later attempt gets the same task.
             replaces: the id of an earlier turn. This one replaces it and those after it.
             on_question: `wait` for the answer to an earlier turn's open question, which is the
                 default, or `decline` it.
@@ -202,10 +202,18 @@ class Tasks:
             "on_question": on_question,
             "lease_seconds": lease_seconds,
             "untrusted": arguments.flag("untrusted", untrusted) or None,
-            "files": list(self._api.files.upload_inputs(files)) or None,
         }
-        trace = traceparent_for_child(None)
-        return self._api.post("/api/tasks", given(body), self._handle, key, trace)
+        uploads = self._api.files.upload_inputs(files)
+        request = given({**body, "files": list(uploads) or None})
+
+        def start(key: str) -> TaskHandle:
+            trace = traceparent_for_child(None)
+            return self._api.post("/api/tasks", request, self._handle, key, trace)
+
+        if key is not None:
+            return start(key)
+        content = self._api.transport.encode([given(body), list(uploads.values())])
+        return start_once("this task", content, start)
 
     def get(self, task_id: str) -> TaskHandle:
         """Return a task by its id, or raise `NotFound`."""
