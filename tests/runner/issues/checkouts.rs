@@ -92,7 +92,7 @@ async fn the_next_turn_has_the_fix_of_a_turn_that_also_edited_a_submodule() -> R
 #[tokio::test]
 async fn the_shared_cases_are_proposed_after_a_restore() -> Result<()> {
     let team = Team::start().await?;
-    let mut cases: Vec<Value> = serde_json::from_str(include_str!("cases.json"))?;
+    let cases: Vec<Value> = serde_json::from_str(include_str!("cases.json"))?;
     let mut files = json!({});
     for (number, case) in cases.iter().enumerate() {
         for (name, content) in case["files"].as_object().into_iter().flatten() {
