@@ -94,7 +94,7 @@ fn of_starvation(starvation: &Starvation) -> Text {
     let since = minute(starvation.since);
     let text = Text::default().plain(format!("🏜️ Tasks have been queued since {since} UTC"));
     match starvation.capabilities.is_empty() {
-        true => text.plain(", and no agent is online"),
+        true => text.plain(", and no online agent takes tasks that require no capability"),
         false => text
             .plain(", and no online agent has ")
             .excerpt(&starvation.capabilities.join(", "), LONGEST_REASON),
@@ -392,7 +392,10 @@ mod tests {
             of(&serde_json::from_value(alert).expect("an alert")).to_string()
         };
         let since = "🏜️ Tasks have been queued since 2026-01-01 00:00 UTC, and no";
-        assert_eq!(text(json!([])), format!("{since} agent is online"));
+        assert_eq!(
+            text(json!([])),
+            format!("{since} online agent takes tasks that require no capability")
+        );
         assert_eq!(
             text(json!(["a.b", "c"])),
             format!("{since} online agent has a.b, c")
