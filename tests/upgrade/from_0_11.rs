@@ -53,6 +53,12 @@ async fn open_campaigns_continue_to_their_ends() -> Result<()> {
     sql(&db, RENEW_REQUESTS).await?;
     sql(&db, RENEW_RUNS).await?;
     let hosted = Hosted::create(&db.url(), db.agent(&["demo-coding"]).await?.id).await?;
+    // Nor does one to RabbitMQ, for the task that `keeps_each_value` has created.
+    sql(
+        &db,
+        "delete from devart_private.outbox where topic = 'rabbitmq.task'",
+    )
+    .await?;
     rebuild_github(&hosted)?;
     let _bridge = GithubBridge::start(&db, &hosted.github.url()).await?;
 
