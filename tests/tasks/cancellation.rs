@@ -78,3 +78,30 @@ async fn a_descendant_that_is_locked_is_cancelled_by_maintenance() -> Result<()>
     assert_eq!(statuses(&db).await?, OPEN);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_child_that_is_being_created_does_not_escape() -> Result<()> {
+    let db = Database::create().await?;
+    let agent = db.agent(&[]).await?;
+    let mut session = db.session_as(agent.caller()).await?;
+    for child in [
+        "select from devart.create_task('child', parent_task_id => $1)",
+        "select from devart.create_tasks(jsonb_build_array(
+            jsonb_build_object('title', 'child', 'parent_task_id', $1)))",
+    ] {
+        let parent = create(&db.owner, json!({"title": "parent"})).await?;
+        start(&db.owner, parent, agent.id).await?;
+        let mut creation = session.begin().await?;
+        let query = sqlx::query(child).bind(parent);
+        query.execute(&mut *creation).await?;
+
+        let owner = db.owner.clone();
+        let cancel = tokio::spawn(async move {
+            let query = sqlx::query("select from devart.cancel_task($1)");
+            query.bind(parent).execute(&owner).await
+        });
+        db.commit_beside(creation, cancel).await??;
+    }
+    assert_eq!(statuses(&db).await?, ["CANCELLED"; 4].join(" "));
+    Ok(())
+}

@@ -244,14 +244,10 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     if devart.is_my_task_in_progress(p_parent_task_id) then
+        -- With this lock, a cancellation either finds the child or precedes its creation.
+        perform from devart.tasks t where t.id = p_parent_task_id for no key update;
         if exists (select from devart.model_calls c where c.task_id = p_parent_task_id) then
-            perform from devart.tasks t where t.id = p_parent_task_id for no key update;
             perform devart_private.commit_calls(p_parent_task_id);
-        else
-            -- With this lock, a customer's Stop either finds the child or precedes its creation.
-            perform from devart.tasks t
-            where t.id = p_parent_task_id and coalesce(t.customer, t.conversation) is not null
-            for no key update;
         end if;
         if strpos(p_key, 'devart:child:') > 0 then
             perform devart_private.release_child_key(p_parent_task_id, p_key);
@@ -388,6 +384,11 @@ begin
         return query select unnest(v_ids);
         return;
     end if;
+    -- Locks an agent's parents, as create_task does.
+    perform from (
+        select distinct (p #>> '{}')::uuid
+        from jsonb_path_query(create_tasks.tasks, '$[*].parent_task_id ? (@ != null)') p order by 1
+    ) n (id), devart.child_of_earlier_attempt(n.id, null);
     return query
     insert into devart.tasks as t (
         title, description, priority, payload, parent_task_id, service_id, required_capabilities,
