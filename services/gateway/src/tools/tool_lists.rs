@@ -57,12 +57,15 @@ impl ToolLists {
     }
 }
 
-/// A name may end with `*`.
+/// A `*` in the name matches any text.
 fn matches(name: &str, tool: &str) -> bool {
-    match name.strip_suffix('*') {
-        Some(start) => tool.starts_with(start),
-        None => name == tool,
-    }
+    let mut parts = name.split('*');
+    let (start, Some(end)) = (parts.next().unwrap_or_default(), parts.next_back()) else {
+        return name == tool;
+    };
+    let middle = tool.strip_prefix(start).and_then(|it| it.strip_suffix(end));
+    let rest = middle.and_then(|it| parts.try_fold(it, |it, part| Some(it.split_once(part)?.1)));
+    rest.is_some()
 }
 
 #[cfg(test)]
@@ -79,6 +82,8 @@ mod tests {
             (json!({"disabledTools": null}), &TOOLS[..]),
             (json!({"disabledTools": ["delete_file"]}), &TOOLS[..2]),
             (json!({"excludeTools": ["delete_*", "gone"]}), &TOOLS[..2]),
+            (json!({"disabledTools": ["*te_file"]}), &TOOLS[..1]),
+            (json!({"disabledTools": ["*le*_*"]}), &TOOLS[..2]),
             (json!({"includeTools": ["read_file"]}), &TOOLS[..1]),
             (json!({"includeTools": []}), &[]),
             (
