@@ -158,7 +158,7 @@ export class Agent {
 
   /** Reads a task that this agent claimed or created. */
   getTask(id: string): Promise<TaskRecord> {
-    return this.#api.request("GET", `/api/tasks/${encodeURIComponent(id)}`);
+    return this.#api.request("GET", `/api/tasks/${encodeURIComponent(id)}`, undefined, { exactIntegers: true });
   }
 
   /** Emits an event. Returns false if an earlier one has its name and key, so that it is ignored. */

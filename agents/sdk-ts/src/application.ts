@@ -99,13 +99,14 @@ class Tasks {
       if (!(file instanceof File)) throw new TypeError("files must be like new File([bytes], name)");
       (body.files ??= []).push((await upload(this.api, "/api/files", file.name, file)).id);
     }
-    const start = (idempotencyKey: string) => this.api.request<TaskRecord>("POST", "/api/tasks", body, { idempotencyKey });
+    const start = (idempotencyKey: string) =>
+      this.api.request<TaskRecord>("POST", "/api/tasks", body, { idempotencyKey, exactIntegers: true });
     const names = files.map((it) => it.name);
     return new TaskHandle(this.api, await (key ? start(key) : startOnce("this task", [content, names], start)));
   }
 
   async get(id: string): Promise<TaskHandle> {
-    return new TaskHandle(this.api, await this.api.request("GET", taskPath(id)));
+    return new TaskHandle(this.api, await this.api.request("GET", taskPath(id), undefined, { exactIntegers: true }));
   }
 
   /** Returns a conversation's turns as its customer saw them, or the last `limit`, oldest first. */
@@ -126,7 +127,8 @@ class Tasks {
     const tasks: TaskHandle[] = [];
     for (;;) {
       query.set("limit", String(Math.min(limit - tasks.length, MAX_PAGE)));
-      const page = await this.api.request<Page<TaskRecord>>("GET", `/api/tasks?${String(query)}`);
+      const path = `/api/tasks?${String(query)}`;
+      const page = await this.api.request<Page<TaskRecord>>("GET", path, undefined, { exactIntegers: true });
       tasks.push(...page.items.map((it) => new TaskHandle(this.api, it)));
       if (!page.next_cursor || tasks.length >= limit) return tasks;
       query.set("cursor", page.next_cursor);

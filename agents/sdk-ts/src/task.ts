@@ -280,7 +280,7 @@ export class Task<Payload = unknown> {
     const child = withoutDefaultTrust(args.length === 1 ? args[0] : args[1]);
     const body: Api["NewTask"] = { ...child, parent_task_id: this.id };
     const create = (idempotencyKey: string) =>
-      this.#lease.api.request<TaskRecord>("POST", "/api/tasks", body, { idempotencyKey });
+      this.#lease.api.request<TaskRecord>("POST", "/api/tasks", body, { idempotencyKey, exactIntegers: true });
     if (args.length === 1) return childWithoutKey(this, this.#lease, child, create);
     return create(`child-${this.id}-${args[0]}`);
   }

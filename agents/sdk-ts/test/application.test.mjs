@@ -140,13 +140,14 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     const json = String.raw`{"id":9007199254740993,"more":[-123456789012345678901234567890,9007199254740991,0.5,"\"9007199254740993"]}`;
     const send = (url, init) => fetch(url, { ...init, body: init.body?.replace('"LARGE"', json) });
     const other = new Devart({ apiKey, fetch: send });
-    const { capability, run } = await setUp();
-    const { id } = await other.tasks.create("Hi", { capability, payload: "LARGE" });
+    const { agent, capability, run } = await setUp();
+    const { id, record } = await other.tasks.create("Hi", { capability, payload: "LARGE" });
     await other.emitEvent("paid", { key: id, payload: "LARGE" });
     let seen;
     await run(async (task) => void (seen = [task.payload, (await task.waitForEvent("paid", { key: id })).payload]));
     const more = [-123456789012345678901234567890n, 9007199254740991, 0.5, '"9007199254740993'];
-    assert.deepEqual(seen, Array(2).fill({ id: 9007199254740993n, more }));
+    seen.push(record.payload, (await app.tasks.get(id)).record.payload, (await agent.getTask(id)).payload);
+    assert.deepEqual(seen, Array(5).fill({ id: 9007199254740993n, more }));
   });
 
   it("streams once across a question and a confirmation, also from steps and tools", async () => {
