@@ -104,8 +104,9 @@ async fn use_objects(
         Some(false) => Err(GatewayError::new(
             StatusCode::FORBIDDEN,
             "object_not_allowed",
-            "The request refers to a stored response, conversation or container of another \
-             project or user.",
+            "The request refers to a response, conversation, container, file or store of another \
+             project or user. To share it, an admin adds its id to the setting \
+             shared_provider_objects.",
         )),
         None => Err(call.caller.rejected()),
     }

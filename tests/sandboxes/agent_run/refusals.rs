@@ -52,9 +52,11 @@ async fn by_default_files_hosts_and_untrusted_tasks_are_refused_and_the_flag_is_
 {
     let world = World::start().await?;
     let notes = world.folder.write("notes", "mine")?;
-    let _runner = shell(&world, &[])?.spawn()?;
+    let shown = world.folder.write("shown", "mine")?;
+    let _runner = shell(&world, &["--mount", &shown])?.spawn()?;
     for (script, flag) in [
         (format!("rm {notes}"), "--mount PATH"),
+        (format!("rm {shown}"), "use --no-sandbox"),
         (
             "curl -f https://packages.invalid".to_owned(),
             "add --egress packages.invalid:443",

@@ -26,7 +26,8 @@ const ADVICE: [(&[&str], &str); 3] = [
         "if the missing file is on the runner's machine, show it to the sandbox with --mount PATH",
     ),
     (
-        &["Read-only file system"],
+        // A file that is shown by itself is a mount point, which is busy for `rm` and `sed -i`.
+        &["Read-only file system", "Device or resource busy"],
         "the sandbox cannot change the machine's files, even with --mount. Write to the task's \
          directory, or use --no-sandbox",
     ),
