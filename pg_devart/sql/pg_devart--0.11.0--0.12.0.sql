@@ -1,1 +1,29 @@
 -- What 0.12.0 declares differently from 0.11.0; tests/upgrade/mod.rs compares with a fresh 0.12.0.
+
+DROP FUNCTION devart_private."difference_of_requests"(TEXT, TEXT, TEXT, TEXT, jsonb);
+
+CREATE  FUNCTION devart_private."arguments_share_value"(
+	"one" TEXT, /* & str */
+	"other" TEXT /* & str */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'arguments_share_value_wrapper';
+
+CREATE  FUNCTION devart_private."change_of_request"(
+	"recorded" TEXT, /* & str */
+	"response" TEXT, /* & str */
+	"request" TEXT, /* & str */
+	"periods" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'change_of_request_wrapper';
+
+CREATE  FUNCTION devart_private."contains_user_message"(
+	"request" TEXT, /* & str */
+	"earlier" TEXT /* & str */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'contains_user_message_wrapper';

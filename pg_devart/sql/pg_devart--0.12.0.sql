@@ -381,6 +381,14 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'arguments_resemble_wrapper';
 
+CREATE  FUNCTION devart_private."arguments_share_value"(
+	"one" TEXT, /* & str */
+	"other" TEXT /* & str */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'arguments_share_value_wrapper';
+
 CREATE  FUNCTION devart_private."as_devart"(
 	"statement" TEXT, /* & str */
 	"arguments" jsonb /* RawJsonb */
@@ -435,6 +443,16 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'cause_of_miss_wrapper';
 
+CREATE  FUNCTION devart_private."change_of_request"(
+	"recorded" TEXT, /* & str */
+	"response" TEXT, /* & str */
+	"request" TEXT, /* & str */
+	"periods" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'change_of_request_wrapper';
+
 CREATE  FUNCTION devart_private."check_agent_manifest"(
 	"manifest" jsonb /* RawJsonb */
 ) RETURNS VOID /* Result < (), ErrorReport > */
@@ -480,6 +498,14 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'compare_tool_calls_wrapper';
 
+CREATE  FUNCTION devart_private."contains_user_message"(
+	"request" TEXT, /* & str */
+	"earlier" TEXT /* & str */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'contains_user_message_wrapper';
+
 CREATE  FUNCTION devart_private."difference_of_contexts"(
 	"recorded" jsonb, /* RawJsonb */
 	"context" jsonb /* RawJsonb */
@@ -487,17 +513,6 @@ CREATE  FUNCTION devart_private."difference_of_contexts"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'difference_of_contexts_wrapper';
-
-CREATE  FUNCTION devart_private."difference_of_requests"(
-	"recorded" TEXT, /* & str */
-	"response" TEXT, /* & str */
-	"turn_of_bare_call" TEXT, /* & str */
-	"request" TEXT, /* & str */
-	"periods" jsonb /* RawJsonb */
-) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
-IMMUTABLE STRICT PARALLEL SAFE
-LANGUAGE c /* Rust */
-AS 'MODULE_PATHNAME', 'difference_of_requests_wrapper';
 
 CREATE  FUNCTION devart_private."differing_arguments"(
 	"earlier" TEXT, /* & str */

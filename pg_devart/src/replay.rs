@@ -1,7 +1,7 @@
 //! The comparisons of `devart_core::replay`, for `sql/idempotent/replay/`.
 
 use devart_core::replay::contexts::{self, Context};
-use devart_core::replay::{arguments, calls, messages, misses, redated, requests};
+use devart_core::replay::{arguments, calls, messages, misses, requests};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::json;
@@ -26,19 +26,17 @@ macro_rules! typed {
 mod devart_private {
     use super::*;
 
-    /// Returns a `requests::Difference`. An empty `turn_of_bare_call` means none.
+    /// Returns a `requests::Difference`.
     #[pg_extern(immutable, parallel_safe)]
-    fn difference_of_requests(
+    fn change_of_request(
         recorded: &str,
         response: &str,
-        turn_of_bare_call: &str,
         request: &str,
         periods: RawJsonb,
     ) -> Result<RawJsonb, ErrorReport> {
         let record = requests::Record {
             request: recorded,
             response,
-            turn_of_bare_call: Some(turn_of_bare_call).filter(|it| !it.is_empty()),
         };
         let difference = requests::compare(record, request, typed!(periods));
         Ok(RawJsonb::of(&json!(difference)))
@@ -51,7 +49,7 @@ mod devart_private {
         periods: RawJsonb,
     ) -> Result<bool, ErrorReport> {
         let periods = typed!(periods);
-        Ok(redated::differs_only_in_time(recorded, request, periods))
+        Ok(requests::differs_only_in_time(recorded, request, periods))
     }
 
     /// Returns a `misses::Cause`.
@@ -64,6 +62,12 @@ mod devart_private {
     #[pg_extern(immutable, parallel_safe)]
     fn user_message_in(request: &str) -> Option<String> {
         messages::user_message(request)
+    }
+
+    /// Whether a request's last user message contains that of an earlier request.
+    #[pg_extern(immutable, parallel_safe)]
+    fn contains_user_message(request: &str, earlier: &str) -> bool {
+        messages::contains_message(request, earlier)
     }
 
     /// The names of a request's tools.
@@ -82,6 +86,12 @@ mod devart_private {
     #[pg_extern(immutable, parallel_safe)]
     fn shared_arguments(one: &str, other: &str) -> i32 {
         i32::try_from(arguments::shared(one, other)).unwrap_or(i32::MAX)
+    }
+
+    /// Whether two calls of a tool have a text or number in common within the same argument.
+    #[pg_extern(immutable, parallel_safe)]
+    fn arguments_share_value(one: &str, other: &str) -> bool {
+        arguments::share_value(one, other)
     }
 
     /// Whether calls of two tools may be one call before and after a rename.

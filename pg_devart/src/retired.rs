@@ -4,7 +4,7 @@
 
 use devart_core::outlier::Method;
 use devart_core::policy::History;
-use devart_core::replay::guard;
+use devart_core::replay::{guard, requests};
 use devart_core::tool_call::older;
 use pgrx::AllocatedByPostgres;
 use pgrx::heap_tuple::PgHeapTuple;
@@ -48,6 +48,28 @@ fn judge_tool_call(facts: RawJsonb) -> Result<RawJsonb, ErrorReport> {
     let mut facts = json::read("facts", &facts, tool_calls::MAX_FACTS_BYTES)?;
     older::complete_facts(&mut facts);
     tool_calls::decide(facts)
+}
+
+/// The comparison of 0.8.0 to 0.11.0, whose SQL asks a user if there are `values`. Later versions
+/// use `change_of_request`.
+#[pg_extern(immutable, parallel_safe, sql = false)]
+fn difference_of_requests(
+    recorded: &str,
+    response: &str,
+    _turn_of_bare_call: &str,
+    request: &str,
+    periods: RawJsonb,
+) -> Result<RawJsonb, ErrorReport> {
+    let periods = serde_json::from_value(json::read("periods", &periods, 1 << 20)?)
+        .map_err(|problem| Error::invalid("periods", problem.to_string()))?;
+    let record = requests::Record {
+        request: recorded,
+        response,
+    };
+    let found = requests::compare(record, request, periods);
+    let values = Vec::from_iter(found.edits.first().map(|it| it.part));
+    let difference = json!({"removed": found.removed, "added": found.added, "values": values});
+    Ok(RawJsonb::of(&difference))
 }
 
 /// The guard of 0.8.0. Later versions use `judge_tool_facts`.

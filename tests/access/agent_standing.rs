@@ -44,6 +44,7 @@ const ACTS: &[&str] = &[
     "select devart.append_task_logs('{own}', '{token}', array['line'])",
     "select devart.begin_tool_call('{own}', '{token}', 't')",
     "select devart.finish_tool_call('{own}', '{token}', (devart.begin_tool_call('{own}', '{token}', 't')).call_id)",
+    "select devart.use_unique_names('{own}', '{token}')",
     "select devart.yield_tool_call('{own}', '{token}', (devart.begin_tool_call('{own}', '{token}', 't')).call_id)",
     "select devart.begin_step('{own}', '{token}', 's')",
     "select devart.sleep_until('{own}', '{token}', now() + interval '1 hour')",

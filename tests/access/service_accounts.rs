@@ -304,7 +304,6 @@ const SETTINGS: &[(&str, bool)] = &[
     ("password_sign_in", false),
     ("priority_aging_seconds", true),
     ("record_model_bodies", false),
-    ("repeats_by_code", false),
     ("replay_matching", false),
     ("retention_days_charges", false),
     ("retention_days_model_bodies", false),
@@ -325,7 +324,6 @@ const SETTINGS: &[(&str, bool)] = &[
     ("session_idle_seconds", false),
     ("session_max_hours", false),
     ("sign_up_open", false),
-    ("weak_signs", false),
 ];
 
 #[tokio::test]

@@ -82,6 +82,7 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.append_task_logs('{own}', '{token}', array['line'])",
     "select devart.begin_tool_call('{own}', '{token}', 't')",
     "select devart.finish_tool_call('{own}', '{token}', (devart.begin_tool_call('{own}', '{token}', 't')).call_id)",
+    "select devart.use_unique_names('{own}', '{token}')",
     "select devart.yield_tool_call('{own}', '{token}', (devart.begin_tool_call('{own}', '{token}', 't')).call_id)",
     "select devart.complete_task('{own}', '{token}')",
     "select devart.complete_tasks(array['{own}']::uuid[], array['{token}']::uuid[])",

@@ -54,11 +54,9 @@ async fn an_upgraded_database_is_like_a_fresh_one_and_keeps_its_rows() -> Result
         .fetch_one(&db.owner)
         .await?;
     assert_eq!(tasks, 8);
-    for setting in ["repeats_by_code", "weak_signs"] {
-        let value = sqlx::query_scalar("select devart_private.setting($1)").bind(setting);
-        let value: Value = value.fetch_one(&db.owner).await?;
-        assert_eq!(value, "alert");
-    }
+    let retired = "select count(*) from devart.system_settings
+        where key in ('repeats_by_code', 'weak_signs')";
+    assert_eq!(value(&db, retired).await?, 0);
     let agent = db.agent(&[]).await?;
     let claimed = claim(&db.owner, agent.id).await?.context("a task to do")?;
     assert_eq!(title(&db, claimed.task_id).await?, "waits");

@@ -2,6 +2,7 @@ import { ApiError, isSuspension, StepRefused, TaskWaits } from "./errors.js";
 import { Parallel } from "./parallel.js";
 import { backoff, type Logger, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
+import { Names } from "./step-names.js";
 import type { StreamSender } from "./stream-sender.js";
 import { LogBuffer } from "./task-log.js";
 import { TaskStream } from "./task-stream.js";
@@ -22,7 +23,11 @@ export class Lease {
   readonly #occurrences = new Map<string, number>();
   readonly #released = new Map<string, number[]>();
   /** The names of the steps, waits and approvals so far. */
-  readonly stepNames = new Set<string>();
+  readonly stepNames = new Names();
+  /** False if an older SDK began the task, which then keeps its names. Unknown until the first step or tool call. */
+  hasUniqueNames: boolean | undefined;
+  /** The request for `hasUniqueNames`, while it is in flight. */
+  naming: Promise<void> | undefined;
   readonly replayedSteps: string[] = [];
   readonly contexts: ToolContexts;
   /** False once the API has turned out to be older than 0.7.0. */

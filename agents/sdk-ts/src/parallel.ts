@@ -4,6 +4,7 @@ import { currentContext, withContext } from "./context.js";
 import { StepRefused } from "./errors.js";
 import type { Lease } from "./lease.js";
 import { sleep } from "./runtime.js";
+import type { Names } from "./step-names.js";
 import type { Turn } from "./workspace/turn.js";
 
 // Ends a deadlock that cannot be detected, such as a step that awaits a wait started outside it.
@@ -25,6 +26,8 @@ export interface Work {
   identity?: string;
   /** The names of the steps inside a tool call. */
   steps?: string[];
+  /** The scope of the steps directly inside it. */
+  names?: Names;
   /** Whether its effect is `once`. */
   isOnce?: boolean;
   waitsInPlace?: boolean;

@@ -874,6 +874,14 @@ export interface components {
          * @enum {string}
          */
         StepEffect: "pure" | "idempotent" | "once";
+        /** @description How a task names its steps. */
+        StepNaming: {
+            /**
+             * @description `unique`: within their enclosing step or tool call. `numbered`: by their order, since an
+             *     older SDK began the task. `waiting`: the lease has ended, and the task waits for a user.
+             */
+            naming: string;
+        };
         /** @description Whether to run a step. */
         StepPermit: {
             /**

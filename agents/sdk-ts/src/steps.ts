@@ -4,6 +4,7 @@ import { describe, encode, sha256, storable } from "./json.js";
 import type { Lease } from "./lease.js";
 import type { Work } from "./parallel.js";
 import type { Api } from "./schema.js";
+import { learnNaming, type NamedStep, Names, nameWithin, refuseRepeated } from "./step-names.js";
 import { OnceWork, OTHER_FILES } from "./workspace/once-work.js";
 
 export interface StepOptions {
@@ -12,70 +13,58 @@ export interface StepOptions {
    * no harm, `once` is irreversible. An unfinished `once` step needs approval to run again.
    */
   effect?: Api["StepEffect"];
+  /** Lets the name repeat, as `page`, `page#2`. A replay finds such steps by their order, which must never change. */
+  numbered?: boolean;
 }
-
-const MAX_NAME_CHARACTERS = 200;
 
 /** Runs the steps of one attempt, and names its steps, waits and approvals. */
 export class Steps {
-  readonly #counts = new Map<string, number>();
-  readonly #running = new Set<string>();
-  /** By key, the `once` steps that may have had their effect. The key's next use is the same step. */
-  readonly #unfinished = new Map<string, { name: string; error?: string }>();
-
   constructor(private readonly lease: Lease) {}
-
-  /** Returns the name by which every attempt finds the next use of a key: `page`, `page#2`. */
-  nextName(key: string): string {
-    let count = this.#counts.get(key) ?? 1;
-    let name = key;
-    while (this.lease.stepNames.has(name)) name = `${key}#${++count}`;
-    if (["", ".", ".."].includes(name) || name.length > MAX_NAME_CHARACTERS) {
-      throw new StepRefused(`a step's name must have 1 to 200 characters and not be . or ..`);
-    }
-    this.lease.stepNames.add(name);
-    this.#counts.set(key, count);
-    return name;
-  }
 
   /** Names a wait or approval. One inside a tool belongs to that call, which a replay may skip. */
   async waitName(key: string): Promise<string> {
     const calls = this.lease.parallel.enclosing().flatMap((it) => it.identity ?? []);
-    if (calls.length === 0) return this.nextName(key);
+    if (calls.length === 0) return this.lease.stepNames.next(key);
     const digest = await sha256(JSON.stringify([key, calls]));
-    return this.nextName(
+    return this.lease.stepNames.next(
       `${key.slice(0, 150).replace(/\p{Surrogate}/u, "")} in ${digest.slice(0, 16)}`,
     );
   }
 
-  async run(key: string, work: () => unknown, effect: Api["StepEffect"]): Promise<unknown> {
-    if (this.#running.has(key)) {
+  async run(key: string, work: () => unknown, { effect = "idempotent", numbered }: StepOptions): Promise<unknown> {
+    const { lease } = this;
+    const scope = lease.hasUniqueNames ? lease.parallel.enclosing().at(-1) : undefined;
+    const names = scope ? (scope.names ??= new Names()) : lease.stepNames;
+    const isRepeated = !numbered && names.used.has(key);
+    if (isRepeated && lease.hasUniqueNames) await refuseRepeated(lease, key);
+    if (names.running.has(key)) {
       throw new StepRefused(`step "${key}" is already running: give parallel steps unique names`);
     }
-    const earlier = this.#unfinished.get(key);
-    const step = earlier ?? { name: this.nextName(key) };
-    if (effect === "once" && !earlier && step.name === `${key}#2`) {
-      this.lease.logger.warn(
-        `the once step "${key}" is repeated in task ${this.lease.task.task_id}, so a replay finds it by its position. ` +
-          "If a list changes between attempts, one item gets another's result: put the item's id into the name",
-      );
-    }
-    for (const outer of this.lease.parallel.enclosing()) outer.steps?.push(step.name);
-    if (effect === "once") this.#unfinished.set(key, step);
-    this.#running.add(key);
+    const step = names.unfinished.get(key) ?? { name: names.next(key) };
+    if (!scope) for (const outer of lease.parallel.enclosing()) outer.steps?.push(step.name);
+    if (effect === "once") names.unfinished.set(key, step);
+    names.running.add(key);
+    names.used.add(key);
     try {
+      const entry: Work = { key: scope ? await nameWithin(step.name, scope) : step.name, isOnce: effect === "once" };
       // The API may not have received the failure, and would let the step run again unapproved.
-      if (step.error !== undefined) await this.#fail(step.name, step.error).catch(ignoreConflict);
-      const entry: Work = { key: step.name, isOnce: effect === "once" };
-      const result = await this.lease.parallel.run(
+      if (step.error !== undefined) await this.#fail(entry.key, step.error).catch(ignoreConflict);
+      const result = await lease.parallel.run(
         entry,
         () => this.#beginWithFiles(entry, effect),
         (permit) => (permit.status === "DONE" ? this.#replay(entry, permit) : this.#execute(step, entry, permit, work)),
-      );
-      this.#unfinished.delete(key);
+      ).catch((error: unknown) => {
+        // A second try is the same step. With a workspace it gets a number, so that a replay has the files of both.
+        if (lease.hasUniqueNames && !numbered && !entry.isOnce && !entry.turn) names.unfinished.set(key, { name: step.name });
+        throw error;
+      });
+      names.unfinished.delete(key);
       return result ?? null;
+    } catch (error) {
+      names.used.delete(key);
+      throw error;
     } finally {
-      this.#running.delete(key);
+      names.running.delete(key);
     }
   }
 
@@ -85,6 +74,7 @@ export class Steps {
 
   /** If a user may have approved the step for other files, a failed try asks again. */
   async #beginWithFiles(entry: Work, effect: Api["StepEffect"]): Promise<Api["StepPermit"]> {
+    await learnNaming(this.lease);
     const once = this.#onceInWorkspace(entry);
     const digest = once && entry.turn?.files().digest;
     if (once && digest && (await once.hasOtherFiles(digest))) {
@@ -115,7 +105,7 @@ export class Steps {
   }
 
   async #execute(
-    step: { name: string; error?: string },
+    step: NamedStep,
     entry: Work,
     { tries }: Api["StepPermit"],
     work: () => unknown,
@@ -125,12 +115,12 @@ export class Steps {
       await this.lease.stream.flush();
       if (entry.interruption) throw entry.interruption;
       await this.#onceInWorkspace(entry)?.noteSaved(tries);
-      return await this.#save(step.name, value);
+      return await this.#save(entry.key, value);
     } catch (error) {
       step.error = describe(error);
       if (!gatewayRefusal(error)?.endedLease) {
         // The step's own error says more than a failure to record it.
-        await this.#fail(step.name, step.error).catch(() => undefined);
+        await this.#fail(entry.key, step.error).catch(() => undefined);
       }
       throw error;
     }

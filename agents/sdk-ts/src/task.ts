@@ -129,10 +129,10 @@ export class Task<Payload = unknown> {
   /**
    * Runs `work` and saves its result, unless an earlier attempt did. The result is returned as
    * plain JSON in every attempt: a `Date` becomes a string, and `undefined` becomes `null`.
-   * Repeated names are numbered; steps that run in parallel need unique names.
+   * Its name must be unique within the enclosing step or tool call, unless it is `numbered`.
    */
   step<T>(name: string, work: () => T | PromiseLike<T>, options: StepOptions = {}): Promise<T> {
-    return this.#steps.run(name, work, options.effect ?? "idempotent") as Promise<T>;
+    return this.#steps.run(name, work, options) as Promise<T>;
   }
 
   /**

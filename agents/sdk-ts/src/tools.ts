@@ -8,6 +8,7 @@ import { AheadOfReplay, Busy, type Work } from "./parallel.js";
 import { Present } from "./present.js";
 import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
+import { learnNaming } from "./step-names.js";
 import type { Task } from "./task.js";
 import {
   beginCall,
@@ -233,7 +234,7 @@ export class ToolCall {
   async #send(): Promise<Permit> {
     const lease = this.#lease;
     const request = async (): Promise<Permit> => {
-      const [digests] = await Promise.all([digestsOf([...this.#fields]), lease.flush()]);
+      const [digests] = await Promise.all([digestsOf([...this.#fields]), lease.flush(), learnNaming(lease)]);
       lease.throwIfEnded();
       const permit = await beginCall(lease, this.#request, digests);
       this.#scheduleChanges(permit);
@@ -268,7 +269,7 @@ export class ToolCall {
     this.#lease.throwIfEnded();
     // A later step with the same key must not get the result of one inside this call.
     for (const name of record.extra.steps ?? []) {
-      this.#lease.stepNames.add(name);
+      this.#lease.stepNames.taken.add(name);
       for (const outer of this.#lease.parallel.enclosing()) outer.steps?.push(name);
     }
     let value: unknown;

@@ -5,8 +5,9 @@ use serde::Deserialize;
 use crate::text::Text;
 
 /// The names of all answers, which buttons carry.
-pub const ANSWERS: [&str; 5] = [
+pub const ANSWERS: [&str; 6] = [
     "same_work",
+    "same_work_everywhere",
     "other_work",
     "use_earlier",
     "run_again",

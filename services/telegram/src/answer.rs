@@ -271,6 +271,7 @@ impl Vote {
             ("delegate", _) => "your vote is delegated; the new approver is notified".to_owned(),
             ("revise", _) => "✏️ sent back".to_owned(),
             ("stop", _) => "the task is stopped".to_owned(),
+            ("same_work_everywhere", _) => "☑️ answered for all tasks".to_owned(),
             ("same_work" | "other_work" | "use_earlier", _) => "☑️ answered".to_owned(),
             (_, "APPROVED") => "✅ approved".to_owned(),
             (_, "REJECTED") => "❌ rejected".to_owned(),

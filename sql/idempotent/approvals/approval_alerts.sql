@@ -10,10 +10,25 @@ set search_path = pg_catalog, pg_temp as $$
         'expires_at', p_approval.expires_at), p_approval.project_id)
 $$;
 
+-- Questions about the same change of a request share an alert. If their lock is taken, a concurrent
+-- transaction sends it.
 create or replace function devart_private.approvals_after_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_change constant text := new.detail #>> '{changed,0,grant}';
 begin
+    if v_change is not null then
+        if not devart_private.try_lock(hashtextextended('devart ' || v_change, 0)) then
+            return null;
+        end if;
+        perform from devart.approvals a
+        where a.project_id = new.project_id and a.status = 'PENDING' and a.id <> new.id
+          and a.detail #>> '{changed,0,grant}' = v_change limit 1;
+        if found then
+            return null;
+        end if;
+    end if;
     perform devart_private.tell_of_question(new);
     return null;
 end
@@ -22,6 +37,27 @@ $$;
 create or replace trigger approvals_after_insert after insert on devart.approvals
     for each row when (new.status = 'PENDING' and new.detail -> 'approver' is null)
     execute function devart_private.approvals_after_insert();
+
+-- When the question that stood for others has ended, the oldest of them is due for a reminder.
+create or replace function devart_private.approvals_after_shared_question()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if new.status <> 'EXPIRED' or not devart_private.waits_behind(new) then
+        update devart.approvals a set remind_at = now() where a.id = (
+            select n.id from devart.approvals n
+            where n.project_id = new.project_id and n.status = 'PENDING'
+              and n.detail #>> '{changed,0,grant}' = new.detail #>> '{changed,0,grant}'
+            order by n.id limit 1 for no key update skip locked);
+    end if;
+    return null;
+end
+$$;
+
+create or replace trigger approvals_after_shared_question after update of status on devart.approvals
+    for each row when (old.status = 'PENDING' and new.status <> 'PENDING'
+        and new.detail #>> '{changed,0,grant}' is not null)
+    execute function devart_private.approvals_after_shared_question();
 
 -- Repeats the alert about a pending approval at half and at nine tenths of its lifetime. Returns
 -- the number of reminders.
@@ -43,7 +79,7 @@ begin
                 select a.created_at + (a.expires_at - a.created_at) * 0.9 as at) r
             where r.at > now())
         where a.id = v_approval.id;
-        if v_approval.expires_at > now() then
+        if v_approval.expires_at > now() and not devart_private.waits_behind(v_approval) then
             perform devart_private.tell_of_question(v_approval);
             v_count := v_count + 1;
         end if;

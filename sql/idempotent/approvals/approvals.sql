@@ -127,7 +127,7 @@ drop function if exists
 -- - delegate: the user delegate_to votes in place of the caller.
 --
 -- A question of replay also takes its answers by name (the column replay_question of devart.inbox):
--- same_work, other_work or stop, and use_earlier, run_again or stop.
+-- same_work, same_work_everywhere, other_work or stop, and use_earlier, run_again or stop.
 --
 -- comment is required for reject and revise.
 -- Errors: P0002 no such approval; 55000 already decided, the subject has changed, or the money
@@ -191,7 +191,8 @@ returns void language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
     if coalesce(p_decision, '') not in ('approve', 'substitute', 'reject', 'revise', 'delegate',
-        'same_work', 'other_work', 'use_earlier', 'run_again', 'stop') then
+        'same_work', 'same_work_everywhere', 'other_work', 'use_earlier', 'run_again', 'stop')
+    then
         perform devart_private.refuse_argument(
             'decision', 'must be approve, substitute, reject, revise or delegate, or the name of '
             'an answer to a question of replay');

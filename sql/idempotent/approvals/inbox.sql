@@ -71,6 +71,22 @@ set search_path = pg_catalog, pg_temp as $$
      order by o.task_id limit p_max_rows)
 $$;
 
+-- Whether an older pending question with an id after p_after is about the same change of a request,
+-- as after a deploy. The oldest stands for all of them.
+create or replace function devart_private.waits_behind(
+    p_approval devart.approvals, p_after uuid default '00000000-0000-0000-0000-000000000000'
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_approval.detail #>> '{changed,0,grant}' is not null and exists (
+        select from devart.approvals a
+        where a.project_id = p_approval.project_id and a.status = 'PENDING'
+          and a.detail #>> '{changed,0,grant}' = p_approval.detail #>> '{changed,0,grant}'
+          and a.id > p_after and a.id < p_approval.id);
+end
+$$;
+
 -- The inbox items with ids after p_after, at most p_max_rows of each kind. It returns the items
 -- that the caller has snoozed if p_snoozed, and otherwise the rest.
 create or replace function devart_private.what_waits(
@@ -89,6 +105,7 @@ begin
      where p.project_id = (select devart.current_project())
        and p.status = 'PENDING' and uuid_send(p.id) > uuid_send(p_after)
        and (p.id = any (v_snoozed)) = p_snoozed and p.detail -> 'approver' is null
+       and not devart_private.waits_behind(p, p_after)
      order by uuid_send(p.id) limit p_max_rows)
     union all
     (select q.id, 'question', (select t.title::text from devart.tasks t where t.id = q.task_id),
@@ -142,7 +159,8 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 -- - cost_usd: the requested amount, or the cost of the task or run.
 -- - lacks_approvers: it is the caller's own request, and too few other users can approve it.
 -- - call: for an approval of a tool call, its tool, arguments and customer in one line.
--- - replay_question: for a question of replay, its text, evidence, answers and advice.
+-- - replay_question: for a question of replay, its text, evidence, answers and advice. Of the
+--   questions about the same change of a request, a page has only the oldest.
 --
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(

@@ -3,6 +3,10 @@
 comment on function devart.begin_step is
     'Starts a step. Returns RUNNING if the agent should run it, DONE with the saved result, or '
     'ASKED if the task now awaits approval. effect is pure, idempotent or once.';
+comment on function devart.use_unique_names is
+    'For SDKs, before an attempt''s first step or tool call. Returns unique if the task names '
+    'steps within their enclosing work, numbered if an older SDK began it, or waiting if a user '
+    'must first see what ran before a name was repeated. repeated reports such a name.';
 comment on function devart.complete_step is
     'Saves a step''s result (up to 1 MiB), settles its hold if one is given, and extends the '
     'lease, in one transaction.';

@@ -513,6 +513,7 @@ grant select on devart.tool_calls to authenticated, devart_agent;
 grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authenticated;
 grant execute on function devart.begin_tool_call, devart.finish_tool_call, devart.yield_tool_call
     to devart_agent;
+grant execute on function devart.use_unique_names to devart_agent;
 grant execute on function devart.fork_task, devart.export_task to authenticated;
 grant execute on function devart.call_numbers to authenticated, devart_agent;
 grant execute on function

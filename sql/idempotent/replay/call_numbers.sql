@@ -91,6 +91,7 @@ begin
     where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt < p_call.attempt
       and c.outcome <> 'refused' and c.occurrence not in (select unnest(v_taken))
       and (c.denied is not true or c.asked_by is not distinct from p_call.asked_by)
+      and not devart_private.is_in_other_step(c, p_call)
     order by c.asked_by = p_call.asked_by is true desc, c.occurrence = p_call.occurrence desc,
         c.occurrence, c.created_at desc;
 end
@@ -184,10 +185,7 @@ begin
             changed := null;
             return;
         end if;
-        if changed is null or devart_private.only_alerts(v_differences)
-           and not devart_private.only_alerts(changed) then
-            changed := nullif(v_differences, '[]');
-        end if;
+        changed := coalesce(changed, nullif(v_differences, '[]'));
     end loop;
     if changed is null then
         select case when bool_or(c.occurrence = p_call.occurrence) then max(c.occurrence) + 1

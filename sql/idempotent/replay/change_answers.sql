@@ -1,6 +1,6 @@
 -- The answers to the question whether an attempt does the same work (change_questions.sql): the
--- handlers of the kind change, and the answers that need no user. The same work is stored as the
--- decision reject, and other work as approve.
+-- handlers of the kind change. The same work is stored as the decision reject, and other work as
+-- approve.
 
 drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task,
     devart_private.use_field_grants, devart_private.answer_by_field_grants,
@@ -23,7 +23,13 @@ $$;
 create or replace function devart_private.approval_answers_change(p_approval devart.approvals)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_array(
+    select case when p_approval.detail -> 'changed' @> '[{"kind": "repeated"}]'
+    then jsonb_build_array(
+        jsonb_build_object('name', 'same_work', 'decision', 'reject', 'label', 'Continue the task',
+            'effect', 'Finished work that has a new name runs again. Under its old name, its '
+                'result goes to the first item, which is then skipped. Continue only if the agent '
+                'now leaves out the finished items, and names each of the others.'))
+    else jsonb_build_array(
         jsonb_build_object('name', 'same_work', 'decision', 'reject',
             'label', 'It is the same work',
             'effect', case when p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]'
@@ -31,11 +37,17 @@ set search_path = pg_catalog, pg_temp as $$
                     when p_approval.detail #> '{changed,0}' ? 'approval_id' then 'approved ' end)
                 else 'The task continues with its earlier decisions, and uses an open approval if '
                     'you could have given it. If this is really other work, that work may never '
-                    'be done.' end),
-        jsonb_build_object('name', 'other_work', 'decision', 'approve',
-            'label', 'It is other work',
-            'effect', 'The agent decides again, and unused approvals no longer count. A user is '
-                'asked before an action may be repeated.'))
+                    'be done.' end)
+    ) || case when p_approval.detail #> '{changed,0}' ? 'grant' then jsonb_build_array(
+        jsonb_build_object('name', 'same_work_everywhere', 'decision', 'reject',
+            'label', 'It is the same work in all tasks',
+            'effect', 'Choose this after a deploy. Every task of the project that meets this '
+                'change in work done before now continues as with "the same work".'))
+        else '[]' end
+    || jsonb_build_object('name', 'other_work', 'decision', 'approve',
+        'label', 'It is other work',
+        'effect', 'The agent decides again, and unused approvals no longer count. A user is '
+            'asked before an action may be repeated.') end
 $$;
 
 -- The approvals and confirmations that the task has received and not used yet.
@@ -90,16 +102,23 @@ create or replace function devart_private.approval_rejected_change(
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_voter_for_all constant uuid := (
+        select v.voter from devart.approval_votes v
+        where v.approval_id = p_approval.id and v.answer = 'same_work_everywhere');
 begin
     if devart_private.end_undecided_task(
         p_approval, 'this attempt does the same work as the earlier ones'
     ) then
         return;
+    elsif v_voter_for_all is not null then
+        perform devart_private.answer_everywhere(p_approval, v_voter_for_all);
+    else
+        update devart.approvals a set voided_at = now()
+        where a.id in (
+            select o.id from devart_private.open_approvals(p_approval.subject_id) o
+            where not devart_private.could_have_approved(o));
     end if;
-    update devart.approvals a set voided_at = now()
-    where a.id in (
-        select o.id from devart_private.open_approvals(p_approval.subject_id) o
-        where not devart_private.could_have_approved(o));
     if p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]' then
         update devart.tasks t
         set status = 'DONE', finished_at = now(), agent_id = p_approval.requested_by, result = (
@@ -108,86 +127,5 @@ begin
         where t.id = p_approval.subject_id and t.status = 'AWAITING_APPROVAL';
     end if;
     perform devart_private.wake_with_decision(p_approval);
-end
-$$;
-
--- The pattern of the standing grant that answers "the same work" for a difference, if any can.
-create or replace function devart_private.grant_pattern(p_change jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(p_change ->> 'grant', 'context field ' || (p_change ->> 'field'))
-$$;
-
--- Counts a use of a standing grant for each difference, if all have one. Returns whether the grants
--- were used.
-create or replace function devart_private.use_change_grants(p_task devart.tasks, p_changed jsonb)
-returns boolean language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_ids uuid[] := array(
-        select (
-            select g.id from devart.approval_grants g
-            where g.project_id = p_task.project_id and g.subject = 'command'
-              and g.pattern = devart_private.grant_pattern(c) and g.uses < g.max_uses
-              and coalesce(g.agent_id = p_task.agent_id, g.agent_id is null)
-              and devart_private.grant_is_in_force(g.id)
-            order by g.expires_at limit 1 for no key update)
-        from jsonb_array_elements(p_changed) c);
-begin
-    if array_position(v_ids, null) is not null or p_task.trust = 'external' then
-        return false;
-    end if;
-    update devart.approval_grants g set uses = g.uses + 1 where g.id = any (v_ids);
-    return true;
-end
-$$;
-
--- Records the answer "the same work" if standing grants cover all differences, or if they only send
--- an alert. Returns whether it did.
-create or replace function devart_private.answer_without_user(p_task_id uuid, p_changed jsonb)
-returns boolean language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
-    v_note text;
-begin
-    if devart_private.use_change_grants(v_task, p_changed) then
-        v_note := 'A standing grant covers this change.';
-    elsif devart_private.only_alerts(p_changed) then
-        v_note := 'Nobody was asked, because the setting weak_signs is alert.';
-        perform devart_private.alert_weak_sign(v_task, p_changed -> 0);
-    else
-        return false;
-    end if;
-    perform devart_private.withdraw_tool_request(p_task_id, r.key)
-    from devart_private.change_request(v_task, p_changed) r;
-    insert into devart.approvals (
-        subject, subject_id, digest, action, key, summary, requested_by, detail, status, decision,
-        decided_at, note)
-    select r.subject, r.subject_id, r.digest, r.action, r.key, r.summary, r.requested_by, r.detail,
-        'REJECTED', 'reject', now(), v_note
-    from devart_private.change_request(v_task, p_changed) r;
-    return true;
-end
-$$;
-
--- Requeues the tasks that wait for the answer that a new grant gives. Their next attempts use it.
--- The caller has locked an approval, so a task that is locked keeps its request.
-create or replace function devart_private.release_tasks_of_grant(p_grant_id uuid)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    perform devart_private.wake_task(w.id, '{"reason": "approval", "decision": "reject"}')
-    from (
-        select t.id
-        from devart.approval_grants g
-        join devart.approvals a on a.project_id = g.project_id and a.status = 'PENDING'
-        join devart.tasks t on t.id = a.subject_id
-        where g.id = p_grant_id and g.subject = 'command' and g.pattern in (
-              select devart_private.grant_pattern(c)
-              from jsonb_path_query(a.detail, '$.changed[*]') c)
-          and coalesce(g.agent_id = a.requested_by, g.agent_id is null)
-          and t.status = 'AWAITING_APPROVAL' and t.trust <> 'external'
-        order by t.id for no key update of t skip locked) w;
 end
 $$;

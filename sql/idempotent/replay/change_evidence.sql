@@ -6,12 +6,8 @@ create or replace function devart_private.change_in_words(p_change jsonb)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case p_change ->> 'kind'
-        when 'request' then case when p_change ? 'grant'
-            then 'Words of the system prompt are gone or in another order, and may have named what '
-                'the agent works on.'
-            else format(
-                'There is a change in %s, and an earlier decision of the agent mentions something '
-                'that is no longer there.', p_change ->> 'changes') end
+        when 'request' then format(
+            'There is a change in %s since the agent made a decision.', p_change ->> 'changes')
         when 'claimed' then
             'The agent works in another order than before, and an earlier decision may have been '
             'applied to the wrong item.'
@@ -20,10 +16,26 @@ set search_path = pg_catalog, pg_temp as $$
             p_change ->> 'field', p_change ->> 'tool')
         when 'message' then format(
             'The call of %s now follows another message.', p_change ->> 'tool')
+        when 'repeated' then format(
+            'The task failed because it repeated %s, so its record does not tell the items apart.',
+            p_change ->> 'what')
         when 'unmade' then format(case when p_change ? 'approval_id'
             then 'The agent finished without making the approved call of %s.'
             else 'The agent finished without its call of %s, which needed a user and timed out.'
             end, p_change ->> 'tool') end
+$$;
+
+-- The line of code that avoids the question about a request.
+create or replace function devart_private.advice_on_change(p_change jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(e'\n',
+        'The tool ' || (p_change ->> 'unwrapped') || ' is not recorded, so it ran again. Add '
+            '@sdk.tool(effect="pure") above it (TypeScript: wrap it in agent.tool).',
+        case when p_change ? 'has_other_prompt'
+        then 'If nothing was deployed, the system prompt varies by itself. Read what varies in a '
+            'step: value = sdk.step("value")(read_value) (TypeScript: await task.step("value", '
+            'readValue)).' end)
 $$;
 
 -- The passages that were removed and added in the request that raised the question, or else in the
@@ -108,7 +120,12 @@ declare
         when v_kind = 'field'
         then 'Its values are not stored. A change in the prompt may have another cause.' end));
 begin
-    if not p_shows_prompts then
+    if v_kind = 'repeated' then
+        v_lines := v_lines || devart_private.evidence_line('Finished steps', (
+            select string_agg(s.key, e'\n' order by s.finished_at desc)
+            from devart_private.plain_steps(p_approval.subject_id) s
+            where s.status = 'DONE' and s.effect <> 'wait'));
+    elsif not p_shows_prompts then
         v_lines := v_lines || devart_private.evidence_line(
             'Not shown', 'Only users who may read this project''s prompts see the changed text.');
     elsif v_kind = 'message' then
@@ -125,7 +142,8 @@ begin
             select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
     end if;
     return jsonb_build_object(
-        'kind', 'changed', 'text', 'Is this the same work as before?',
+        'kind', 'changed', 'text', case v_kind when 'repeated' then 'Should this task continue?'
+            else 'Is this the same work as before?' end,
         'evidence', v_lines || devart_private.evidence_line(
             case v_kind when 'unmade' then 'Approved call' else 'Approval that would be used' end, (
             select string_agg(concat(
@@ -136,9 +154,13 @@ begin
             from devart_private.open_approvals(p_approval.subject_id) o
         )) || devart_private.evidence_line('Done so far',
             devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)
-        ) || devart_private.evidence_line('After a deploy',
-            'A standing grant with the pattern "' || (v_first ->> 'grant')
-                || '" answers "the same work" for all tasks with this change.'));
+        ) || devart_private.evidence_line('Waiting with this change', (
+            select count(*) || ' tasks' from devart.approvals a
+            where a.project_id = p_approval.project_id and a.status = 'PENDING'
+              and a.detail #>> '{changed,0,grant}' = v_first ->> 'grant'
+            having count(*) > 1
+        )) || devart_private.evidence_line(
+            'For the agent''s developer', devart_private.advice_on_change(v_first)));
 end
 $$;
 
@@ -167,7 +189,7 @@ begin
         into v_warning
         from jsonb_array_elements(devart_private.approval_evidence_change(
             v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
-        where l ->> 'label' !~ '^(Not shown|Done|Approv|After)';
+        where l ->> 'label' !~ '^(Not shown|Done|Approv|Waiting|For the)';
         p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
         p_request.detail := p_request.detail || jsonb_build_object('after_change', v_warning);
     end if;

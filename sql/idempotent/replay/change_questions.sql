@@ -1,17 +1,18 @@
 -- Asks a user whether an attempt does the same work as the task's record, or other work. The
 -- question is an approval whose detail.changed lists the differences. Its answers are in
 -- change_answers.sql. Each difference has a key, which "the same work" covers, and a kind:
--- - request: the response of the recorded call call_id quotes values that the new request lacks.
---   With the member grant, its system prompt has lost words instead (weak_signs.sql)
+-- - request: the request of the recorded call call_id has changed (changed_requests.sql). The
+--   answer also covers the key in its member conversation. grant names the change in all tasks
 -- - claimed: call_id was replayed for a changed request, and then its own request arrived
 -- - field: a field of a tool's context differs from that of call_id
 -- - message: call_id was requested after a different user message
+-- - repeated: an earlier attempt failed because it repeated the step or call in what
 -- - unmade: the handler returned without making the call that approval_id approved, or without a
 --   call that still waited to ask for approval
 
--- Whether a user has accepted the difference with this key. A field, message or prompt can differ
--- again in a new way, so the answer does not count while it would lend an approval that its user
--- may not give.
+-- Whether a user has accepted the difference with this key. A field, message or conversation can
+-- differ again in a new way, so the answer does not count while it would lend an approval that its
+-- user may not give.
 create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -20,7 +21,8 @@ begin
         select from devart.approvals a
         where a.subject_id = p_task_id and a.decision = 'reject' and case
             when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
-            then p_key !~ '^(field|call|turn|prompt):' or not exists (
+                or a.detail #>> '{changed,0,conversation}' = p_key
+            then p_key !~ '^(field|call|turn):' or not exists (
                 select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
                 where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
                   and o.detail -> 'approver' is null
@@ -79,9 +81,8 @@ declare
     v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
     v_request devart.approvals := devart_private.change_request(v_task, p_changed);
     v_verdict jsonb := devart_private.join_pending_request(v_task, v_request.key, p_can_wait);
-    v_expires_in interval := least(
-        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8),
-        case when v_task.conversation is not null then interval '10 minutes' end);
+    v_expires_in constant interval :=
+        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8);
 begin
     if v_verdict is not null then
         return v_verdict;

@@ -94,56 +94,32 @@ begin
 end
 $$;
 
--- Returns the responses of a turn that was interrupted before p_next began, given its first call.
--- Empty if the turn continued, finished with a text or a final-output tool, or still ran its tools.
--- One that ended with its tools' results may have reached a limit of turns. The exception is a
--- single response whose calls have no arguments, as in a loop over closures.
-create or replace function devart_private.broken_turn(
-    p_start devart.model_calls, p_next devart.model_calls
-)
+drop function if exists devart_private.broken_turn;
+
+-- A response and those whose tool calls its request carries, newest first. That is its
+-- conversation, which can have several turns.
+create or replace function devart_private.conversation_of(p_task_id uuid, p_response_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_last devart.model_calls := p_start;
-    v_ids jsonb := p_start.turn -> 'ids';
-    v_responses uuid[] := array[coalesce(p_start.replay_of, p_start.id)];
-    v_call devart.model_calls;
+    v_row record;
+    v_wanted text;
+    v_ids uuid[] := array[p_response_id];
 begin
-    for v_call in
-        select c.* from devart.model_calls c
-        where c.task_id = p_start.task_id and c.attempt = p_start.attempt
-          and c.created_at > p_start.created_at
-        order by c.created_at
+    for v_row in
+        select coalesce(c.replay_of, c.id) as id, c.turn from devart.model_calls c
+        where c.task_id = p_task_id order by c.created_at desc
     loop
-        if v_ids ? (v_call.turn ->> 'answers') then
-            v_last := v_call;
-            if v_call.outcome = 'succeeded' then
-                v_ids := v_call.turn -> 'ids';
-                v_responses := v_responses || coalesce(v_call.replay_of, v_call.id);
-            end if;
+        if v_wanted is null then
+            continue when v_row.id <> p_response_id;
         else
-            -- Some servers reuse the ids of tool calls.
-            exit when v_ids ?| array(select jsonb_array_elements_text(v_call.turn -> 'ids'));
+            continue when (v_row.turn -> 'ids' ? v_wanted) is not true;
+            v_ids := v_ids || v_row.id;
         end if;
+        v_wanted := coalesce(
+            v_row.turn ->> 'answers', v_row.turn ->> 'continues', v_row.turn ->> 'carries');
+        exit when v_wanted is null;
     end loop;
-    if v_last.created_at > p_next.created_at or v_last.outcome = 'running' then
-        return '{}';
-    end if;
-    -- Frameworks name a final-output tool final_something, or after its class. One that has a
-    -- recorded call is an ordinary tool.
-    return case when v_last.outcome <> 'succeeded' or (
-        select count(*) from jsonb_array_elements_text(v_last.turn -> 'calls') n (name)
-        where n.name !~ '^(final|[A-Z])' or exists (
-            select from devart.tool_calls c
-            where c.task_id = v_last.task_id and c.tool = n.name)
-    ) > (
-        select case when bool_or(c.outcome = 'running' or c.finished_at > p_next.created_at)
-            or cardinality(v_responses) = 1 and bool_and(o.arguments = '{}')
-            then count(*) else 0 end
-        from devart.tool_calls c left join devart.tool_calls o on o.id = coalesce(c.replay_of, c.id)
-        where c.task_id = v_last.task_id and c.attempt = v_last.attempt
-          and c.asked_by = coalesce(v_last.replay_of, v_last.id)
-          and c.outcome in ('running', 'succeeded')
-    ) then v_responses else '{}' end;
+    return v_ids;
 end
 $$;

@@ -272,37 +272,6 @@ begin
 end
 $$;
 
--- The difference to ask about if a changed request's response quotes values that are gone, or its
--- system prompt has lost words. p_difference: from compare_requests.
-drop function if exists devart_private.lost_values;
-create or replace function devart_private.signs_in_request(
-    p_old devart.model_calls, p_new devart.model_calls, p_difference jsonb
-)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_sign jsonb;
-begin
-    if p_difference -> 'values' = '[]' and not p_difference ? 'rewording' then
-        return null;
-    end if;
-    select jsonb_build_object('key', 'turn:' || coalesce(s.replay_of, s.id)) into v_sign
-    from devart_private.turn_start(p_old) s;
-    if p_difference -> 'values' = '[]'
-       and not devart_private.is_same_work(p_new.task_id, v_sign ->> 'key') then
-        v_sign := devart_private.rewording_as_difference(
-            p_new.project_id, p_difference -> 'rewording');
-    end if;
-    return case when not devart_private.is_same_work(p_new.task_id, v_sign ->> 'key')
-        then jsonb_build_array(v_sign || jsonb_build_object(
-            'kind', 'request', 'call_id', p_old.id,
-            'changes', devart_private.request_changes(p_old, p_new)
-        ) || case when devart_private.shows_prompts(p_new.task_id)
-            then p_difference - 'rewording' else '{}' end)
-    end;
-end
-$$;
-
 -- Replays a stored response, so that a call is paid for only once. p_options is as for
 -- begin_model_call. Returns the verdict replay, wait_for_response, send_request or refused, or null
 -- if the model must be called.
@@ -344,9 +313,9 @@ begin
     if v_verdict is not null then
         return v_verdict;
     end if;
-    v_id := coalesce(v_id, devart_private.corresponding_call(p_call, v_offered));
     if v_id is null and v_can_ask then
-        v_redatable := devart_private.calls_to_redate(p_call);
+        v_id := devart_private.corresponding_call(p_call, v_offered);
+        v_redatable := case when v_id is null then devart_private.calls_to_redate(p_call) end;
     end if;
     if v_redatable <> '{}' and p_options ->> 'request' is null then
         return '{"verdict": "send_request"}';
@@ -365,14 +334,15 @@ begin
        or v_original.request_digest <> p_call.request_digest
           and not v_offered @> (v_original.turn -> 'calls') then
         return '{"verdict": "wait_for_response"}';
-    elsif v_original.request_digest <> p_call.request_digest and v_can_ask then
+    elsif v_original.request_digest <> p_call.request_digest then
         if p_options ->> 'request' is null then
             return '{"verdict": "send_request"}';
         end if;
         v_difference := devart_private.compare_requests(
             v_original, v_response, p_call, p_options ->> 'request');
-        v_changed := devart_private.signs_in_request(v_original, p_call, v_difference);
-        v_difference := v_difference - 'rewording';
+        v_changed := devart_private.unanswered_change(
+            v_original, p_call, p_options ->> 'request', v_difference);
+        v_difference := v_difference - 'edits';
         if v_changed is not null then
             -- Only readers of prompts may see this. It expires with the recorded request.
             update devart_private.model_bodies b
@@ -401,7 +371,7 @@ begin
     returning c.id into v_id;
     insert into devart_private.model_bodies (
         call_id, day, known_messages, member_parts, message_parts, difference)
-    select v_id, now() at time zone 'UTC', 0, '{}', '{}', v_difference - 'values'
+    select v_id, now() at time zone 'UTC', 0, '{}', '{}', v_difference
     where v_difference is not null and devart_private.setting('record_model_bodies') = 'true';
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,

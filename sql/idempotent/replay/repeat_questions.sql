@@ -19,7 +19,7 @@ set search_path = pg_catalog, pg_temp as $$
             and p_detail ->> 'tool' <> devart_private.tool_name(p_run) then 'renamed'
             else p_detail ->> 'reason' end)
         when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
-        when 'restarted' then 'The conversation started over after a call of %s.'
+        when 'restarted' then 'The agent started over, or another conversation has called %s.'
         when 'unsaved' then 'The agent continues from files saved before a call of %s.'
         when 'renamed' then 'This may repeat a call of %s under a new name.'
         when 'earlier_turn' then 'Another turn of the conversation called %s.'
@@ -114,6 +114,10 @@ begin
                 then 'The new call may also have run after the backup was taken.' end)
             || devart_private.evidence_line('For the agent''s developer', case
                 when v_detail ->> 'reason' = 'by_code' then devart_private.advice_on_repeats(v_run)
+                when v_detail ->> 'reason' = 'restarted'
+                then 'If the conversations are about different items, name each item in its user '
+                    'message, and the arguments that identify it in identified_by (TypeScript and '
+                    'tool servers: identifiedBy).'
                 when v_run.outcome = 'failed' and v_run.server is null
                 then 'If this kind of error means that the tool did nothing, list its class in '
                     'no_effect_errors (TypeScript: noEffectErrors). Nobody is asked then.' end));

@@ -1,5 +1,7 @@
 -- `once` calls that code makes with new arguments, such as a uuid, while a run of an earlier
--- attempt has not been replayed. The setting repeats_by_code chooses a question or an alert.
+-- attempt has not been replayed.
+
+drop function if exists devart_private.asks_about_code, devart_private.alert_repeat_by_code;
 
 -- How many calls of this tool its response asks for. Null while that response is streamed.
 create or replace function devart_private.times_requested(p_call devart.tool_calls)
@@ -38,23 +40,11 @@ begin
     select r.id from devart.tool_calls r
     where r.id = any (v_runs) and not devart_private.is_other_effect(p_call, r, p_options)
       -- If one attempt has made both calls, they are distinct, in whichever order they arrive.
-      and r.digest not in (
+      and (r.digest = p_call.digest and devart_private.is_in_other_step(r, p_call)
+        or r.digest not in (
           select o.digest from devart.tool_calls c join devart.tool_calls o using (task_id, attempt)
           where c.task_id = p_call.task_id and c.digest = p_call.digest and o.digest is not null
-            and c.outcome <> 'refused');
-end
-$$;
-
--- Whether a user is asked about such calls. A task in which a user has found a repeat keeps asking,
--- so that the answer outlasts a change of the setting.
-create or replace function devart_private.asks_about_code(p_task_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.setting('repeats_by_code') <> '"alert"' or exists (
-        select from devart.approvals a
-        where a.subject_id = p_task_id and a.decision = 'reject'
-          and a.detail ->> 'reason' = 'by_code');
+            and c.outcome <> 'refused'));
 end
 $$;
 
@@ -66,36 +56,4 @@ set search_path = pg_catalog, pg_temp as $$
             when p_call.server is null
             then 'the tool''s option identified_by (TypeScript: identifiedBy).'
             else 'identifiedBy, in the tool server''s entry.' end
-$$;
-
--- Sends an alert about a `once` call that is about to run without the question. An attempt sends
--- one for each tool.
-create or replace function devart_private.alert_repeat_by_code(
-    p_call devart.tool_calls, p_options jsonb
-)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_tool constant text := devart_private.tool_name(p_call);
-begin
-    if devart_private.asks_about_code(p_call.task_id) or not exists (
-        select from devart_private.runs_repeated_by_code(p_call, p_options) r
-        where not exists (
-            select from devart.approvals a
-            where a.id = p_call.approval_id and a.detail -> 'repeats' ? r::text)
-    ) then
-        return;
-    end if;
-    insert into devart_private.replay_attempts as a (task_id, attempt, alerted_tools)
-    values (p_call.task_id, p_call.attempt, array[v_tool])
-    on conflict (task_id, attempt) do update set alerted_tools = a.alerted_tools || v_tool
-        where array_position(a.alerted_tools, v_tool) is null;
-    if found then
-        perform devart_private.alert('possible_repeat', p_call.task_id::text, jsonb_build_object(
-            'task_id', p_call.task_id, 'tool', v_tool, 'message', format(
-                'The task %s called %s with new arguments, and may have repeated a call of an '
-                'earlier attempt. %s', p_call.task_id, v_tool,
-                devart_private.advice_on_repeats(p_call))), p_call.project_id);
-    end if;
-end
 $$;

@@ -73,41 +73,56 @@ set search_path = pg_catalog, pg_temp as $$
       and (c.asked_by = p_call.asked_by and c.digest <> p_call.digest) is not true
 $$;
 
--- Runs of this tool in an interrupted turn of this attempt, which this call's turn repeats.
-create or replace function devart_private.restarted_runs(p_call devart.tool_calls, p_context jsonb)
+drop function if exists devart_private.restarted_runs;
+
+-- Runs of this tool that another conversation of the task or its forks asked for, so that this
+-- call's model does not know of them. A run counts if it shares a value with the call, or if this
+-- user message contains its own. Only the last 20 messages are read. p_options: as for
+-- decide_tool_call.
+create or replace function devart_private.runs_of_other_conversations(
+    p_call devart.tool_calls, p_options jsonb
+)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_runs uuid[] := array(
+        select c.id from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.effect = 'once'
+          and c.server is not distinct from p_call.server and c.asked_by <> p_call.asked_by
+          and c.replay_of is null and c.outcome in ('running', 'succeeded', 'unknown'));
+    v_known uuid[];
     v_start devart.model_calls;
-    v_responses uuid[];
+    v_request text;
 begin
-    if p_call.asked_by is null or not exists (
-        select from devart.model_calls m
-        where m.task_id = p_call.task_id and m.attempt = p_call.attempt and not m.turn ? 'answers'
-        group by m.turn -> 'position' having count(*) > 1
-    ) then
+    if v_runs = '{}' then
         return;
     end if;
-    select s.* into v_start from devart.model_calls m, devart_private.turn_start(m) s
-    where m.task_id = p_call.task_id and m.attempt = p_call.attempt
-      and coalesce(m.replay_of, m.id) = p_call.asked_by;
-    v_responses := array(
-        select unnest(devart_private.broken_turn(e.call, v_start)) from (
-            select m as call from devart.model_calls m
-            where m.task_id = p_call.task_id and m.attempt = p_call.attempt
-              and m.turn -> 'position' = v_start.turn -> 'position' and m.outcome = 'succeeded'
-              and m.created_at < v_start.created_at
-            order by m.created_at desc limit 20) e);
+    v_known := devart_private.conversation_of(p_call.task_id, p_call.asked_by);
+    v_start := devart_private.turn_start_of(p_call.asked_by);
+    v_runs := array(
+        select c.id from devart.tool_calls c left join devart.model_calls m on m.id = c.asked_by
+        where c.id in (
+            select unnest(v_runs)
+            except
+            select coalesce(k.replay_of, k.id) from devart.tool_calls k
+            where k.task_id = p_call.task_id and k.asked_by in (select unnest(v_known)))
+          and (m.turn -> 'stored' = v_start.turn -> 'stored') is not true
+          and not devart_private.is_other_effect(p_call, c, p_options)
+          -- The other conversation's tools may have changed a context that both share.
+          and devart_private.differing_fields(c, p_call.task_id, p_options -> 'context') <@ array(
+              select jsonb_object_keys(x.changed_fields)
+              from devart.tool_calls o join devart_private.tool_contexts x on x.call_id = o.id
+              where o.task_id = p_call.task_id)
+        order by c.created_at desc);
+    v_request := case when v_runs <> '{}' then devart_private.request_text(v_start) end;
     return query
-    select coalesce(c.replay_of, c.id) from devart.tool_calls c
-    where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.tool = p_call.tool
-      and c.server is not distinct from p_call.server and c.effect = 'once'
-      and c.outcome in ('running', 'succeeded') and c.asked_by = any (v_responses)
-      -- The first turn's tools may have changed the context that both share.
-      and devart_private.differing_fields(c, p_call.task_id, p_context) <@ array(
-          select jsonb_object_keys(x.changed_fields)
-          from devart.tool_calls o join devart_private.tool_contexts x on x.call_id = o.id
-          where o.task_id = p_call.task_id);
+    select c.id from unnest(v_runs) with ordinality as r (id, place)
+    join devart.tool_calls c on c.id = r.id
+    where case when devart_private.arguments_share_value(c.arguments, p_call.arguments) then true
+        when r.place <= 20 then (
+            select s.turn -> 'position' = v_start.turn -> 'position'
+                or devart_private.contains_user_message(v_request, devart_private.request_text(s))
+            from devart_private.turn_start_of(c.asked_by) s) end;
 end
 $$;
 
@@ -198,16 +213,15 @@ set search_path = pg_catalog, pg_temp as $$
         select r, 'failed', 1 from devart_private.failed_runs(p_call) r
         where not devart_private.is_settled(p_call, r)
         union all
-        select r, 'restarted', 2
-        from devart_private.restarted_runs(p_call, p_options -> 'context') r
-        union all
         select r, null, 4 from unnest(devart_private.repeated_runs(p_call, p_options)) r
         union all
         -- If a response names the tool, the rules for a model's calls take precedence.
         select r, 'by_code',
             case (select devart_private.times_requested(p_call)) when 0 then 3 else 5 end
         from devart_private.runs_repeated_by_code(p_call, p_options) r
-        where devart_private.asks_about_code(p_call.task_id)
+        union all
+        select r, 'restarted', 6
+        from devart_private.runs_of_other_conversations(p_call, p_options) r
         union all
         select r, 'renamed', 6 from devart_private.runs_under_other_names(p_call, p_options) r
         union all

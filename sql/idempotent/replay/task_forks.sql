@@ -120,6 +120,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_related constant uuid[] := devart_private.lock_related_tasks(p_task_id);
 begin
+    perform devart_private.doubt_moved_step(p_task_id, p_key);
     if v_related = '{}' then
         perform devart_private.doubt_restored_step(p_task_id, p_key);
         return;

@@ -163,6 +163,7 @@ begin
                 'result', c.result, 'error', c.error, 'extra', c.extra)
             from devart_private.tool_outcomes(v_task.id, 'infinity') c
             where c.attempt > 0 order by c.created_at),
+        'unique_names', devart_private.has_unique_names(v_task.id),
         'steps', array(
             select json_build_object(
                 'key', s.key, 'effect', s.effect, 'result', coalesce(s.result_json, case

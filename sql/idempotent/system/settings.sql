@@ -100,17 +100,9 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'attempted again pays for its calls again.',
      '{"type": "boolean"}'),
     ('replay_matching', '"conversation"',
-     'With conversation, the model calls that led to an effect or an approval request are replayed '
-     'even if their requests have changed. With exact, only identical requests are replayed.',
+     'With conversation, a user can have the model calls that led to an effect replayed although '
+     'their requests have changed. With exact, only identical requests are replayed.',
      '{"type": "string", "enum": ["conversation", "exact"]}'),
-    ('repeats_by_code', '"ask"',
-     'What happens when code calls a once tool with new arguments while an earlier attempt''s call '
-     'of it has not been replayed. With ask, a user decides. With alert, it runs with an alert.',
-     '{"type": "string", "enum": ["ask", "alert"]}'),
-    ('weak_signs', '"ask"',
-     'What happens when a replay finds that a system prompt has lost words, or that a once method '
-     'has another object. With ask, a user decides. With alert, it is replayed with an alert.',
-     '{"type": "string", "enum": ["ask", "alert"]}'),
     ('retention_days_model_bodies', '30',
      'Requests and responses of model calls are deleted after this many days. The calls themselves '
      'are kept for retention_days_tasks.',

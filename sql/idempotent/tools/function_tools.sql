@@ -140,7 +140,18 @@ begin
     v_decided := devart_private.decide_tool_call(v_call, v_options);
     v_call := v_decided.tool_call;
     v_decision := v_decided.decision;
-    if v_decision is null
+    if v_call.effect = 'once' and v_decision ->> 'verdict' in ('run', 'ask') and occurrence > 1
+       and coalesce(v_decision ->> 'kind', '') not in ('changes', 'second_run')
+       and devart_private.is_repeated_in_scope(v_call, context) then
+        perform devart_private.note_repetition(task_id, v_call.attempt, 'a call of ' || tool);
+        v_written := devart_private.fail_at_call(v_call, lease_token, format(
+            'The once tool %s was called again with the same arguments, so a replay could give one '
+            'call the result of the other. Add an argument that tells them apart, or make each '
+            'call in a step with a name of its own.', tool));
+        return query select v_written ->> 'verdict', (v_written ->> 'call_id')::uuid, null,
+            v_written ->> 'error', null::uuid, null, occurrence, false, false, false;
+        return;
+    elsif v_decision is null
        or (case when wait is not null then devart_private.wait_for_replays(v_call, v_decision) end)
     then
         return query select case when v_decision is null then 'other_files' else 'pending' end,

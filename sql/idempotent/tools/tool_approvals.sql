@@ -94,7 +94,7 @@ begin
         'objections', p_answer.detail -> 'policies',
         'chose_earlier_run', p_answer.detail -> 'repeats' is not null
             and p_answer.decision is not distinct from 'reject',
-        'is_overtaken', p_last_effect_at is not null and p_last_effect_at > p_answer.decided_at);
+        'is_overtaken', p_last_effect_at is not null and p_last_effect_at > p_answer.created_at);
 end
 $$;
 

@@ -97,9 +97,6 @@ begin
     when 'replay' then
         return devart_private.write_replay(p_call, p_decision, p_verdicts);
     when 'run' then
-        if p_call.effect = 'once' and p_call.task_id is not null then
-            perform devart_private.alert_repeat_by_code(p_call, p_options);
-        end if;
         return devart_private.write_run(p_call, p_decision, p_verdicts);
     when 'deny' then
         return devart_private.write_refusal(p_call, p_decision);

@@ -1191,6 +1191,10 @@ pub const MAY: &[(&str, &str)] = &[
         "-++++--+++-",
     ),
     (
+        "select devart.use_unique_names('{own}', '{token}')",
+        "----+--+---",
+    ),
+    (
         "select devart.yield_tool_call('{own}', '{token}', '{own}')",
         "----+--+---",
     ),

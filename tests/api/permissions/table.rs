@@ -623,6 +623,12 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"lease_token": "{token}"}"#,
         "----+--+---",
     ),
+    (
+        "POST",
+        "/api/tasks/{own}/step-names",
+        r#"{"lease_token": "{token}"}"#,
+        "----+--+---",
+    ),
     ("GET", "/api/tool-calls", "", "-+++++++++-"),
     ("GET", "/api/tool-calls/{tool_call}", "", "-++++--+++-"),
     (

@@ -306,6 +306,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "fail_step",
             "finish_tool_call",
             "request_grant",
+            "use_unique_names",
             "yield_tool_call",
         ],
     ),

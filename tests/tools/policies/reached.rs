@@ -162,8 +162,7 @@ async fn only_the_latest_approval_request_shows_a_checkpoint() -> Result<()> {
 async fn a_servers_call_counts_only_the_steps_that_its_attempt_has_replayed() -> Result<()> {
     let world = World::start().await?;
     world.sql(ALLOW_ALL).await?;
-    // Each attempt sends new arguments, so that the policy is evaluated again.
-    world.db.set("repeats_by_code", json!("alert")).await?;
+    // Each attempt sends another invoice, so that the policy is evaluated again.
     let require = "results['mail/look_up'] | last is endingwith('Bo')";
     let policy = json!({"tools": ["mail/send_email"], "require": require, "else": "deny"});
     set_policies(&world.db, json!({"verified": policy})).await?;
@@ -183,7 +182,7 @@ async fn a_servers_call_counts_only_the_steps_that_its_attempt_has_replayed() ->
             let sent = call(
                 &client,
                 "mail/send_email",
-                json!({"to": format!("{name} {attempt}")}),
+                json!({"invoice": format!("{name} {attempt}")}),
             )
             .await?;
             match name {

@@ -34,26 +34,29 @@ impl User {
     }
 }
 
-/// Pays the invoice that the system prompt and the context name. Returns the tool's verdict.
+/// Pays the invoice that the system prompt names. Returns the tool's verdict.
 async fn pay(attempt: &mut Attempt<'_>, invoice: &str, approver: &str) -> Result<Value> {
     let messages = [
         json!({"role": "system", "content": format!("Be brief. Pay {invoice}.")}),
         json!({"role": "user", "content": "Pay invoice 1 of this task."}),
     ];
     let reply = tool_call("pay_invoice", &json!({}));
-    ask_scripted(attempt, &messages, &["pay_invoice"], reply).await?;
+    if ask_scripted(attempt, &messages, &["pay_invoice"], reply)
+        .await?
+        .is_none()
+    {
+        return Ok(json!("waiting"));
+    }
     attempt
         .value(&format!(
             "select verdict from devart.begin_tool_call(TASK, LEASE, 'pay_invoice', approval => true,
-                 approver => {approver}, context => '{{\"invoice\": \"{invoice}\"}}')"
+                 approver => {approver})"
         ))
         .await
 }
 
-/// A task of `creator` whose approved payment restarts with another invoice. The context raises the
-/// question, since the prompt only alerts.
+/// A task of `creator` whose approved payment restarts with another invoice.
 async fn with_other_invoice<'a>(world: &'a World, creator: &mut User) -> Result<Attempt<'a>> {
-    world.db.set("weak_signs", json!("alert")).await?;
     creator.value("select devart.create_task('t')").await?;
     let mut attempt = Attempt::claim(world, false).await?;
     assert_eq!(pay(&mut attempt, "INV-1001", "null").await?, "waiting");
@@ -82,14 +85,15 @@ async fn the_creator_sees_both_invoices_and_no_answer_of_theirs_uses_the_approva
     for (answer, decision) in [
         ("same_work", "reject"),
         ("reject", "reject"),
+        ("same_work_everywhere", "reject"),
         ("other_work", "approve"),
     ] {
         let mut attempt = with_other_invoice(&world, &mut admin).await?;
         let question = admin.question().await?;
-        assert_eq!(evidence(&question, "The prompt before"), "Pay INV-1001.");
-        assert_eq!(evidence(&question, "The prompt now"), "Pay INV-1002.");
+        assert_eq!(evidence(&question, "Before"), "Pay INV-1001.");
+        assert_eq!(evidence(&question, "Now"), "Pay INV-1002.");
         assert!(evidence(&question, "Approval that would be used").starts_with("pay_invoice"));
-        let all = json!(["same_work", "other_work", "stop"]);
+        let all = json!(["same_work", "same_work_everywhere", "other_work", "stop"]);
         assert_eq!(open_answers(&question), all);
         let words = question.to_string();
         assert!(!words.contains("handler") && !words.contains("replay"));
@@ -262,22 +266,59 @@ async fn the_command_line_names_the_answers_and_asks_first_at_a_terminal() -> Re
     );
     assert_eq!(attempt.status().await?, "AWAITING_APPROVAL");
 
-    cli::devart(&url, &["decide", id, "other-work"])?.ok();
+    let answered = cli::devart(&url, &["decide", id, "same-work-everywhere"])?.ok();
+    assert!(answered.stdout.contains("for all tasks"));
     assert_eq!(attempt.status().await?, "TODO");
     Ok(())
 }
 
 #[tokio::test]
-async fn the_creators_answer_does_not_lend_a_later_approval_either() -> Result<()> {
+async fn the_creators_answer_about_a_field_lends_no_later_approval() -> Result<()> {
     let world = start().await?;
     let mut admin = User::new(&world, "admin").await?;
-    let mut attempt = with_other_invoice(&world, &mut admin).await?;
-    admin.answer("same_work").await?;
-    attempt.next().await?;
-    pay(&mut attempt, "INV-1002", "null").await?;
-    attempt.decide("approve").await?;
-    assert_eq!(pay(&mut attempt, "INV-1003", "null").await?, "waiting");
-    assert_eq!(admin.question().await?["kind"], "changed");
+    admin.value("select devart.create_task('t')").await?;
+    let mut attempt = Attempt::claim(&world, false).await?;
+    for (invoice, is_question) in [("1", false), ("2", true), ("2", false), ("3", true)] {
+        attempt.context = json!({"invoice": invoice});
+        assert_eq!(attempt.call("delete_all", &json!({})).await?, None);
+        assert_eq!(admin.question().await?["kind"] == "changed", is_question);
+        match is_question {
+            true => drop(admin.answer("same_work").await?),
+            false => attempt.vote("approve").await?,
+        }
+        attempt.next().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_answer_for_all_tasks_keeps_the_approvals_that_its_user_could_have_given() -> Result<()>
+{
+    let world = start().await?;
+    let mut admin = User::new(&world, "admin").await?;
+    let mut supervisor = User::new(&world, "supervisor").await?;
+    let mut attempts = Vec::new();
+    for creator in [&mut admin, &mut supervisor] {
+        creator.value("select devart.create_task('t')").await?;
+        let mut attempt = Attempt::claim(&world, false).await?;
+        pay(&mut attempt, "INV-1001", "null").await?;
+        attempt.decide("approve").await?;
+        attempts.push(attempt);
+    }
+    let mut confirmed = Attempt::first(&world, false).await?;
+    pay(&mut confirmed, "INV-1001", "'customer'").await?;
+    let confirm = "select devart.answer_question(subject_id, id, 'true')::text
+        from devart.approvals where status = 'PENDING'";
+    admin.value(confirm).await?;
+    confirmed.next().await?;
+
+    pay(&mut attempts[0], "INV-1002", "null").await?;
+    supervisor.answer("same_work_everywhere").await?;
+    attempts[0].next().await?;
+    assert_eq!(pay(&mut attempts[0], "INV-1002", "null").await?, "run");
+    assert_eq!(pay(&mut confirmed, "INV-1002", "'customer'").await?, "run");
+    assert_eq!(pay(&mut attempts[1], "INV-1002", "null").await?, "waiting");
+    assert!(attempts[1].pending().await?["detail"]["after_change"].is_string());
     Ok(())
 }
 

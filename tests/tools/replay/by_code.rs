@@ -149,32 +149,26 @@ async fn runs_inside_a_replayed_step_or_tool_count_as_replayed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn with_the_setting_alert_the_call_runs_and_other_items_send_no_alert() -> Result<()> {
+async fn other_items_that_identified_by_names_ask_nothing() -> Result<()> {
     let world = start().await?;
-    world.db.set("repeats_by_code", json!("alert")).await?;
     let mut attempt = Attempt::first(&world, true).await?;
-    let alerts = "select count(*) from devart.alerts where kind = 'possible_repeat'";
-    for (recipients, expected) in [
-        (["ada", "bob"], 0),
-        (["eve", "zoe"], 0),
-        (["ada", "bob"], 1),
-    ] {
-        for to in recipients {
-            let arguments = json!({"invoice": to, "reference": Uuid::now_v7()});
-            assert!(attempt.call("send_email", &arguments).await?.is_some());
+    for (to, runs) in [("ada", true), ("eve", true), ("ada", false)] {
+        let arguments = json!({"invoice": to, "reference": Uuid::now_v7()});
+        assert_eq!(
+            attempt.call("send_email", &arguments).await?.is_some(),
+            runs
+        );
+        if runs {
+            attempt.crash().await?;
         }
-        assert_eq!(world.value(alerts).await?, expected);
-        attempt.crash().await?;
     }
-    assert_eq!(attempt.counts().await?, json!([0, 6, 0, 0]));
+    assert_eq!(attempt.counts().await?, json!([0, 2, 1, 0]));
     Ok(())
 }
 
 #[tokio::test]
 async fn a_renamed_tool_asks_about_each_earlier_call_and_no_later_one() -> Result<()> {
     let world = start().await?;
-    // The question does not depend on this setting.
-    world.db.set("repeats_by_code", json!("alert")).await?;
     for parameter in ["invoice", "number"] {
         let mut attempt = Attempt::first(&world, false).await?;
         let mut paid = Vec::new();
@@ -203,11 +197,14 @@ async fn a_renamed_tool_asks_about_each_earlier_call_and_no_later_one() -> Resul
 #[tokio::test]
 async fn the_next_tool_of_a_handler_is_not_a_renamed_one() -> Result<()> {
     let world = start().await?;
-    world.db.set("repeats_by_code", json!("alert")).await?;
     let invoice = |number: &str| json!({"invoice": number});
     for calls in [
         vec![("pay", invoice("A")), ("send_receipt", invoice("A"))],
-        vec![("pay", invoice("B")), ("send_receipt", invoice("B"))],
+        vec![
+            ("pay", invoice("A")),
+            ("pay", invoice("B")),
+            ("send_receipt", invoice("B")),
+        ],
         vec![("send_summary", json!({"to": "ada"}))],
     ] {
         let mut attempt = Attempt::first(&world, false).await?;

@@ -147,6 +147,30 @@ async fn an_original_and_its_other_forks_do_not_repeat_the_effect_of_a_fork() ->
 }
 
 #[tokio::test]
+async fn an_original_and_its_fork_that_are_both_approved_refund_once() -> Result<()> {
+    let world = start().await?;
+    let refund = || Conversation::new(r#"call delete_all {"reason": "Ada asked for it."}"#);
+    let mut attempt = Attempt::first(&world, false).await?;
+    attempt.run(&mut refund(), 1).await?;
+    attempt.value("select devart.fork_task(TASK, 1)").await?;
+    attempt.next().await?;
+    attempt.run(&mut refund(), 1).await?;
+    // The second approval comes after the first call has run.
+    let approve = "select devart.decide_approval(id, 'approve') from (
+        select id from devart.approvals where status = 'PENDING' order by id limit 1) a";
+    for _ in 0..2 {
+        world.sql(approve).await?;
+        attempt.next().await?;
+        attempt.run(&mut refund(), 1).await?;
+    }
+    assert!(attempt.pending().await?["detail"]["repeats"].is_array());
+    attempt.decide("use_earlier").await?;
+    assert!(attempt.run(&mut refund(), 9).await?.tool.is_none());
+    assert_eq!(attempt.counts().await?[3], 0);
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_webhooks_of_a_fork_and_its_child_say_so() -> Result<()> {
     let world = start().await?;
     let (attempt, _) = finished(&world).await?;

@@ -19,8 +19,9 @@ async fn a_changed_system_prompt_repeats_nothing_on_any_api() -> Result<()> {
             attempt.decide("approve").await?;
             let mut deployed = talk;
             deployed.tools.push("new");
+            attempt.accept(&deployed).await?;
             assert!(attempt.run(&mut deployed, 9).await?.tool.is_none());
-            assert_eq!(attempt.counts().await?, json!([5, 1, 1, 1]), "{route}");
+            assert_eq!(attempt.counts().await?, json!([5, 1, 2, 1]), "{route}");
             let changes = "select distinct request_changes from devart.model_calls where replayed";
             assert_eq!(
                 attempt.value(changes).await?,
@@ -175,18 +176,18 @@ async fn a_response_is_recognized_by_its_stored_id_or_by_an_id_in_text() -> Resu
                 route,
                 ..Conversation::new(PLAN)
             };
-            let (first, result) = (talk.ask(&attempt).await?, Uuid::now_v7().to_string());
+            let (first, result) = (talk.ask(&attempt).await?, "Found.");
             if route == "responses" {
                 talk.members = json!({"previous_response_id": first.body["id"]});
                 talk.messages.clear();
-                talk.answer(&first, &result);
+                talk.answer(&first, result);
             } else {
                 let text = format!(
                     "Calling tools: [{{'id': {}, 'type': 'function'}}]",
                     first.id
                 );
                 talk.messages[1] = json!({"role": "assistant", "content": text});
-                talk.say(&result);
+                talk.say(result);
             }
             assert_eq!(
                 talk.ask(&attempt).await?.is_replayed,
@@ -283,11 +284,11 @@ async fn the_tool_calls_of_parallel_agents_are_attributed_by_their_arguments() -
     let mut attempt = Attempt::first(&world, false).await?;
     let mut responses = Vec::new();
     for route in ROUTES {
-        let talk = Conversation::new(r#"call send_email {"text": "We are sorry."}"#);
+        let talk = Conversation::new(r#"call look_up {"text": "We are sorry."}"#);
         responses.push(Conversation { route, ..talk }.ask(&attempt).await?);
     }
     for response in responses {
-        attempt.call("send_email", &response.arguments).await?;
+        attempt.call("look_up", &response.arguments).await?;
     }
     let routes = "select array_agg(m.route order by c.created_at)
         from devart.tool_calls c join devart.model_calls m on m.id = c.asked_by";

@@ -3,6 +3,7 @@
 
 mod answers;
 mod by_code;
+mod changes;
 mod conversation;
 mod forks;
 mod gemini;
@@ -11,13 +12,13 @@ mod hidden_context;
 mod in_place;
 mod lists;
 mod matching;
+mod names;
 mod nested;
 mod policies;
 mod questions;
 mod random;
 mod reasoning;
 mod repetitions;
-mod rewording;
 mod steps;
 mod threads;
 
@@ -179,6 +180,21 @@ impl<'a> Attempt<'a> {
             "select a from devart.approvals a where subject_id = TASK and status = 'PENDING'",
         )
         .await
+    }
+
+    /// The text of the pending request.
+    async fn shown(&self) -> Result<String> {
+        let action = "select convert_from(action, 'UTF8') from devart.approvals
+            where subject_id = TASK and status = 'PENDING'";
+        Ok(self.value(action).await?.to_string())
+    }
+
+    /// Sends a conversation's changed request, and answers that it is the same work.
+    async fn accept(&mut self, talk: &Conversation) -> Result<()> {
+        let path = format!("/v1/{}", talk.route);
+        let refusal = self.client.post(&path, talk.request()).await?;
+        assert_eq!(refusal.header("x-devart-error"), "attempt_differs");
+        self.decide("same_work").await
     }
 
     /// The paid model calls, the emails, the approval requests and the deletions.

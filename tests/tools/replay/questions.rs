@@ -21,69 +21,6 @@ async fn with_request_id(attempt: &mut Attempt<'_>) -> Result<Value> {
 }
 
 #[tokio::test]
-async fn only_a_quoted_value_that_is_gone_raises_the_question() -> Result<()> {
-    let world = start().await?;
-    // Any other lost word then only alerts.
-    world.db.set("weak_signs", json!("alert")).await?;
-    let time =
-        |format: &str, ago: u32| format!("select to_char(now() - '{ago}s'::interval, '{format}')");
-    let mut now = Vec::new();
-    for format in [r#"YYYY-MM-DD"T"HH24:MI:SS"#, "FMDay, HH12:MI am"] {
-        for ago in [61, 0] {
-            now.push(
-                world
-                    .value(&time(format, ago))
-                    .await?
-                    .as_str()
-                    .context("a time")?
-                    .to_owned(),
-            );
-        }
-    }
-    for (before, after, quoted, asks) in [
-        ("Pay INV-1.", "Pay INV-10.", json!("INV-1"), true),
-        ("Pay INV-1001", "Pay INV-1002", json!(1001), true),
-        ("Pay 1. Rule 7", "Pay 2. Rule 7", json!(1), true),
-        ("Pay Zoë Ltd", "Pay Acme Ltd", json!("Zoë Ltd"), true),
-        ("发票1001号", "发票1002号", json!("Paid 1001 today"), true),
-        (
-            "Due 2001-02-03",
-            "Due 2001-02-04",
-            json!("2001-02-03"),
-            true,
-        ),
-        ("Total 10.00", "Total 12.00", json!(10), true),
-        (
-            "v1: pay INV-1",
-            "v2: kindly pay INV-1",
-            json!("INV-1"),
-            false,
-        ),
-        (
-            "Pay INV-1",
-            "Be brief.\nThe invoice: inv-1",
-            json!("INV-1"),
-            false,
-        ),
-        (
-            &now[0],
-            &now[1],
-            json!(format!("Paid at {}", now[0])),
-            false,
-        ),
-        (&now[2], &now[3], json!(now[2]), false),
-    ] {
-        let mut attempt = Attempt::first(&world, false).await?;
-        pay(&attempt, before, json!({"it": quoted})).await?;
-        attempt.commit().await?;
-        let response = pay(&attempt, after, json!({})).await?;
-        assert_eq!(response.is_none(), asks, "{before}, {after}");
-        attempt.value("select devart.cancel_task(TASK)").await?;
-    }
-    Ok(())
-}
-
-#[tokio::test]
 async fn the_request_and_why_say_what_changed_and_either_answer_holds() -> Result<()> {
     let world = start().await?;
     for (decision, invoice) in [("reject", "INV-1"), ("approve", "INV-2")] {

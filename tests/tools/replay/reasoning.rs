@@ -68,10 +68,7 @@ async fn a_reasoning_task_finishes_after_a_deploy_and_repeats_nothing() -> Resul
             attempt.decide("approve").await?;
 
             let mut deployed = stable(route, is_streamed, "Be kind.");
-            let path = format!("/v1/{route}");
-            let refusal = attempt.client.post(&path, deployed.request()).await?;
-            assert_eq!(refusal.header("x-devart-error"), "attempt_differs");
-            attempt.decide("same_work").await?;
+            attempt.accept(&deployed).await?;
             let last = attempt.run(&mut deployed, 9).await?;
             assert!(last.tool.is_none());
             assert_eq!(attempt.counts().await?, json!([5, 1, 2, 1]), "{route}");

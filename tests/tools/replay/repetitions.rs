@@ -150,19 +150,48 @@ async fn a_failed_child_without_a_key_is_created_again_only_after_a_retry() -> R
 }
 
 #[tokio::test]
-async fn a_run_that_starts_over_after_its_limit_of_turns_asks() -> Result<()> {
+async fn a_call_asks_if_another_conversation_shares_a_value_or_its_message() -> Result<()> {
     let world = start().await?;
-    for (turns, status) in [(2, "AWAITING_APPROVAL"), (9, "IN_PROGRESS")] {
-        let plan = "call look_up {}\ncall send_email {\"text\": \"We are sorry.\"}";
+    let send = async |attempt: &mut Attempt<'_>, messages: &mut Vec<Value>, to: &str| {
+        let arguments = json!({"to": to, "text": Uuid::now_v7(), "cc": null});
+        let reply = tool_call("send_email", &arguments);
+        ask_scripted(attempt, messages, &["send_email"], reply.clone()).await?;
+        let result = attempt.call("send_email", &arguments).await?;
+        let id = &reply["tool_calls"][0]["id"];
+        let sent = json!({"role": "tool", "tool_call_id": id, "content": "Sent."});
+        let end = json!({"role": "assistant", "content": "Done."});
+        messages.extend([reply, sent]);
+        if result.is_some() {
+            ask_scripted(attempt, messages, &["send_email"], end.clone()).await?;
+        }
+        messages.push(end);
+        anyhow::Ok(result)
+    };
+    let user = |text: &str| json!({"role": "user", "content": text});
+    for (message, to, context, has_history, asks) in [
+        (
+            "Answer ticket 1. Be quick.",
+            "ada@example.org",
+            "a",
+            false,
+            true,
+        ),
+        ("Try once more.", "ada", "a", false, true),
+        ("Answer ticket 10.", "bob", "a", false, false),
+        ("Answer ticket 1.", "ada", "b", false, false),
+        ("Answer ticket 1.", "ada", "a", true, false),
+        ("Thank her.", "ada", "a", true, false),
+    ] {
         let mut attempt = Attempt::first(&world, false).await?;
-        for _ in 0..2 {
-            attempt.run(&mut Conversation::new(plan), turns).await?;
-        }
-        assert_eq!(attempt.status().await?, status);
-        if turns == 2 {
-            assert_eq!(attempt.pending().await?["detail"]["reason"], "restarted");
-            assert_eq!(attempt.counts().await?[1], 1);
-        }
+        let mut messages = vec![user("Answer ticket 1.")];
+        attempt.context = json!({"customer": "a"});
+        send(&mut attempt, &mut messages, "ada").await?;
+        messages.retain(|_| has_history);
+        messages.push(user(message));
+        attempt.context = json!({"customer": context});
+        send(&mut attempt, &mut messages, to).await?;
+        let reason = attempt.pending().await?["detail"]["reason"].take();
+        assert_eq!(reason, json!(asks.then_some("restarted")), "{message}");
     }
     Ok(())
 }
@@ -180,20 +209,5 @@ async fn a_loop_that_stops_at_its_tool_is_not_suspended_by_the_question() -> Res
     attempt.vote("run_again").await?;
     let permit = attempt.begin("send_email", &next.arguments).await?;
     assert_eq!(permit["verdict"], "run");
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_parallel_run_with_the_same_message_has_not_started_over() -> Result<()> {
-    let world = start().await?;
-    let mut attempt = Attempt::first(&world, false).await?;
-    for to in ["ada", "bob"] {
-        let arguments = json!({"to": to});
-        let messages = [json!({"role": "user", "content": "Write."})];
-        let reply = tool_call("send_email", &arguments);
-        ask_scripted(&attempt, &messages, &["send_email"], reply).await?;
-        let permit = attempt.begin("send_email", &arguments).await?;
-        assert_eq!(permit["verdict"], "run");
-    }
     Ok(())
 }

@@ -25,6 +25,9 @@ async fn run(attempt: &mut Attempt<'_>) -> Result<Value> {
             assert_eq!(attempt.value(failing).await?, 0);
             answer = attempt.client.post("/v1/messages", talk.request()).await?;
         }
+        if answer.header("x-devart-error") == "attempt_differs" {
+            return Ok(Value::Null);
+        }
         let reply = answer.expect(200);
         let call = &reply["content"][0];
         let Some(name) = call["name"].as_str() else {
@@ -50,11 +53,13 @@ async fn a_thread_is_replayed_can_expire_and_belongs_to_its_project() -> Result<
         let mut attempt = Attempt::first(&world, false).await?;
         run(&mut attempt).await?;
         attempt.decide("approve").await?;
+        run(&mut attempt).await?;
+        attempt.decide("same_work").await?;
         if expires {
             world.provider.expire_threads();
         }
         last = run(&mut attempt).await?;
-        assert_eq!(attempt.counts().await?, json!([calls, 1, 1, 1]));
+        assert_eq!(attempt.counts().await?, json!([calls, 1, 2, 1]));
         attempt.complete().await?;
     }
     assert_eq!(world.provider.served().calls, 10);

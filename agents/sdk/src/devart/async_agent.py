@@ -302,9 +302,10 @@ class AsyncAgentSDK(Tools):
         effect: str = "idempotent",
         task: Task | None = None,
         read: Callable[[Any], Any] | None = None,
+        numbered: bool = False,
     ) -> Step:
         """Create a step for `async with` or an async function; see `AgentSDK.step`."""
-        step = self.sdk.step(key, effect=effect, task=task, read=read)
+        step = self.sdk.step(key, effect=effect, task=task, read=read, numbered=numbered)
         step._in_thread = self.in_thread
         return step
 

@@ -8666,6 +8666,47 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/step-names": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Use unique names for steps */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["StepNames"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["StepNaming"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/steps": {
         parameters: {
             query?: never;
@@ -19189,6 +19230,21 @@ export interface components {
             /** Format: uuid */
             lease_token: string;
         };
+        /** @description An attempt that uses unique names for its steps. */
+        StepNames: {
+            /** Format: uuid */
+            lease_token: string;
+            /** @description Reports that the attempt fails because it has repeated the step with this name. */
+            repeated?: string | null;
+        };
+        /** @description How a task names its steps. */
+        StepNaming: {
+            /**
+             * @description `unique`: within their enclosing step or tool call. `numbered`: by their order, since an
+             *     older SDK began the task. `waiting`: the lease has ended, and the task waits for a user.
+             */
+            naming: string;
+        };
         /** @description Whether to run a step. */
         StepPermit: {
             /**
@@ -20357,7 +20413,7 @@ export interface components {
          * @description An approver's vote.
          * @enum {string}
          */
-        Vote: "approve" | "substitute" | "reject" | "revise" | "delegate" | "same_work" | "other_work" | "use_earlier" | "run_again" | "stop";
+        Vote: "approve" | "substitute" | "reject" | "revise" | "delegate" | "same_work" | "same_work_everywhere" | "other_work" | "use_earlier" | "run_again" | "stop";
         /** @description Whether a task waits. */
         Wait: {
             /** @description Why it is over: `reason` is event, time, children, approval, answer or expired. */

@@ -86,7 +86,6 @@ export const texts = {
     fieldReason: (field: string) => `A change to the context field ${field} is the same work`,
     promptHint:
       "Once approved in the inbox, this change of words counts as the same work in the whole project, and the tasks that wait because of it continue. Each task uses it once.",
-    promptReason: (task: string) => `The change to the system prompt in task ${task} is the same work`,
     asked: "Approval requested",
     kind: "Action type",
     kinds: { command: "Command", publish: "Publication", sandbox: "Sandbox" },

@@ -42,24 +42,21 @@ interface GrantFormProps {
   tool?: { name: string; agentId: string | null };
   /** Fills it in with the answer "the same work" for this field of a tool's context. */
   field?: { name: string; agentId: string | null };
-  /** Fills it in with that answer for the change of a system prompt that this task has met. */
-  prompt?: { pattern: string; taskId: string };
   onClose: () => void;
 }
 
-function initialOf({ tool, field, prompt }: Omit<GrantFormProps, "onClose">): Wanted {
+function initialOf({ tool, field }: Omit<GrantFormProps, "onClose">): Wanted {
   if (tool) return { ...usual, pattern: `${tool.name} **`, agent_id: tool.agentId, reason: words.toolReason(tool.name) };
-  if (prompt) return { ...usual, pattern: prompt.pattern, max_uses: 100_000, reason: words.promptReason(prompt.taskId) };
   if (!field) return usual;
   const { name, agentId } = field;
   return { ...usual, pattern: `context field ${name}`, agent_id: agentId, max_uses: 1000, reason: words.fieldReason(name) };
 }
 
 /** Asks people to approve actions of a kind once, so often and until then. */
-export function GrantForm({ tool, field, prompt, onClose }: GrantFormProps) {
+export function GrantForm({ tool, field, onClose }: GrantFormProps) {
   const agents = useNames("agent");
   const form = useForm({
-    initial: initialOf({ tool, field, prompt }),
+    initial: initialOf({ tool, field }),
     check: ({ pattern, max_uses }) => ({
       pattern: pattern.trim() === "" ? words.patternMissing : undefined,
       max_uses: max_uses === null ? words.usesMissing : undefined,

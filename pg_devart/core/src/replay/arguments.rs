@@ -47,6 +47,18 @@ pub fn resemble(one: &str, other: &str) -> bool {
     calls[0].keys().eq(calls[1].keys()) || !one.is_disjoint(&other)
 }
 
+/// Whether two calls of a tool have a text or number in common within the same argument.
+pub fn share_value(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(lenient::members);
+    one.into_iter().any(|(name, own)| {
+        let Some(others) = other.get(&name).copied() else {
+            return false;
+        };
+        let [one, other] = [own, others].map(|it| values(&Fields::from([(String::new(), it)]), 1));
+        !one.is_disjoint(&other) || !one.is_empty() && is_equal(own, others)
+    })
+}
+
 fn values<'a>(members: &Fields<'a>, depth: usize) -> BTreeSet<&'a str> {
     let within = |value: &&'a RawValue| match fields(value, depth) {
         Some(members) => values(&members, depth + 1),

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-/// Sequences that need more removals and insertions count as replaced whole.
+/// Beyond so many removals and insertions, all between the first and the last counts as replaced.
 const MOST_EDITS: usize = 1000;
 
 /// Returns the ranges of the old sequence that are replaced, each with its range in the new one.
@@ -28,7 +28,11 @@ pub fn between(
         }
         furthest.push(row);
     }
-    vec![[0..old, 0..new]]
+    let shorter = old.min(new);
+    let start = (0..shorter).take_while(|at| is_same(*at, *at)).count();
+    let from_end = (1..=shorter - start).take_while(|by| is_same(old - by, new - by));
+    let end = from_end.count();
+    vec![[start..old - end, start..new - end]]
 }
 
 /// Whether the best last edit is a removal, and the index in the old sequence after it.

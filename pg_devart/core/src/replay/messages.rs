@@ -30,6 +30,13 @@ pub fn user_message(request: &str) -> Option<String> {
     Some(lines.join(" "))
 }
 
+/// Whether a request's last user message contains that of an earlier request, as whole words.
+pub fn contains_message(request: &str, earlier: &str) -> bool {
+    let [own, earlier] =
+        [request, earlier].map(|it| words::as_words(&user_message(it).unwrap_or_default()));
+    earlier != " " && own.contains(&earlier)
+}
+
 /// An excerpt of a text that begins shortly before it first differs from another.
 pub fn differing_part(text: &str, other: Option<&str>) -> String {
     let same = other.filter(|it| *it != text).map_or(0, |other| {

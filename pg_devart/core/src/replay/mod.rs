@@ -2,10 +2,9 @@
 //!
 //! `sql/idempotent/replay/` loads the record, passes it here with the call, and acts on the verdict.
 //!
-//! - Model calls: `requests` compares a changed request with the recorded one. It uses `words` to
-//!   find values, `present` to recognize the current time, and `quoted_dates` to tell when a date is
-//!   data. `rewording` finds the words that a system prompt has lost, by `edits`. `misses` explains
-//!   a miss, and `redated` finds a request in which only the time has changed.
+//! - Model calls: `requests` compares a request with the recorded one, by `edits`. `prompts` does
+//!   so for the system prompt, with `present` to recognize the current time, and `quoted_dates` to
+//!   tell when a date is data. `misses` explains a miss.
 //! - Tool calls: `calls` compares a call with a recorded one, using `contexts`. `guard` ranks the
 //!   earlier calls that a `once` call may repeat, by their `arguments`.
 //! - `messages` and `passages` choose the text that a user is shown.
@@ -21,10 +20,9 @@ pub mod messages;
 pub mod misses;
 mod passages;
 pub mod present;
+mod prompts;
 mod quoted_dates;
-pub mod redated;
 pub mod requests;
-mod rewording;
 mod words;
 
 #[cfg(test)]

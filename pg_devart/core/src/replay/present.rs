@@ -17,7 +17,7 @@ const ZONES: i64 = 105;
 
 const DATE_FORMATS: usize = 15;
 pub(super) const CLOCK: usize = DATE_FORMATS;
-pub(super) const UNIX_TIME: usize = DATE_FORMATS + 1;
+const UNIX_TIME: usize = DATE_FORMATS + 1;
 const DAYS: Range<usize> = 7..10;
 const YEAR: Range<usize> = 10..11;
 const WEEKDAY_NAMES: Range<usize> = 11..13;
@@ -44,41 +44,6 @@ pub(super) struct Times {
     to: i64,
     /// Each date in all formats, with the zones in which the period touches it.
     dates: Vec<(NaiveDate, [String; DATE_FORMATS], u128)>,
-}
-
-/// The times of a recorded request and of a new one.
-pub struct Present<'a> {
-    removed: Vec<&'a str>,
-    old: Times,
-    new: Readings,
-}
-
-impl<'a> Present<'a> {
-    /// `removed` and `added` are the words of the lines that only one of the requests has.
-    pub fn new(old: Period, new: Period, removed: Vec<&'a str>, added: &[&str]) -> Self {
-        let times = Times::of(new);
-        let mut new = Readings::default();
-        for at in 0..added.len() {
-            for (all, zones) in new.iter_mut().zip(times.readings_at(added, at)) {
-                *all |= zones;
-            }
-        }
-        let old = Times::of(old);
-        Self { removed, old, new }
-    }
-
-    /// Whether a removed word denotes the recorded request's time wherever it occurs, and the new
-    /// request has its own time.
-    pub fn has(&self, word: &str) -> bool {
-        let mut places = (0..self.removed.len()).filter(|at| self.removed[*at] == word);
-        places.all(|at| {
-            let readings = self.old.readings_at(&self.removed, at);
-            readings
-                .iter()
-                .zip(self.new)
-                .any(|(old, new)| old & new != 0)
-        })
-    }
 }
 
 impl Times {

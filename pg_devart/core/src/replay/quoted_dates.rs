@@ -12,7 +12,7 @@ use super::words;
 /// The most words between a day and its time, as in "5th of March 2026 at 14:07".
 const NEAR: usize = 5;
 
-/// `removed` and `added` are the words of the lines that only one of the requests has. The response
+/// `removed` and `added` are the words of the recorded system prompt and of the new one. The response
 /// may write a date in another format. With the request's time of day, it is only a timestamp.
 pub fn lost(response: &str, removed: &str, added: &str, periods: Periods) -> BTreeSet<NaiveDate> {
     let [old, new] = [periods.old, periods.new].map(Times::of);
@@ -23,7 +23,7 @@ pub fn lost(response: &str, removed: &str, added: &str, periods: Periods) -> BTr
     }
     let current = removed.iter().filter(|it| old.readings(it)[CLOCK] != 0);
     let minutes: BTreeSet<_> = current.filter_map(|it| minute_of(it)).collect();
-    words::visit_response(response, &mut |text, _| {
+    words::visit_response(response, &mut |text| {
         let text = words::as_words(text);
         let words = Vec::from_iter(text.split_whitespace());
         for (at, date) in dates(&old, &words).filter(|it| gone.contains(&it.1)) {

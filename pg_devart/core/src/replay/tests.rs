@@ -3,7 +3,7 @@ use serde_json::{Value, json};
 
 use super::misses::{Cause, first_difference};
 use super::present::Period;
-use super::requests::{Difference, Periods, Record};
+use super::requests::{Difference, Part, Periods, Record};
 use super::*;
 
 const VECTORS: &str = include_str!("present.json");
@@ -16,13 +16,13 @@ fn request(system: &str, user: &str) -> String {
     json!({"system": system, "messages": [{"role": "user", "content": user}]}).to_string()
 }
 
-fn compare(record: Record<'_>, system: &str) -> Difference {
+fn periods() -> Periods {
     let vectors: Value = serde_json::from_str(VECTORS).expect("JSON");
     let [old, new] = ["earlier", "later"].map(|it| {
         let sent = vectors[it].as_i64().expect("a time");
         Period { began: sent, sent }
     });
-    requests::compare(record, &request(system, "Pay it."), Periods { old, new })
+    Periods { old, new }
 }
 
 /// The difference of two system prompts, if the response calls a tool with these arguments.
@@ -32,9 +32,8 @@ fn difference(before: &str, after: &str, arguments: &str) -> Difference {
     let record = Record {
         request: &request(before, "Pay it."),
         response: &response.to_string(),
-        turn_of_bare_call: None,
     };
-    compare(record, after)
+    requests::compare(record, &request(after, "Pay it."), periods())
 }
 
 #[test]
@@ -43,7 +42,7 @@ fn the_current_time_is_recognized_as_the_shared_vectors_say() {
     for case in vectors["cases"].as_array().expect("cases") {
         let [before, after] = ["before", "after"].map(|it| case[it].as_str().expect("a text"));
         let found = difference(before, after, &json!({"at": before}).to_string());
-        assert_eq!(found.values.is_empty(), case["is_now"], "{case}: {found:?}");
+        assert_eq!(found.edits.is_empty(), case["is_now"], "{case}: {found:?}");
     }
 }
 
@@ -68,61 +67,116 @@ fn a_number_is_the_current_day_only_within_a_date() {
         let number = words::as_words(&before);
         let number = number.split(' ').find(|it| it.contains('5'));
         let found = difference(&before, &after, &json!({"it": number}).to_string());
-        assert_eq!(found.values.is_empty(), is_date, "{text}: {found:?}");
+        assert_eq!(found.edits.is_empty(), is_date, "{text}: {found:?}");
     }
 }
 
 #[test]
-fn a_value_is_lost_if_only_the_recorded_request_has_it() {
-    for (before, after, value, is_lost) in [
-        ("Pay INV-1.", "Pay INV-10.", r#""INV-1""#, true),
-        ("Pay 1. Rule 7", "Pay 2. Rule 7", "1", true),
-        ("Pay Zoë Ltd", "Pay Acme Ltd", r#""ZOË Ltd""#, true),
-        ("发票1001号", "发票1002号", r#""Paid 1001 today""#, true),
-        ("Total 10.00", "Total 12.00", "10", true),
-        ("Total 150.10", "Total 12.00", "150.10", true),
+fn each_part_of_a_request_is_compared_in_each_api() {
+    use Part::{Conversation, Parameters, System, Tools};
+    let (days, words) = (["2026-03-05", "2026-03-07"], ["French", "German"]);
+    for (request, part) in [
+        (r##"{"instructions": "#", "input": "Go"}"##, Some(System)),
         (
-            "Pay 123456789012345678901",
-            "Pay 1",
-            "123456789012345678901",
-            true,
+            r##"{"system": [{"type": "text", "text": "#"}]}"##,
+            Some(System),
         ),
-        ("Pay INV-1", "Pay INV-2", r#""INV-1\u0000\ud83d""#, true),
-        ("v1: pay INV-1", "v2: kindly pay INV-1", r#""INV-1""#, false),
         (
-            "Pay INV-1\nSee inv-1",
-            "Pay\nSee inv-1",
-            r#""INV-1""#,
-            false,
+            r##"{"systemInstruction": {"parts": [{"text": "#"}]}}"##,
+            Some(System),
         ),
-        ("Pay INV-1", "Pay INV-2", r#""other""#, false),
+        (
+            r##"{"input": [{"role": "developer", "content": "#"}]}"##,
+            Some(System),
+        ),
+        (
+            r##"{"tools": [{"name": "a", "description": "#"}]}"##,
+            Some(Tools),
+        ),
+        (r##"{"model": "#"}"##, Some(Parameters)),
+        (r##"{"input": "Write for #"}"##, Some(Conversation)),
+        (r##"{"prompt": {"id": "#"}}"##, Some(Conversation)),
+        (
+            r##"{"messages": [{"role": "tool", "content": "#"}]}"##,
+            Some(Conversation),
+        ),
+        (
+            r##"{"contents": [{"parts": [{"response": {"id": "#"}}]}]}"##,
+            Some(Conversation),
+        ),
+        (
+            r##"{"input": [{"type": "item_reference", "id": "#"}]}"##,
+            Some(Conversation),
+        ),
+        (
+            r##"{"contents": [{"parts": [{"functionCall": {"id": "#"}}]}]}"##,
+            None,
+        ),
+        (
+            r##"{"system": [{"text": "Go", "cache_control": {"ttl": "#"}}]}"##,
+            None,
+        ),
+        (r##"{"user": "#", "metadata": {"trace": "#"}}"##, None),
     ] {
-        let found = difference(before, after, &format!(r#"{{"it": {value}}}"#));
-        assert_eq!(!found.values.is_empty(), is_lost, "{before}: {found:?}");
-    }
-}
-
-#[test]
-fn a_call_without_arguments_loses_an_id_unless_the_user_message_has_one() {
-    for (user, lost) in [("Pay it.", &["INV-1001"][..]), ("Pay number 7.", &[])] {
-        let old = request("Pay INV-1001. Rule 7.", user);
+        let [old, new] = words.map(|it| request.replace('#', it));
         let record = Record {
             request: &old,
             response: "{}",
-            turn_of_bare_call: Some(&old),
         };
-        assert_eq!(compare(record, "Pay INV-1002. Rule 8.").values, lost);
+        let found = requests::compare(record, &new, periods());
+        let parts = Vec::from_iter(found.edits.iter().map(|it| it.part));
+        assert_eq!(parts, Vec::from_iter(part), "{request}");
+        assert!(part.is_none() || found.added.concat().contains("German"));
+
+        let [old, new] = days.map(|it| request.replace('#', it));
+        let is_same = requests::differs_only_in_time(&old, &new, periods());
+        assert_eq!(is_same, part.is_none_or(|it| it == System), "{request}");
     }
+    let [one, other] = [["a", "b"], ["b", "a"]]
+        .map(|names| json!({"tools": names.map(|it| json!({"name": it}))}).to_string());
+    assert!(requests::differs_only_in_time(&one, &other, periods()));
+    assert!(!requests::differs_only_in_time("{}", "null", periods()));
 }
 
 #[test]
-fn the_passage_with_a_lost_value_comes_first() {
+fn a_user_is_shown_the_passages_that_differ() {
     let (before, after) = (r#"Hi. {"a":1,"b":"X-1"}"#, r#"Hello. {"a":1,"b":"X-2"}"#);
-    let found = difference(before, after, r#"{"it": "X-1"}"#);
-    assert_eq!(found.removed, [r#""b":"X-1"}"#, "Hi."]);
-    assert_eq!(found.added, [r#""b":"X-2"}"#, "Hello."]);
+    let found = difference(before, after, "{}");
+    assert_eq!(found.removed, ["Hi.", r#""b":"X-1"}"#]);
+    assert_eq!(found.added, ["Hello.", r#""b":"X-2"}"#]);
     let files = ["A", "B"].map(|it| format!("data:image/png;base64,{}", it.repeat(600)));
-    assert!(difference(&files[0], &files[1], "{}").removed.is_empty());
+    assert_eq!(difference(&files[0], &files[1], "{}").edits.len(), 1);
+}
+
+#[test]
+fn calls_of_two_conversations_may_share_a_value_or_a_message() {
+    for (one, other, share) in [
+        (
+            json!({"to": "ada", "text": "Hi"}),
+            json!({"to": "ada"}),
+            true,
+        ),
+        (json!({"to": ["ada", "bob"]}), json!({"to": ["bob"]}), true),
+        (json!({"usd": 10}), json!({"usd": 10.0}), true),
+        (json!({"id": 1, "count": 2}), json!({"id": 2}), false),
+        (
+            json!({"cc": null, "now": true}),
+            json!({"cc": null, "now": true}),
+            false,
+        ),
+        (json!({}), json!({}), false),
+    ] {
+        let found = arguments::share_value(&one.to_string(), &other.to_string());
+        assert_eq!(found, share, "{one} {other}");
+    }
+    for (message, earlier, contains) in [
+        ("Pay invoice 1. Be quick.", "Pay invoice 1.", true),
+        ("Pay invoice 10", "Pay invoice 1", false),
+        ("Pay it", "", false),
+    ] {
+        let [request, earlier] = [message, earlier].map(|it| request("", it));
+        assert_eq!(messages::contains_message(&request, &earlier), contains);
+    }
 }
 
 #[test]
@@ -215,7 +269,7 @@ fn a_renamed_call_keeps_its_parameters_or_a_value() {
 #[test]
 fn lines_that_only_moved_are_shown() {
     let found = difference("Ask Ada\nTell Bob now", "Tell Bob now\nAsk Ada", "{}");
-    assert_eq!([found.removed, found.added], [["ask ada"]; 2]);
+    assert_eq!([found.removed, found.added], [["Ask Ada"]; 2]);
 }
 
 #[test]
@@ -330,10 +384,10 @@ fn a_date_that_the_response_quotes_in_full_is_data() {
         (day, "5 rooms in 2026", false),
         (words, "5 rooms", false),
         (time, "Sent on March 5, 2026 at 2:07 pm", false),
-        (["v1 2026-03-05", "v2 2026-03-05"], "2026-03-05", false),
+        (["2026-03-05, 14:07", "2026-03-05, 09:41"], "2026-03-05", false),
     ] {
         let found = difference(before, after, &json!({"it": quoted}).to_string());
-        assert_eq!(!found.values.is_empty(), is_lost, "{before}: {quoted}");
+        assert_eq!(!found.edits.is_empty(), is_lost, "{before}: {quoted}");
     }
 }
 

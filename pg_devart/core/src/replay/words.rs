@@ -1,6 +1,6 @@
-//! The text of requests, and the values that a response may quote from it.
+//! The text of requests and responses.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -20,14 +20,8 @@ const SHOWN: [&str; 9] = [
     "tools",
 ];
 
-/// A longer text is not a value, in characters.
-const LONGEST_VALUE: usize = 200;
-
 /// Deeper parts of a response are not searched.
 const DEEPEST: usize = 64;
-
-/// Each value, and whether it is a whole argument of a tool call.
-pub type Quoted = BTreeMap<String, bool>;
 
 /// The lines of text that a request shows the model.
 pub fn lines_of_request(request: &Value) -> Vec<&str> {
@@ -100,26 +94,13 @@ fn end_word(words: &mut String) {
     words.push(' ');
 }
 
-/// The values that a response may quote from its request: each argument value of its tool calls,
-/// and each word that contains a digit or an `@`.
-pub fn quoted_values(response: &str) -> Quoted {
-    let mut quoted = Quoted::new();
-    visit_response(response, &mut |text, is_argument| {
-        add_words(text, &mut quoted);
-        if is_argument && text.chars().count() <= LONGEST_VALUE {
-            quoted.insert(text.to_owned(), true);
-        }
-    });
-    quoted
-}
-
-/// Visits each text of a response, with whether it is an argument value of a tool call.
-pub fn visit_response(response: &str, visit: &mut dyn FnMut(&str, bool)) {
+/// Visits each text of a response, including the argument values of its tool calls.
+pub fn visit_response(response: &str, visit: &mut dyn FnMut(&str)) {
     walk_text(&lenient::readable(response), 0, &mut |json| {
         let members = lenient::members(json);
         let member = |name: &str| members.get(name).map(|it| it.get());
         for text in ["text", "content"].map(member).into_iter().flatten() {
-            visit(&string(text).unwrap_or_default(), false);
+            visit(&string(text).unwrap_or_default());
         }
         if !members.contains_key("name") {
             return;
@@ -130,30 +111,15 @@ pub fn visit_response(response: &str, visit: &mut dyn FnMut(&str, bool)) {
     });
 }
 
-/// Adds each word that contains a digit or an `@`.
-pub fn add_words(text: &str, quoted: &mut Quoted) {
-    let is_separator = |it: char| it.is_whitespace() || ",;\"()[]{}<>|".contains(it);
-    for word in text.split(is_separator) {
-        if has_digit_or_at(word) && word.chars().count() <= LONGEST_VALUE {
-            let word = word.trim_matches(|it| ".:!?*_`'#$".contains(it));
-            quoted.entry(word.to_owned()).or_default();
-        }
-    }
-}
-
-pub fn has_digit_or_at(text: &str) -> bool {
-    text.bytes().any(|it| it.is_ascii_digit() || it == b'@')
-}
-
 /// OpenAI's APIs wrap the arguments in a string.
-fn visit_arguments(json: &str, visit: &mut dyn FnMut(&str, bool)) {
+fn visit_arguments(json: &str, visit: &mut dyn FnMut(&str)) {
     let wrapped = string(json).filter(|it| serde_json::from_str::<&RawValue>(it).is_ok());
     let json = lenient::readable(wrapped.as_deref().map_or(json, str::trim));
     walk_text(&json, 0, &mut |json| {
         // A number keeps its digits: 150.10 is not found as 150.1.
         let is_number = json.starts_with(|it: char| it.is_ascii_digit() || it == '-');
         if let Some(value) = string(json).or_else(|| is_number.then(|| json.to_owned())) {
-            visit(&value, true);
+            visit(&value);
         }
     });
 }

@@ -111,7 +111,7 @@ pub struct Answer {
     pub is_consumed: bool,
     /// A user chose the result of an earlier run.
     pub chose_earlier_run: bool,
-    /// The tool has run since the decision.
+    /// The tool has run since the request, so its approver may not have known of that run.
     pub is_overtaken: bool,
     /// The objections that the request showed.
     #[serde(default)]

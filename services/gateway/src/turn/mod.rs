@@ -27,6 +27,12 @@ pub struct Turn {
     /// that turn.
     #[serde(skip_serializing_if = "Option::is_none")]
     continues: Option<String>,
+    /// For a new turn without `continues`, the digest of the id of the latest tool call in it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    carries: Option<String>,
+    /// The digest of the id of a conversation that the provider stores.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stored: Option<String>,
     /// For a new turn, the digest of the item before each copy of its user message. The same
     /// message, such as "Send it", is a different request when it follows a different draft.
     after: Vec<String>,
@@ -102,6 +108,8 @@ impl Turn {
         } else {
             turn.begin(&items, request);
         }
+        let conversation = request.get("conversation").filter(|it| !it.is_null());
+        turn.stored = conversation.map(|it| key(it.get("id").unwrap_or(it)));
         let hidden = hidden_context(request);
         if !hidden.is_empty() {
             turn.position = turn.position.map(|it| key(&(it, hidden)));
@@ -144,11 +152,14 @@ impl Turn {
         self.after = keys(copies.map(|pair| &pair[0]));
         let earlier = &items[..at];
         self.continues = stored.as_str().map(|it| key(&it));
+        let latest_call = earlier.iter().rev().find_map(|it| match it {
+            Item::Call(call) => Some(key(&call.id)),
+            _ => None,
+        });
         if matches!(earlier.last(), Some(Item::Text(_))) && !earlier.contains(&items[at]) {
-            self.continues = earlier.iter().rev().find_map(|it| match it {
-                Item::Call(call) => Some(key(&call.id)),
-                _ => None,
-            });
+            self.continues = latest_call;
+        } else {
+            self.carries = latest_call;
         }
     }
 }

@@ -12,6 +12,8 @@ from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from typing import Any
 
+from devart._core.step_names import StepNames
+
 _enclosing: ContextVar[tuple[Work, ...]] = ContextVar("devart_enclosing", default=())
 
 
@@ -46,6 +48,8 @@ class Attempt(_Numbering):
         replayed_steps: the keys of the steps that were replayed.
         journals: what tools changed in each of a framework's contexts, by the context's id.
         changed_in_owners: the fields of `self` that tools have changed, such as `self.count`.
+        has_unique_names: False if an older SDK began the task, which then keeps its names. None
+            until the first step or tool call.
         has_older_api: whether the API is too old for tool calls that wait in place.
         compares_contexts: whether the API is new enough to compare the contexts of tool calls.
         is_draining: returns whether the worker is shutting down.
@@ -68,6 +72,7 @@ class Attempt(_Numbering):
         self.replayed_steps: list[str] = []
         self.journals: dict[int, Any] = {}
         self.changed_in_owners: set[str] = set()
+        self.has_unique_names: bool | None = None
         self.has_older_api = False
         self.compares_contexts = True
         self.is_draining: Callable[[], bool] = lambda: False
@@ -101,7 +106,7 @@ class Attempt(_Numbering):
 
     def note_step(self, name: str) -> None:
         """Note a step's name in the enclosing calls, whose replay must use it up too."""
-        for work in self.enclosing_calls():
+        for work in () if self.has_unique_names else self.enclosing_calls():
             work.steps.append(name)
 
     def interrupt(self, error: Exception, spare: Work | None = None) -> Exception:
@@ -147,6 +152,8 @@ class Work(_Numbering):
         call_id: the id of a tool call that has begun.
         enclosing: the work that it is a part of.
         steps: the names of the steps inside a tool call.
+        scope: ends the names of the steps directly inside it.
+        names: the names of those steps.
         is_open: whether it is starting or running.
         is_pending: whether it waits in place for an approval.
         is_incomplete: whether something inside it ended the attempt.
@@ -172,6 +179,8 @@ class Work(_Numbering):
         self.thread: int | None = None
         self.enclosing: list[Work] = []
         self.steps: list[str] = []
+        self.scope = key
+        self.names = StepNames()
         self.is_open = False
         self.is_pending = False
         self.is_incomplete = False

@@ -17,7 +17,7 @@ _awaited_by: ContextVar[_Line | None] = ContextVar("devart_awaited_by", default=
 
 
 class StepNames:
-    """Gives the steps of one attempt their names.
+    """Gives the steps of one attempt, or those inside one step or tool call, their names.
 
     A name that comes again is counted, in the order in which the handler calls. What runs beside
     the handler, in threads, asyncio tasks or processes, has another order each time: there a name
@@ -34,6 +34,8 @@ class StepNames:
         # By name, the key that the handler gave.
         self._keys: dict[str, str] = {}
         self._unsure: dict[str, tuple[str, str | None]] = {}
+        # The keys of the steps that have not failed.
+        self._used: dict[str, object] = {}
 
     def follow(self) -> None:
         """Note that the caller is about to run the handler."""
@@ -57,16 +59,25 @@ class StepNames:
         self._counts[key], self._keys[name] = count, key
         return name
 
+    def repeats(self, key: str) -> bool:
+        """Note a step with this key, and return whether there is one that has not failed."""
+        mine = object()
+        return self._used.setdefault(key, mine) is not mine
+
+    def note_failed(self, name: str) -> None:
+        """Note that a step has failed, so that its key may be used again."""
+        self._used.pop(self._keys[name], None)
+
     def skip(self, name: str) -> None:
         """Use up the name of a step inside a replayed tool call."""
         self._taken.setdefault(name, [caller_line() == self._handler])
 
     def note_unsure(self, name: str, error: str | None) -> None:
-        """Note that nobody knows whether this step for once has happened.
+        """Note that what the handler does next under this step's key is the same step.
 
-        What the handler does next under its key is the same step, and not a second one. `error`
-        says how it failed; None when it may not have begun.
+        `error` says how a step for once failed; None when it may not have begun.
         """
+        self.note_failed(name)
         self._unsure[self._keys[name]] = name, error
 
     def error_of(self, name: str) -> str | None:
@@ -77,6 +88,7 @@ class StepNames:
     def note_done(self, name: str) -> None:
         """Note that a step is done: the next one with its key is another."""
         self._unsure.pop(self._keys[name], None)
+        self.repeats(self._keys[name])
 
     def __copy__(self) -> StepNames:
         return self

@@ -9,21 +9,23 @@ import uuid
 from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 from decimal import Decimal
+from functools import partial
 from typing import Any, NoReturn, cast
 from urllib.parse import quote
 
 from devart._core import arguments
 from devart._core.backoff import delay_seconds
-from devart._core.errors import Conflict, StepRefused, TaskWaits, Unavailable
+from devart._core.errors import Conflict, DevartError, StepRefused, TaskWaits, Unavailable
 from devart._core.json_form import marked
 from devart._core.logs import get_logger
 from devart._core.models import Child, Event, Settlement, StepPermit, Task, Units
 from devart._core.reruns import recall
+from devart._core.step_names import StepNames
 from devart._core.task_in_hand import given_or_in_hand, task_in_hand
 from devart._core.usd import exact_usd
 from devart._money.usage import Usage, at_known_prices
 from devart._steps.parallel import suspending
-from devart._steps.steps import Step
+from devart._steps.steps import Naming, Step
 from devart._transport.answers import read_answer
 from devart._transport.calls import Calls
 
@@ -33,10 +35,6 @@ _EFFECTS = frozenset({"pure", "idempotent", "once"})
 _MAX_KEY_CHARACTERS = 200
 _WEEK_SECONDS = 7 * 86_400.0
 _MAX_WAIT_SECONDS = 100 * 365 * 86_400.0
-_REPEATED_NAME = (
-    "the once step %r is repeated in task %s, so a replay finds it by its position. If a list "
-    "changes between attempts, one item gets another's result: put the item's id into the name"
-)
 
 
 class Durable(Calls):
@@ -66,22 +64,25 @@ class Durable(Calls):
         effect: str = "idempotent",
         task: Task[Any] | None = None,
         read: Callable[[Any], Any] | None = None,
+        numbered: bool = False,
     ) -> Step:
         """Create a step: a part of the task whose result is saved and replayed; see `Step`.
 
         Args:
-            key: its name, up to 200 characters. Repeated names are numbered: `page`, `page#2`. In
-                threads and asyncio tasks each step needs a unique name.
+            key: its name, up to 200 characters. It must be unique within the enclosing step or
+                tool call, unless the earlier step failed. In a loop, include the item's id.
             effect: what running it twice after a crash would do: `pure` (only costs again),
                 `idempotent` (no harm) or `once` (irreversible). An unfinished `once` step needs
                 approval to run again.
             task: None for the running handler's task.
             read: converts the stored JSON to the step's result, on the first run and on replay,
                 such as `ChatCompletion.model_validate`. Without it the result is plain JSON.
+            numbered: lets the name repeat, as `page`, `page#2`. A replay finds such steps by their
+                order, which must never change, so they cannot repeat in threads or asyncio tasks.
 
         Raises:
             RuntimeError: there is no current task.
-            StepRefused: a name is repeated in a thread or asyncio task.
+            StepRefused: the name is repeated. It is raised before the step runs.
             ValueError: the effect or the key is invalid.
         """
         if effect not in _EFFECTS:
@@ -91,10 +92,15 @@ class Durable(Calls):
         task = given_or_in_hand(task)
 
         def make() -> Step:
-            name = _next_key(task, key)
-            if effect == "once" and name == f"{key}#2":
-                _log.warning(_REPEATED_NAME, key, task.id)
-            return Step(self, task, name, effect, self._in_thread, read)
+            attempt = task.attempt_state
+            scope = attempt.enclosing()[-1:] if attempt.has_unique_names else []
+            names = scope[0].names if scope else task.step_names
+            is_repeated = names.repeats(key) and not numbered
+            name = key if is_repeated and attempt.has_unique_names else _next_key(names, key)
+            check = partial(_check_name, self, task, key if is_repeated else None)
+            naming = Naming(names, name, numbered, check)
+            whole = _shortened(f"{name} in {scope[0].scope}") if scope else name
+            return Step(self, task, whole, effect, self._in_thread, read, naming=naming)
 
         return recall(("step", arguments.identifier("key", key)), make)
 
@@ -274,10 +280,44 @@ class Durable(Calls):
             )
 
 
-def _next_key(task: Task[Any], key: str) -> str:
+def learn_naming(client: Calls, task: Task[Any]) -> None:
+    """Learn how the task names its steps, before the attempt's first step or tool call."""
+    if task.attempt_state.has_unique_names is None:
+        _send_naming(client, task, {})
+
+
+def _check_name(client: Calls, task: Task[Any], repeated: str | None) -> None:
+    """End the attempt at a repeated name. A user then sees what ran before the task continues."""
+    learn_naming(client, task)
+    if repeated is not None and task.attempt_state.has_unique_names:
+        _send_naming(client, task, {"repeated": repeated})
+        raise task.attempt_state.interrupt(
+            StepRefused(
+                f"step {repeated!r} is repeated, so a replay could give one item the result of "
+                "another: give each a unique name with its item's id, or pass numbered=True if "
+                "their order never changes"
+            )
+        )
+
+
+def _send_naming(client: Calls, task: Task[Any], body: Mapping[str, str]) -> None:
+    body = {**body, "lease_token": task.lease_token}
+    try:
+        with _between_steps():
+            naming = client._call("POST", f"/api/tasks/{task.id}/step-names", body).get("naming")
+    except DevartError as refusal:
+        if not client._newer_api.lacks("unique names of steps", refusal):
+            raise
+        naming = "numbered"
+    if naming == "waiting":
+        _leave(task, "for a user to see what ran before a repeated name")
+    task.attempt_state.has_unique_names = naming == "unique"
+
+
+def _next_key(names: StepNames, key: str) -> str:
     """Return a name that comes again within an attempt with its number behind it."""
     arguments.identifier("key", key)
-    name = task.step_names.next(key)
+    name = names.next(key)
     if name is None:
         raise StepRefused(
             f"step {key!r} is repeated in a thread, asyncio task or process, where the order can "
@@ -297,7 +337,7 @@ def _wait_key(task: Task[Any], key: str) -> str:
 def _new_wait_key(task: Task[Any], key: str) -> str:
     """Name a wait. In a tool it belongs to the call, since other calls may be replayed."""
     if not (calls := task.attempt_state.enclosing_calls()):
-        return _next_key(task, key)
+        return _next_key(task.step_names, key)
     name = _shortened(f"{key} in {calls[-1].key}")
     return f"{name}#{task.attempt_state.next_occurrence(name.encode())}"
 

@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from decimal import Decimal
 from functools import partial
 from types import TracebackType
-from typing import Any, TypeVar, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
 from devart._core import exact_json
 from devart._core.agent_api import StepApi
@@ -28,6 +28,7 @@ from devart._core.errors import (
 from devart._core.logs import get_logger
 from devart._core.models import Settlement, StepPermit, Task
 from devart._core.reruns import note_effect, pauses, reruns
+from devart._core.step_names import StepNames
 from devart._core.text import text_of
 from devart._core.threads import InThread
 from devart._money.provider_errors import gateway_refusal
@@ -46,6 +47,22 @@ _MAX_RESULT_BYTES = 1024 * 1024 - 16 * 1024
 # Wraps the stored result of a plain function that returned an awaitable. A replay does not call
 # the function, so only this tells it to return an awaitable too.
 _AWAITED = "devart:awaited"
+
+
+class Naming(NamedTuple):
+    """A step's name among those of its enclosing work.
+
+    Attributes:
+        names: the names there.
+        name: its own.
+        is_numbered: whether it may repeat.
+        check: raises unless the step may start with that name. It can block.
+    """
+
+    names: StepNames
+    name: str
+    is_numbered: bool
+    check: Callable[[], None]
 
 
 class Step:
@@ -72,14 +89,14 @@ class Step:
       in another thread or asyncio task, they let it finish first.
 
     Attributes:
-        key: the step's name, with `#2` appended for the second of that name.
+        key: the step's name in its task, such as `pay`, `pay in item 7` or `page#2`.
         done: whether the step is finished and `result` is set.
         result: its result as JSON, or as `read` converted it. It is the same in every attempt.
         tries: how often it was started.
         saved_usd: dollars that an earlier attempt paid for it.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - only `Client.step` calls it
         self,
         api: StepApi,
         task: Task[Any],
@@ -87,6 +104,8 @@ class Step:
         effect: str,
         in_thread: InThread,
         read: Callable[[Any], Any] | None = None,
+        *,
+        naming: Naming,
     ) -> None:
         self.key = key
         self.done = False
@@ -98,6 +117,7 @@ class Step:
         self._effect = effect
         self._in_thread = in_thread
         self._read = read
+        self._naming = naming
         self._is_awaited = False
         self._work = Work(task.attempt_state, key, is_once=effect == "once")
         self._files = WorkFiles(task, self._work, f"step {key}")
@@ -116,6 +136,7 @@ class Step:
             self._note_result(self._for_reruns[0])
             return self
         try:
+            self._naming.check()
             self._files.take()
             self._work.start()
             permit = self._permit = self._permit or self._files.begin_step(
@@ -283,15 +304,17 @@ class Step:
             self._work.finish()
 
     def _begin(self) -> StepPermit:
-        names = self._task.step_names
-        if (error := names.error_of(self.key)) is not None:
+        names, name = self._naming.names, self._naming.name
+        if (error := names.error_of(name)) is not None:
             # The API may not have heard of it, and would take this for a lost answer.
             self._tell_failure(error)
         try:
             return self._api.begin_step(self._task, self.key, self._effect)
         except (DevartError, TaskFailed):
             if self._effect == "once":
-                names.note_unsure(self.key, error)
+                names.note_unsure(name, error)
+            else:
+                self._note_failed()
             raise
 
     def _form_of(self, result: object) -> tuple[Any, bytes]:
@@ -353,12 +376,23 @@ class Step:
     def _note_done(self) -> None:
         self.done = True
         self._work.finish()
-        self._task.step_names.note_done(self.key)
+        self._naming.names.note_done(self._naming.name)
+
+    def _note_failed(self) -> None:
+        """Let a second try be the same step, unless a replay needs the files of both."""
+        names, name, is_numbered, _ = self._naming
+        attempt = self._task.attempt_state
+        names.note_failed(name)
+        self._work.names = StepNames()
+        if attempt.has_unique_names and not (is_numbered or attempt.files):
+            names.note_unsure(name, None)
 
     def _fail(self, error: BaseException) -> None:
         described = describe_error(error)
         if self._effect == "once":
-            self._task.step_names.note_unsure(self.key, described)
+            self._naming.names.note_unsure(self._naming.name, described)
+        else:
+            self._note_failed()
         try:
             self._api.fail_step(self._task, self.key, described)
         except DevartError as refusal:  # what the block raised says more

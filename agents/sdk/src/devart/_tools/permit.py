@@ -22,7 +22,7 @@ from devart._core.errors import (
 from devart._core.logs import get_logger
 from devart._core.models import Task
 from devart._logs.append import TaskLogs
-from devart._steps.durable import _leave
+from devart._steps.durable import _leave, learn_naming
 from devart._steps.parallel import Busy, Pending
 
 _log = get_logger("devart.tools")
@@ -115,6 +115,7 @@ class Permit:
             _leave(self.task, f"for approval of tool {self.tool}")
         occurrence = self.response.get("occurrence") or self._request["occurrence"]
         self.work.key = f"{self._digest.hex()[:16]}.{occurrence}"
+        self.work.scope = f"call {self.work.key}"
         self.work.call_id = self.response.get("call_id")
         if self.response.get("streamed"):
             self._client._replay_stream(self.task, self.response["call_id"])
@@ -184,6 +185,7 @@ class Permit:
         body = {**body, "lease_token": self.task.lease_token}
         while True:
             try:
+                learn_naming(self._client, self.task)
                 return self._client._call("POST", path, body)
             except InvalidArgument as refusal:
                 lacking = [it for it in _OPTIONAL if f"unknown field `{it}`" in refusal.detail]

@@ -84,7 +84,7 @@ class RecordedStore(BaseStore):
         ]
         kind = "write" if _writes(ops) else "read"
         name = f"store {kind} {self._nodes.unique_name(ascii(targets))}"
-        return self._client.step(name, task=self._task)
+        return self._client.step(name, task=self._task, numbered=True)
 
     def _record(self, ops: list[Op], results: list[Result]) -> dict[str, Any]:
         return {"written": _digest(ops), "results": self._dump(results)}

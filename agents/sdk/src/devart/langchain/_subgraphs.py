@@ -9,8 +9,8 @@ import contextlib
 import itertools
 import math
 import threading
-from collections import defaultdict
-from collections.abc import Iterator
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any
@@ -33,7 +33,9 @@ class _Run:
 
     node: str
     namespace: str
+    name: object
     digest: int | None
+    tool_call: str | None
     start: int
     end: float = math.inf
     is_subgraph: bool = False
@@ -51,17 +53,24 @@ class Subgraphs(BaseCallbackHandler):
         self._runs: dict[UUID | None, _Run] = {}
         self._nodes: dict[UUID, str] = {}
         self._interrupted: set[str] = set()
-        # By node and number, the digest of each subgraph's input: in this pass, and before it.
-        self._inputs: dict[str, dict[str, int]] = defaultdict(dict)
-        self._earlier: dict[str, dict[str, int]] = {}
+        # By the id of a runnable, the model's tool call that it serves.
+        self._tool_calls: dict[UUID | None, str | None] = {}
+        # By node and number, the subgraph that first had the number: in any pass, and before this.
+        self._first: dict[str, dict[str, _Run]] = defaultdict(dict)
+        self._earlier: dict[str, dict[str, _Run]] = {}
+        # The nodes and names of the runnables that were no subgraphs in their first pass.
+        self._others: set[tuple[str, object]] = set()
+        self._started: Counter[str] = Counter()
 
     @contextlib.contextmanager
     def one_pass(self) -> Iterator[None]:
         """Invoke the graph in this block."""
-        self._runs, self._nodes, self._interrupted = {}, {}, set()
         with self._lock:
-            self._earlier.update(self._inputs)
-            self._inputs.clear()
+            new = (it for it in self._runs.values() if it.namespace not in self._earlier)
+            self._others.update((it.namespace, it.name) for it in new if not it.is_subgraph)
+            self._earlier = {node: dict(runs) for node, runs in self._first.items()}
+        self._runs, self._nodes, self._interrupted = {}, {}, set()
+        self._tool_calls, self._started = {}, Counter()
         token = _handler.set(self)
         try:
             yield
@@ -84,10 +93,15 @@ class Subgraphs(BaseCallbackHandler):
         if not (namespace := metadata.get("langgraph_checkpoint_ns")):
             return
         with self._lock:
+            tool_call = self._tool_calls.get(details.get("parent_run_id"))
+            self._tool_calls[run_id] = tool_call
             if not any(it.startswith("graph:step:") for it in details.get("tags") or ()):
-                digest = _digest(details.get("name"), inputs)
-                node = metadata["langgraph_node"]
-                self._runs[run_id] = _Run(node, namespace, digest, next(self._clock))
+                node, name = metadata["langgraph_node"], details.get("name")
+                digest = _digest(name, inputs)
+                self._runs[run_id] = _Run(
+                    node, namespace, name, digest, tool_call, next(self._clock)
+                )
+                self._check_start(self._runs[run_id])
                 return
             self._nodes[run_id] = namespace
             run = self._runs.get(details.get("parent_run_id"))
@@ -95,7 +109,15 @@ class Subgraphs(BaseCallbackHandler):
                 # A call of the functional API is a node that has its own id.
                 run.is_subgraph = metadata["langgraph_path"][-1] is not True
                 if run.is_subgraph:
-                    self._check_number(run, namespace.rpartition("|")[0])
+                    number = namespace.rpartition("|")[0]
+                    self._first[run.namespace].setdefault(number, run)
+                    self._check_number(run, number)
+
+    def on_tool_start(self, *_: Any, run_id: UUID, **details: Any) -> None:
+        """Note a tool call, whose subgraph gets the graph's current state with its input."""
+        with self._lock:
+            outer = self._tool_calls.get(details.get("parent_run_id"))
+            self._tool_calls[run_id] = details.get("tool_call_id") or outer
 
     def on_chain_end(self, *_: Any, run_id: UUID, **__: Any) -> None:
         """Note that a runnable has returned."""
@@ -108,26 +130,43 @@ class Subgraphs(BaseCallbackHandler):
         if isinstance(error, GraphInterrupt) and run_id in self._nodes:
             self._interrupted.add(self._nodes[run_id])
 
+    def _check_start(self, run: _Run) -> None:
+        """Know a subgraph by its name, since one that gets a finished result starts no node."""
+        names = [it.name for it in self._earlier.get(run.namespace, {}).values()]
+        if run.name in names and (run.namespace, run.name) not in self._others:
+            count = self._started[run.namespace]
+            self._started[run.namespace] += 1
+            self._check_number(run, f"{run.namespace}|{count}" if count else run.namespace)
+
     def _check_number(self, run: _Run, number: str) -> None:
-        """Subgraphs that never overlap can still start in another order in the next pass."""
-        if run.digest is None:
+        """Raise unless it has the input, or serves the tool call, of the one that it resumes."""
+        earlier = self._earlier.get(run.namespace, {})
+        if (first := earlier.get(number)) is None or first.digest == run.digest:
             return
-        inputs, earlier = self._inputs[run.namespace], self._earlier.get(run.namespace, {})
-        inputs[number] = run.digest
-        numbers = [it for it, digest in earlier.items() if digest == run.digest]
-        # If it is at its earlier numbers too, the node only runs it once more.
-        if number not in numbers and any(inputs.get(it) != run.digest for it in numbers):
-            raise self._attempt.interrupt(_refusal(run.node, "in a varying order"))
+        has_moved = any(it.digest == run.digest for it in earlier.values())
+        if has_moved or run.tool_call is None or run.tool_call != first.tool_call:
+            how = "in a varying order" if has_moved else "in a varying order or with varying input"
+            raise self._attempt.interrupt(_refusal(run.node, how))
 
 
 def _digest(name: object, inputs: object) -> int | None:
     with contextlib.suppress(Exception):  # The application's `__repr__` may raise anything.
-        return hash(repr([name, inputs]))
+        return hash(repr([name, _as_stored(inputs)]))
     return None
+
+
+def _as_stored(value: object) -> object:
+    """Drop what a checkpoint does not keep, since a resumed node gets its state from there."""
+    if isinstance(value, Mapping):
+        return sorted((repr(key), repr(_as_stored(it))) for key, it in value.items())
+    if isinstance(value, (set, frozenset)):
+        return sorted(map(repr, value))
+    return [_as_stored(it) for it in value] if isinstance(value, (list, tuple)) else value
 
 
 def _refusal(node: str, how: str) -> StepRefused:
     return StepRefused(
         f"node {node} runs subgraphs {how}, and after interrupt() LangGraph could give one the "
-        "other's result: start each with its own Send, or run them one by one in a fixed order"
+        "other's result: start each with its own Send, or run them one by one in a fixed order, "
+        "with input that is read in a step"
     )

@@ -79,6 +79,7 @@ class Playback:
         self._comparison = comparison
         self._tools = tools
         self._steps = steps
+        self._naming = "unique" if record.get("unique_names") else "numbered"
         self._decision = "approve"
         self._requested: Counter[str] = Counter()
         self._rehearsal = Rehearsal(people=lambda _: self._decision)
@@ -181,7 +182,7 @@ class Playback:
 
     def _step(self, _: _Json, key: str) -> Any:
         kind = f"step {key}"
-        if key in self._steps or re.sub(r"#\d+$", "", key) in self._steps:
+        if any(re.fullmatch(rf"{re.escape(it)}(#\d+)?( in .*)?", key) for it in self._steps):
             # A step that failed is not in the record.
             self.unused = [entry for entry in self.unused if entry.kind != kind]
             return {"status": "RUNNING", "tries": 1}
@@ -204,6 +205,7 @@ _ROUTES: Mapping[str, Callable[..., Any]] = {
     r"/api/tasks/[^/]+/gateway": lambda *_: {"base_url": listener().url, "api_key": KEY},
     r"/api/tasks/[^/]+/tool-calls": Playback._tool,
     r"/api/tasks/[^/]+/tool-calls/[^/]+/(?:finish|yield)": lambda *_: None,
+    r"/api/tasks/[^/]+/step-names": lambda playback, _: {"naming": playback._naming},
     r"/api/tasks/[^/]+/steps/([^/]+)/begin": Playback._step,
     r"/api/tasks/[^/]+/(?:wait|questions)": Playback._wait,
     r"/api/streams": lambda _, body: {"results": [{"code": "ok"} for _ in body["writes"]]},

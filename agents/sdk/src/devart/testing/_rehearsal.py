@@ -231,8 +231,9 @@ class Rehearsal:
         self._tools.yield_call(call_id)
 
     def _crash_after(self, name: str) -> None:
-        if name in self._crashes:
-            self._crashes.remove(name)
+        # The name of a nested step continues with that of the enclosing work.
+        if due := [it for it in self._crashes if name == it or name.startswith(f"{it} in ")]:
+            self._crashes.remove(max(due))
             self._crashed = True
             raise Crash(f"after step {name}")
 
@@ -368,6 +369,7 @@ class Rehearsal:
 _ANSWERS: tuple[tuple[re.Pattern[str], _Answer], ...] = tuple(
     (re.compile(path), answer)
     for path, answer in (
+        (r"/api/tasks/[^/]+/step-names", lambda *_: {"naming": "unique"}),
         (r"/api/tasks/[^/]+/steps/([^/]+)/begin", Rehearsal._begin_step),
         (r"/api/tasks/[^/]+/steps/([^/]+)/complete", Rehearsal._complete_step),
         (r"/api/tasks/[^/]+/steps/([^/]+)/fail", Rehearsal._fail_step),

@@ -4,7 +4,6 @@ import { texts } from "@/texts/inbox";
 import { ErrorText, KeyValues, Skeleton } from "@/ui";
 import { ExactText } from "@/ui/exact-text";
 import { callLimitOf, type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
-import { GrantedChange } from "./GrantedChange";
 import { isAboutTask, stopOf } from "./matters";
 import { MoneyAsked } from "./MoneyAsked";
 import { QuestionAsked } from "./QuestionAsked";
@@ -45,11 +44,8 @@ function Asked({ approval }: { approval: Schemas["Approval"] }) {
   if (tool) return <ToolAsked approval={approval} {...tool} />;
   const callLimit = callLimitOf({ approval });
   if (callLimit) return <p className="text-base">{texts.atCallLimit(callLimit)} {texts.rejectCancels}</p>;
-  const terms = approval.subject === "grant" && typeof approval.action === "string" ? approval.action : "";
-  const change = /^prompt change \w+$/m.exec(terms)?.[0];
   return (
     <>
-      {change && <GrantedChange pattern={change} />}
       {approval.subject === "budget" && <MoneyAsked approval={approval} />}
       {approval.subject === "step" && <Step approval={approval} />}
       {approval.action != null && (

@@ -6,7 +6,6 @@ import { texts } from "@/texts/inbox";
 import { Callout } from "@/ui";
 import { type ReplayQuestion, toolOf } from "@/ui/waiting";
 import { FieldGrants } from "./FieldGrants";
-import { PromptGrant } from "./PromptGrant";
 import { ToolAsked } from "./ToolAsked";
 
 /** A question about changed or repeated work, in the API's words: its evidence comes first. */
@@ -23,14 +22,13 @@ export function ReplayAsked({ question, approval }: { question: ReplayQuestion; 
       <Section title={texts.consequences}>
         <Entries entries={question.answers.map(({ label, effect }) => ({ label, text: effect }))} />
       </Section>
-      {question.kind === "changed" && <PromptGrant approval={approval} />}
       {question.kind === "changed" ? <FieldGrants approval={approval} /> : tool && <ToolAsked approval={approval} {...tool} />}
     </>
   );
 }
 
 /** Unlike in KeyValues, labels can repeat and be long, and texts are untrusted and keep their lines. */
-export function Entries({ entries }: { entries: ReplayQuestion["evidence"] }) {
+function Entries({ entries }: { entries: ReplayQuestion["evidence"] }) {
   return (
     <dl className="grid grid-cols-1 gap-x-4 text-sm sm:grid-cols-[10rem_minmax(0,1fr)] sm:gap-y-2">
       {entries.map(({ label, text }, at) => (

@@ -6,7 +6,7 @@ import { callLimitOf, matterOf, proposalOf, toolOf } from "@/ui/waiting";
 import { stopOf } from "./matters";
 
 /** The names of the answers to a question about changed or repeated work. */
-export type NamedAnswer = "same_work" | "other_work" | "use_earlier" | "run_again" | "stop";
+export type NamedAnswer = "same_work" | "same_work_everywhere" | "other_work" | "use_earlier" | "run_again" | "stop";
 
 /** What can be wished for an item. The keys are the same for all that waits. */
 export type Wish =
@@ -44,6 +44,7 @@ const keys: Record<Wish, string> = {
   happened: "h",
   // With Shift, so that working through the inbox gives none of these answers by accident.
   same_work: "shift+i",
+  same_work_everywhere: "shift+e",
   other_work: "shift+n",
   use_earlier: "shift+u",
   run_again: "shift+a",

@@ -4,8 +4,6 @@ import type { Schemas } from "@/api";
 export interface Difference {
   kind: string;
   field?: string;
-  /** The pattern of the standing approval for a reworded system prompt. */
-  grant?: string;
 }
 
 /** Standing approvals answer only a question that is all about fields. A * in a name would match other actions. */

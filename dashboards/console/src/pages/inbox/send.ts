@@ -29,6 +29,7 @@ const votes = {
   other: "substitute",
   delegate: "delegate",
   same_work: "same_work",
+  same_work_everywhere: "same_work_everywhere",
   other_work: "other_work",
   use_earlier: "use_earlier",
   run_again: "run_again",

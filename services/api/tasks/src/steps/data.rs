@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use super::model::{
     EmittedEvent, NewEvent, NewWait, SavedStep, Step, StepBegin, StepCompletion, StepFailure,
-    StepJson, StepPermit, Wait, Why,
+    StepJson, StepNames, StepPermit, Wait, Why,
 };
 
 macro_rules! step_columns {
@@ -134,6 +134,20 @@ pub async fn fail(
         .bind(failure.lease_token)
         .bind(key)
         .bind(&failure.error.0)
+        .fetch_one(db)
+        .await
+}
+
+/// Returns how the task names its steps.
+pub async fn naming(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    names: &StepNames,
+) -> sqlx::Result<String> {
+    sqlx::query_scalar("select devart.use_unique_names($1, $2, $3)")
+        .bind(task_id)
+        .bind(names.lease_token)
+        .bind(&names.repeated)
         .fetch_one(db)
         .await
 }

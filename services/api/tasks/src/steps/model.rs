@@ -80,6 +80,23 @@ pub struct SavedStep {
     pub settlement: Option<Settlement>,
 }
 
+/// An attempt that uses unique names for its steps.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct StepNames {
+    pub lease_token: Uuid,
+    /// Reports that the attempt fails because it has repeated the step with this name.
+    pub repeated: Option<String>,
+}
+
+/// How a task names its steps.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct StepNaming {
+    /// `unique`: within their enclosing step or tool call. `numbered`: by their order, since an
+    /// older SDK began the task. `waiting`: the lease has ended, and the task waits for a user.
+    pub naming: String,
+}
+
 /// A failed step.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -356,6 +373,8 @@ impl Validate for StepBegin {}
 impl Validate for StepCompletion {}
 
 impl Validate for StepFailure {}
+
+impl Validate for StepNames {}
 
 impl Validate for StepConfirmation {}
 

@@ -16,12 +16,14 @@ use utoipa_axum::router::OpenApiRouter;
 use super::data;
 use super::model::{
     EmittedEvent, NewEvent, NewWait, SavedStep, Step, StepBegin, StepCompletion, StepConfirmation,
-    StepFailure, StepPermit, StepQuery, StepStanding, Wait, Why,
+    StepFailure, StepNames, StepNaming, StepPermit, StepQuery, StepStanding, Wait, Why,
 };
 use crate::tasks;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    routes![list, begin, complete, fail, confirm, wait, emit, why]
+    routes![
+        list, naming, begin, complete, fail, confirm, wait, emit, why
+    ]
 }
 
 /// List a task's steps
@@ -40,6 +42,24 @@ async fn list(
     let mut db = session.begin().await?;
     tasks::data::get(&mut db, id).await?;
     Ok(Json(data::list(&mut db, id, query.cursor, limit).await?))
+}
+
+/// Use unique names for steps
+///
+/// An SDK calls this before an attempt's first step or tool call. From then on, code that repeats a
+/// `once` call with the same arguments fails the task. After such a failure, the agent loses the
+/// task until a user has seen what ran.
+#[utoipa::path(
+    post, path = "/api/tasks/{id}/step-names", tag = "agent work", params(("id" = Uuid, Path)),
+    request_body = StepNames, responses((status = 200, body = StepNaming), Problems),
+)]
+async fn naming(Id(id): Id, change: Change<StepNames>) -> ApiResult<Response> {
+    change
+        .run(async |db, names| {
+            let naming = data::naming(db, id, &names).await?;
+            Reply::ok(&StepNaming { naming })
+        })
+        .await
 }
 
 /// Begin a step

@@ -299,6 +299,9 @@ pub enum Vote {
     Delegate,
     /// For a `replay_question`: the task does the same work as before. Stored as `reject`.
     SameWork,
+    /// For a `replay_question` about a changed request: every task of the project with this change
+    /// does the same work, in the calls recorded so far. Stored as `reject`.
+    SameWorkEverywhere,
     /// For a `replay_question`: the task does other work. Stored as `approve`.
     OtherWork,
     /// For a `replay_question`: the call gets the earlier call's result. Stored as `reject`.
@@ -373,6 +376,7 @@ impl Vote {
             Self::Revise => "revise",
             Self::Delegate => "delegate",
             Self::SameWork => "same_work",
+            Self::SameWorkEverywhere => "same_work_everywhere",
             Self::OtherWork => "other_work",
             Self::UseEarlier => "use_earlier",
             Self::RunAgain => "run_again",

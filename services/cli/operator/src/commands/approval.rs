@@ -162,7 +162,7 @@ const WAITING: &str = "
     left join devart.tasks t on t.id = a.subject_id and a.action is null
     left join devart.service_registry s on s.id = t.service_id
     where a.status = 'PENDING' and ($1 is null and a.project_id = (select devart.current_project())
-                                    or a.id = $1)
+                                    and not devart_private.waits_behind(a) or a.id = $1)
     order by a.id";
 
 const PROPOSAL: &str = "
@@ -368,6 +368,7 @@ fn print_outcome(decision: &Decision<'_>, status: &str, is_own: bool, progress: 
         ("delegate", _) => say!("Delegated."),
         ("revise", _) => say!("Sent back."),
         ("stop", _) => say!("The task is cancelled."),
+        ("same_work_everywhere", "REJECTED") => say!("Answered for all tasks with this change."),
         ("same_work" | "other_work" | "use_earlier", "APPROVED" | "REJECTED") => say!("Answered."),
         (_, "APPROVED") if is_own => say!("Approved, as their own request."),
         (_, "APPROVED") => say!("Approved."),

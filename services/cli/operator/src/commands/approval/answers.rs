@@ -31,6 +31,8 @@ pub struct Decide {
 enum Name {
     #[value(alias = "same-work")]
     SameWork,
+    #[value(alias = "same-work-everywhere")]
+    SameWorkEverywhere,
     #[value(alias = "other-work")]
     OtherWork,
     #[value(alias = "use-earlier")]
