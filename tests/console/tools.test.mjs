@@ -360,15 +360,13 @@ test("an attempt with another context asks whether it is the same work", NIGHTLY
   await inspect(page, "task-other-work");
 });
 
-test("an admin's own task shows both invoices first, also on a phone, and has all three answers", NIGHTLY, async (t) => {
-  // The context raises the question, since the prompt only alerts.
-  sql(`select devart.set_setting('weak_signs', '"alert"')`);
-  t.after(() => sql(`select devart.set_setting('weak_signs', '"ask"')`));
+test("an admin's own task shows both invoices first, also on a phone, and has all answers", NIGHTLY, async (t) => {
   const task = (await ask(page, "POST", "/api/tasks", { title: "Pay the next invoice" })).body.id;
   async function pay(invoice) {
     const attempt = claim();
-    await attempt.model("Pay it", "smart", system(`You pay the invoice ${invoice}.`));
-    return attempt.tool({ tool: "pay_invoice", arguments: "{}", effect: "once", approval: true, context: { invoice } });
+    const refusal = await attempt.model("Pay it", "smart", system(`You pay the invoice ${invoice}.`)).catch(String);
+    if (refusal.includes("attempt_differs")) return "waiting";
+    return attempt.tool({ tool: "pay_invoice", arguments: "{}", effect: "once", approval: true });
   }
   assert.equal(await pay("INV-1001"), "waiting");
   const colleague = await signedIn("supervisor");
@@ -379,8 +377,8 @@ test("an admin's own task shows both invoices first, also on a phone, and has al
 
   await page.goto("/inbox");
   const request = page.getByRole("article");
-  for (const name of ["It is the same work", "It is other work", "Stop the task"]) {
-    assert.equal(await request.getByRole("button", { name }).getAttribute("aria-disabled"), null, name);
+  for (const name of ["It is the same work", "It is the same work in all tasks", "It is other work", "Stop the task"]) {
+    assert.equal(await request.getByRole("button", { name, exact: true }).getAttribute("aria-disabled"), null, name);
   }
   await request.getByText("Related task").waitFor();
   assert.doesNotMatch(await request.innerText(), /handler|replay|self-approval/i);
@@ -454,17 +452,9 @@ test("a changed request is marked, and its task is run again and forked", NIGHTL
   await first.release();
   await assert.rejects(claim().model("Where is my order?", "smart", system("Be polite.")), /attempt_differs/);
   await page.goto("/inbox");
-  await page.getByRole("button", { name: "Request a standing approval for this change" }).click();
-  assert.match(await page.getByRole("dialog").getByLabel("Action pattern").inputValue(), /^prompt change \w{16}$/);
-  await page.getByRole("dialog").getByRole("button", { name: "Request approval" }).click();
-  await page.getByRole("dialog").waitFor({ state: "detached" });
-  await page.goto(`/inbox?item=${sql("select id from devart.approvals where subject = 'grant' and status = 'PENDING'")}`);
-  await page.getByRole("heading", { name: "The change to the system prompt", exact: true }).waitFor();
-  await page.getByRole("definition").getByText("Be polite.").waitFor();
-  await inspect(page, "inbox-prompt-grant");
-  sql("select devart.end_grant(id) from devart.approval_grants where pattern like 'prompt change %'");
-  await page.goto("/inbox");
-  await decide("It is the same work");
+  await evidence.getByText("Be polite.").waitFor();
+  await inspect(page, "inbox-deploy");
+  await decide("It is the same work in all tasks");
   await isQueued(task);
   const second = claim();
   await second.model("Where is my order?", "smart", system("Be polite."));

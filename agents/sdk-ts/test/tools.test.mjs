@@ -19,6 +19,42 @@ async function underPolicy(otherwise, test) {
 }
 
 describe("tools", { concurrency: true, timeout: 120_000 }, () => {
+  it("names a step within its enclosing step or tool call", async () => {
+    const { agent, create, run } = await register();
+    const [id, paid] = [await create(), []];
+    const handler = async (task) => {
+      const pay = ({ item }) => task.step("pay", () => paid.push(item), { effect: "once" });
+      for (const item of ["a", "b"]) {
+        await task.step(`item ${item}`, () => pay({ item }));
+        await agent.tool("pay", pay, { effect: "idempotent" })({ item: item.toUpperCase() });
+        if (item === "a") await task.requestApproval("Go on");
+      }
+    };
+    await run(handler);
+    await decide(id, "approve");
+    await run(handler);
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual(paid, ["a", "A", "b", "B"]);
+  });
+
+  it("fails at a repeated name, and continues after a user has seen what ran", async () => {
+    const { create, run } = await register();
+    const [id, paid] = [await create(), []];
+    const payUnpaid = (name) => async (task) => {
+      for (const item of ["a", "b", "c"].filter((it) => !paid.includes(it))) {
+        await task.step(name(item), () => paid.push(item), { effect: "once" });
+      }
+    };
+    await run(payUnpaid(() => "pay"));
+    assert.match((await assertTask(id, { status: "FAILED" })).last_error, /numbered: true/);
+    await admin("POST", `/tasks/${id}/retry`, {});
+    const corrected = payUnpaid((item) => `pay ${item}`);
+    await run(corrected);
+    assert.match((await decide(id, "same_work")).action, /repeated the step "pay"/);
+    await run(corrected);
+    assert.deepEqual(paid, ["a", "b", "c"]);
+  });
+
   it("replays results and errors, and runs an approved call once", async () => {
     const { agent, create, run, warnings } = await register({ volatile: ["id"] });
     const [seen, sent] = [[], []];

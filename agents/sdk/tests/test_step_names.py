@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import copy
 import pickle
 import threading
 from functools import partial
 
 import pytest
+from admin import Admin, Agent
+from attempts import Attempts
 from stand_in import StandIn, json_answer
 
 from devart import Client, StepRefused, Task, TaskThreads, TaskWaits
@@ -21,7 +24,7 @@ def test_a_name_that_looks_counted_is_another_step() -> None:
 
     def handle(_: Task) -> list[int]:
         step = rehearsal.sdk.step
-        return [step(key)(partial(int, number)) for number, key in enumerate(keys)]
+        return [step(key, numbered=True)(partial(int, number)) for number, key in enumerate(keys)]
 
     assert rehearsal.run(handle) == [0, 1, 2, 3, 4]
     assert rehearsal.attempts == 2
@@ -52,12 +55,13 @@ def test_one_thread_after_another_is_no_order_either() -> None:
     def named_by_the_handler(_: Task) -> None:
         with TaskThreads(1) as pool:
             for number in range(2):
-                pool.submit(rehearsal.sdk.step("page"), partial(int, number)).result()
+                step = rehearsal.sdk.step("page", numbered=True)
+                pool.submit(step, partial(int, number)).result()
 
     def named_in_threads(_: Task) -> None:
         with TaskThreads(1) as pool:
             for _number in range(2):
-                pool.submit(lambda: rehearsal.sdk.step("line")(lambda: None)).result()
+                pool.submit(lambda: rehearsal.sdk.step("line", numbered=True)(int)).result()
 
     rehearsal.run(named_by_the_handler)
     assert rehearsal.steps == {"page": 0, "page#2": 1}
@@ -73,7 +77,7 @@ def test_coroutines_beside_the_handler_need_names_of_their_own() -> None:
         async def give() -> int:
             return page
 
-        return await sdk.step(key)(give)
+        return await sdk.step(key, numbered=True)(give)
 
     async def in_turn(_: Task) -> list[object]:
         pages = [await read(1), await read(2)]
@@ -114,13 +118,81 @@ def test_an_event_may_have_a_long_key(api: StandIn) -> None:
     assert all(len(name) <= 200 for name in names)
 
 
-@pytest.mark.parametrize(
-    ("name", "effect", "warnings"), [("pay", "once", 1), ("pay {}", "once", 0), ("pay", "pure", 0)]
-)
-def test_a_repeated_name_of_a_once_step_logs_its_fix(
-    caplog: pytest.LogCaptureFixture, name: str, effect: str, warnings: int
+def test_a_name_counts_within_its_step_or_tool_call() -> None:
+    rehearsal = Rehearsal(events={"next": None})
+    sdk, paid = rehearsal.sdk, []
+
+    def pay(item: str) -> None:
+        sdk.step("pay", effect="once")(partial(paid.append, item))
+
+    def handle(_: Task) -> None:
+        for item in "ab":
+            sdk.step(f"item {item}")(partial(pay, item))
+            sdk.tool(pay, effect="idempotent")(item.upper())
+            sdk.wait_for_event("next", item)
+
+    rehearsal.run(handle)
+    assert paid == ["a", "A", "b", "B"]
+    assert "pay in item b" in rehearsal.steps
+
+
+def test_a_second_try_is_the_same_step() -> None:
+    rehearsal = Rehearsal(crash_after=("item",))
+    sdk, paid, errors = rehearsal.sdk, [], [OSError()]
+
+    def work() -> None:
+        sdk.step("pay", effect="once")(partial(paid.append, "a"))
+        if errors:
+            raise errors.pop()
+
+    def handle(_: Task) -> None:
+        for _try in range(2):
+            with contextlib.suppress(OSError):
+                return sdk.step("item")(work)
+
+    rehearsal.run(handle)
+    assert (paid, list(rehearsal.steps)) == (["a"], ["pay in item", "item"])
+
+
+@pytest.mark.parametrize("is_closure", [False, True])
+def test_a_loop_with_one_name_fails_until_a_user_has_seen_what_ran(
+    admin: Admin, agent: Agent, client: Client, is_closure: bool
 ) -> None:
-    rehearsal = Rehearsal()
-    step = rehearsal.sdk.step
-    rehearsal.run(lambda _: [step(name.format(it), effect=effect)(int) for it in range(3)])
-    assert caplog.text.count("put the item's id into the name") == warnings
+    attempts, paid = Attempts(admin, agent, client), []
+
+    def pay_unpaid(name: str | None, _: Task) -> None:
+        for item in [it for it in "abcd" if it not in paid]:
+            pay = partial(paid.append, item)
+            with contextlib.suppress(StepRefused):
+                if name is None:
+                    client.tool(lambda: pay(), name="pay", effect="once")()  # noqa: B023, PLW0108
+                else:
+                    client.step(name.format(item), effect="once")(pay)
+
+    task = attempts.run(partial(pay_unpaid, None if is_closure else "pay"))
+    remedy = "a name of its own" if is_closure else "numbered=True"
+    assert (task["status"], remedy in task["last_error"], paid) == ("FAILED", True, ["a"])
+    admin._send("POST", f"/api/tasks/{attempts.id}/retry", {})
+    corrected = partial(pay_unpaid, "pay {}")
+    assert (attempts.run(corrected)["status"], paid) == ("AWAITING_APPROVAL", ["a"])
+    attempts.approve("same_work")
+    assert (attempts.run(corrected)["status"], paid) == ("DONE", list("abcd"))
+
+
+def test_a_task_in_flight_keeps_its_names_and_numbers(
+    admin: Admin, agent: Agent, client: Client
+) -> None:
+    attempts = Attempts(admin, agent, client)
+
+    def as_an_older_sdk(task: Task) -> None:
+        for key in ("page", "page#2"):
+            client.begin_step(task, key, "once")
+            client.complete_step(task, key, key)
+        client.request_approval("Go on")
+
+    def handle(_: Task) -> object:
+        return client.step("all")(lambda: [client.step("page")(int) for _ in range(3)])
+
+    attempts.run(as_an_older_sdk)
+    attempts.approve()
+    assert attempts.run(handle)["result"] == ["page", "page#2", 0]

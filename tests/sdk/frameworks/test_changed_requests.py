@@ -83,6 +83,7 @@ def test_five_calls_one_email_and_one_approval(agent: Agent, tasks: Tasks, name:
     case, task_id = tasks[name]
     approval, *questions = agent.finish(task_id)
     is_reworded = CASES[name][1].get("system") == "release"
+    is_reworded |= (FRAMEWORK, name) == ("crewai", "long result")
     assert ["grant" in it["detail"]["changed"][0] for it in questions] == [True] * is_reworded
     assert len(case.requests) == 5
     assert case.runs == {label: 1 for [label] in case.turns if label != "time"}

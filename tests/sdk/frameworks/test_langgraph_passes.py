@@ -56,11 +56,45 @@ def test_subgraphs_that_start_in_another_order_fail(runs: Runs, first: str) -> N
     assert "runs subgraphs in a varying order" in finish(runs, work)
 
 
-def test_subgraphs_in_turn_can_have_their_own_tasks_and_varying_input(runs: Runs) -> None:
-    async def work() -> list[str]:
-        return [await asyncio.create_task(review(it, uuid.uuid4().hex)) for it in ITEMS]
+def test_a_subgraph_that_finishes_its_lookup_first_and_then_last_fails(runs: Runs) -> None:
+    first = list(ITEMS)
 
-    assert finish(runs, work) == REVIEWED
+    async def look_up(item: str, winner: str) -> str:
+        if item != winner:
+            await asyncio.Event().wait()
+        return await review(item)
+
+    async def node(_: State) -> Any:
+        winner = first.pop(0)
+        return {"log": [await asyncio.gather(*(look_up(it, winner) for it in ITEMS))]}
+
+    graph = graph_of(node, checkpointer=InMemorySaver())
+    assert "in a varying order" in runs.finish(graph, answer=lambda *_: "refused")
+
+
+def test_a_subgraph_gets_no_result_of_an_item_that_is_gone(runs: Runs) -> None:
+    items = ["kettle", "sofa"]
+
+    async def node(_: State) -> Any:
+        results = []
+        for item in list(items):
+            results.append(await review(item))
+            items.remove(item)
+        return {"log": [results]}
+
+    graph = graph_of(node, checkpointer=InMemorySaver())
+    assert "in a varying order" in runs.finish(graph, answer=lambda *_: "refused")
+
+
+@pytest.mark.parametrize("has_step", [False, True])
+def test_subgraphs_in_turn_need_the_same_input(runs: Runs, has_step: bool) -> None:
+    async def work() -> list[str]:
+        mark = uuid.uuid4().hex
+        mark = runs.sdk.step("mark")(lambda: mark) if has_step else mark
+        return [await asyncio.create_task(review(it, mark)) for it in ITEMS]
+
+    result = finish(runs, work)
+    assert result == REVIEWED if has_step else "with varying input" in result
 
 
 def test_parallel_subgraphs_need_no_send_without_an_interrupt(runs: Runs) -> None:

@@ -37,8 +37,9 @@ def test_a_run_that_starts_over_after_max_turns_sends_once(shop: Shop) -> None:
     assert (shop.runs, shop.asked()) == ({ADA: 1, "close_ticket": 1}, ["restarted"])
 
 
-def test_a_hint_in_the_system_prompt_after_max_turns_sends_once(shop: Shop) -> None:
-    shop.run("converse", tools=["send_email", "close_ticket"], max_turns=1, hint="Be brief.")
+@pytest.mark.parametrize("hint", ["system", "user"])
+def test_a_hint_after_max_turns_sends_once(shop: Shop, hint: str) -> None:
+    shop.run("converse", tools=["send_email", "close_ticket"], max_turns=1, hint=hint)
     assert (shop.runs, shop.asked()) == ({ADA: 1, "close_ticket": 1}, ["restarted"])
 
 

@@ -103,8 +103,10 @@ async def converse() -> object:
     try:
         run = await Runner.run(agent, message, context=context, max_turns=option("max_turns", 10))
     except (InternalServerError, MaxTurnsExceeded):
-        if option("hint"):
-            agent = agent.clone(instructions=f"{agent.instructions} {option('hint')}")
+        if option("hint") == "system":
+            agent = agent.clone(instructions=f"{agent.instructions} Be brief.")
+        elif option("hint"):
+            message += " Be brief."
         run = await Runner.run(agent, message, context=context)
     crash_once()
     return run.final_output
@@ -126,7 +128,7 @@ async def chat() -> object:
     for turn in range(3):
         reply = (await Runner.run(build({}, option("extra", "")), messages)).final_output
         if option("in_step"):
-            answer = await sdk.step("hear")(partial(hear, reply))
+            answer = await sdk.step("hear", numbered=True)(partial(hear, reply))
         else:
             answer = await sdk.ask(reply, key=option("key"))
         messages += [{"role": "assistant", "content": reply}, {"role": "user", "content": answer}]

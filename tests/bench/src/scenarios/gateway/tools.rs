@@ -66,15 +66,15 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
     for (requests, changes) in [("identical", false), ("changed", true)] {
         let mut replays = Vec::new();
         for turns in [TURNS / 2, TURNS] {
-            let task = create()?;
-            converse(&start(&task)?, turns, "Monday", false).await?;
+            let (task, first) = (create()?, the_time()?);
+            converse(&start(&task)?, turns, &first, false).await?;
             cluster.sql(&format!(
                 "select devart_private.commit_calls(id),
                  devart.release_task(id, devart_private.unseal_lease_token(lease_token))
              from devart.tasks where id = '{task}'"
             ))?;
-            let day = if changes { "Tuesday" } else { "Monday" };
-            replays.push(converse(&start(&task)?, turns, day, true).await?);
+            let system = if changes { the_time()? } else { first };
+            replays.push(converse(&start(&task)?, turns, &system, true).await?);
         }
         let ratio = replays[1] / replays[0];
         report.judge(
@@ -88,6 +88,12 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
         );
     }
     Ok(std::fs::remove_dir_all(folder)?)
+}
+
+/// A system prompt that changes, and raises no question.
+fn the_time() -> Result<String> {
+    let now = std::time::UNIX_EPOCH.elapsed()?;
+    Ok(format!("It is {}.", now.as_millis()))
 }
 
 fn write_config(folder: &Path) -> Result<std::path::PathBuf> {
@@ -124,10 +130,10 @@ async fn median_ms(target: &Target, length: Duration) -> Result<f64> {
 }
 
 /// Each turn is a model call and a tool call. Returns milliseconds per megabyte of requests.
-async fn converse(target: &Target, turns: usize, day: &str, is_replay: bool) -> Result<f64> {
+async fn converse(target: &Target, turns: usize, system: &str, is_replay: bool) -> Result<f64> {
     let plan = format!("mock:reword{}", "\ncall look_up {}".repeat(TURNS));
     let mut messages = vec![
-        json!({"role": "system", "content": day}).to_string(),
+        json!({"role": "system", "content": system}).to_string(),
         json!({"role": "user", "content": plan}).to_string(),
     ];
     let tools = json!([{"type": "function", "function": {"name": "look_up"}}]);
