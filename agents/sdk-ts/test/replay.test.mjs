@@ -779,23 +779,6 @@ describe("children without a key", SUITE, () => {
   });
 });
 
-describe("the names of once steps", SUITE, () => {
-  it("logs the fix when one is repeated", async () => {
-    const { create, run, warnings } = await register();
-    const id = await create();
-    await run(async (task) => {
-      for (const item of [1, 2, 3]) {
-        await task.step("read", () => item);
-        await task.step(`send ${item}`, () => item, { effect: "once" });
-        await task.step("pay", () => item, { effect: "once" });
-      }
-    });
-    await assertTask(id, { status: "DONE" });
-    assert.equal(warnings.length, 1);
-    assert.match(warnings[0], /once step "pay" is repeated.*put the item's id into the name/);
-  });
-});
-
 describe("the questions of the gateway and of a completion", SUITE, () => {
   /** The mock model calls `pay` with the invoice, whatever the instructions. */
   async function askToPay(agent, instructions) {
@@ -986,7 +969,7 @@ describe("a conversation whose system prompt has the time", SUITE, () => {
     const { agent, create, run } = await register();
     const id = await create();
     const handler = chat(agent, async (task, _, turn) => {
-      const answer = await task.step("hear", () => `Answer ${turn}`);
+      const answer = await task.step("hear", () => `Answer ${turn}`, { numbered: true });
       if (turn === 1 && task.attempt === 1) throw new TaskStopped();
       return answer;
     });

@@ -123,7 +123,7 @@ def test_a_failure_that_the_api_did_not_hear_of_is_told_before_the_step_begins_a
         with pytest.raises(TaskWaits):
             client.step("mail", effect="once", task=task)(lambda: pytest.fail("a second mail"))
     actions = [request.action for request in api.requests]
-    assert actions == ["begin", "fail", "fail", "begin"]
+    assert actions == ["step-names", "begin", "fail", "fail", "begin"]
     keys = {r.headers["Idempotency-Key"] for r in api.requests if r.action == "begin"}
     assert len(keys) == 2
 
@@ -132,7 +132,7 @@ def test_steps_for_once_that_are_done_are_counted() -> None:
     rehearsal = Rehearsal(crash_after=("mail#2",))
 
     def handle(_: Task) -> list[int]:
-        step = rehearsal.sdk.step
-        return [step("mail", effect="once")(partial(int, number)) for number in range(3)]
+        step = partial(rehearsal.sdk.step, effect="once", numbered=True)
+        return [step("mail")(partial(int, number)) for number in range(3)]
 
     assert rehearsal.run(handle) == [0, 1, 2]

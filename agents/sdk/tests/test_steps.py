@@ -95,7 +95,7 @@ def test_names_that_come_again_are_counted() -> None:
     rehearsal = Rehearsal(crash_after=("page#2",))
 
     def handle(_: Task) -> list[int]:
-        return [rehearsal.sdk.step("page")(partial(int, number)) for number in range(3)]
+        return [rehearsal.sdk.step("page", numbered=True)(partial(int, it)) for it in range(3)]
 
     assert rehearsal.run(handle) == [0, 1, 2]
     assert rehearsal.steps == {"page": 0, "page#2": 1, "page#3": 2}

@@ -66,7 +66,8 @@ def test_a_fallback_from_a_budget_stop_is_not_the_result(runs: Runs, world: Worl
 def test_two_nodes_can_have_the_same_key_and_step(runs: Runs) -> None:
     def pay(name: str) -> str:
         answer = runs.sdk.ask(f"Pay {name}?", key="confirm")
-        runs.sdk.step("pay", effect="once")(lambda: runs.paid.append(f"{name} {answer}"))
+        step = runs.sdk.step("pay", effect="once", numbered=True)
+        step(lambda: runs.paid.append(f"{name} {answer}"))
         return answer
 
     graph = chain(lambda: pay("Ada"), lambda: pay("Bob"))
@@ -135,7 +136,7 @@ def test_parallel_interrupts_keep_their_answers(runs: Runs) -> None:
 
 def test_parallel_nodes_cannot_share_a_step(runs: Runs) -> None:
     graph = parallel(lambda name: runs.sdk.step("pay")(lambda: name), "a", "b")
-    assert "give each step a unique name" in runs.finish(graph)
+    assert "a unique name" in runs.finish(graph)
 
 
 def test_a_changed_value_is_asked_again(runs: Runs) -> None:

@@ -4,9 +4,13 @@ use super::*;
 
 const ALERTS: &str = "select count(*) from devart.alerts where kind = 'approval_requested'";
 
-const UNTRUST: &str = "select devart_private.as_devart(
-    'select to_jsonb(devart_private.mark_external(array[($1 ->> 0)::uuid], null)::text)',
-    jsonb_build_array(TASK::text))";
+async fn mark_untrusted(attempt: &Attempt<'_>) -> Result<()> {
+    let mark = format!(
+        "set role devart_owner; select devart_private.mark_external(array['{}']::uuid[], null)",
+        attempt.claim.task_id
+    );
+    Ok(run_sql(&mut attempt.world.db.session().await?, mark).await?)
+}
 
 /// The text of the response, or null if the task now waits. The model would reply with `reply`.
 async fn say(attempt: &Attempt<'_>, system: &str, reply: &str) -> Result<Value> {
@@ -86,7 +90,7 @@ async fn one_answer_releases_all_tasks_with_the_same_change_and_no_later_call() 
     let [ada, bob, eve, joe, zoe] = &mut tasks[..] else {
         anyhow::bail!("five tasks");
     };
-    bob.value(UNTRUST).await?;
+    mark_untrusted(bob).await?;
     for (attempt, name) in [(&*ada, "Ada"), (bob, "Bob")] {
         assert_eq!(again(attempt, &prompt("kind", name)).await?, json!(null));
     }
@@ -161,7 +165,7 @@ async fn an_unwrapped_tools_result_asks_and_no_grant_covers_it_in_an_untrusted_t
     for is_untrusted in [false, true] {
         let mut attempt = Attempt::first(&world, false).await?;
         if is_untrusted {
-            attempt.value(UNTRUST).await?;
+            mark_untrusted(&attempt).await?;
         }
         for language in ["French", "German"] {
             let mut talk = Conversation::new("call look_up {}");
