@@ -147,9 +147,9 @@ def test_people_are_not_asked_about_a_step_while_another_runs() -> None:
         raise TimeoutError("paid, but the answer was lost")
 
     def handle(_: Task) -> None:
-        with contextlib.suppress(TimeoutError):
-            rehearsal.sdk.step("pay", effect="once")(pay)
         with rehearsal.sdk.step("outer"):
+            with contextlib.suppress(TimeoutError):
+                rehearsal.sdk.step("pay", effect="once")(pay)
             rehearsal.sdk.step("pay", effect="once")(pay)
 
     with pytest.raises(StepRefused, match="step outer is still running"):

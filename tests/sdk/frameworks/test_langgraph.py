@@ -90,7 +90,7 @@ def test_work_between_two_interrupts_is_done_once(runs: Runs) -> None:
     def node() -> list[Any]:
         first = interrupt("First?")
         runs.pay("Ada")
-        runs.pay("Ada")
+        runs.sdk.step("again")(lambda: runs.pay("Ada"))
         subgraph(lambda: runs.pay("Bob"), checkpointer=False)()
         found = runs.sdk.step("mail", effect="once")(lambda: runs.paid.append("mail") or [])
         found += [first, runs.sdk.ask("Why?")]
@@ -101,9 +101,9 @@ def test_work_between_two_interrupts_is_done_once(runs: Runs) -> None:
 
     children: set[str] = set()
     answers = {"First?": 1, "Why?": "So", "Second?": False}
-    graph = chain(node, lambda: runs.pay("Ada"))
+    graph = chain(node, lambda: runs.pay("Eve"))
     assert runs.finish(graph, answers=answers) == [[1, "So", False], None]
-    assert runs.paid == ["Ada", "Ada", "Bob", "mail", "Ada"]
+    assert runs.paid == ["Ada", "Ada", "Bob", "mail", "Eve"]
     assert (runs.asked, len(children)) == (list(answers), 1)
 
 

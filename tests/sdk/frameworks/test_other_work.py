@@ -41,7 +41,9 @@ def test_a_crash_after_the_first_invoice_leaves_none_unpaid(shop: Shop, name: st
     shop.run("pay_each", crash=True, **(LOOPS | MORE_LOOPS)[name][0])
     assert shop.runs == ALL_PAID
     assert_first_question(shop, name)
-    assert len(shop.questions) <= 2
+    # The third invoice asks too if it has the same user message and context as the second.
+    assert len([it for it in shop.asked() if it != "restarted"]) <= 2
+    assert shop.asked().count("restarted") <= (name not in ("context", "closure"))
 
 
 def test_a_killed_process_leaves_no_invoice_unpaid(shop: Shop) -> None:
@@ -129,5 +131,5 @@ def test_a_question_shows_no_arguments_that_viewers_may_not_read(shop: Shop) -> 
         shop.run("pay_each", crash=True, place="system")
     finally:
         api("PUT", f"/projects/{project['name']}", {"prompt_role": project["prompt_role"]})
-    assert shop.asked() == ["request", "repeats"]
+    assert shop.asked() == ["request", "repeats", "restarted"]
     assert INVOICES[0] not in str(shop.questions)

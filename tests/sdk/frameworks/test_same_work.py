@@ -35,9 +35,17 @@ def test_the_time_a_client_a_connection_and_a_volatile_field(shop: Shop, handler
         ("pay_side_by_side", "run_llm_again"),
     ],
 )
-def test_one_prompt_for_all_items(shop: Shop, handler: str, behavior: str, tool: str) -> None:
-    shop.run(handler, tool=tool, behavior=behavior)
+def test_a_message_or_context_names_the_item(
+    shop: Shop, handler: str, behavior: str, tool: str
+) -> None:
+    place = "message" if tool == "closure" else None
+    shop.run(handler, tool=tool, behavior=behavior, place=place)
     assert (shop.runs, shop.asked()) == (dict.fromkeys(INVOICES, 1), [])
+
+
+def test_a_closure_with_one_prompt_asks_for_each_further_item(shop: Shop) -> None:
+    shop.run("pay_each", tool="closure")
+    assert (shop.runs, shop.asked()) == (dict.fromkeys(INVOICES, 1), ["restarted"] * 2)
 
 
 def test_two_steps_that_create_the_same_child(shop: Shop) -> None:

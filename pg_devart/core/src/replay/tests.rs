@@ -384,7 +384,11 @@ fn a_date_that_the_response_quotes_in_full_is_data() {
         (day, "5 rooms in 2026", false),
         (words, "5 rooms", false),
         (time, "Sent on March 5, 2026 at 2:07 pm", false),
-        (["2026-03-05, 14:07", "2026-03-05, 09:41"], "2026-03-05", false),
+        (
+            ["2026-03-05, 14:07", "2026-03-05, 09:41"],
+            "2026-03-05",
+            false,
+        ),
     ] {
         let found = difference(before, after, &json!({"it": quoted}).to_string());
         assert_eq!(!found.edits.is_empty(), is_lost, "{before}: {quoted}");
