@@ -33,7 +33,7 @@ async fn a_conversation_a_fork_and_a_committed_call_survive() -> Result<()> {
     Ok(())
 }
 
-/// A new system prompt gets the committed response, and neither effect needs a further decision.
+/// After one answer, a new system prompt gets the committed response, and neither effect asks.
 async fn the_waiting_task_resumes(db: &Database, gateway: &Gateway, agent: Uuid) -> Result<()> {
     assert_eq!(status(db, WAITING_TASK).await?, "AWAITING_APPROVAL");
     // The request must not expire as the dump grows older.
@@ -44,9 +44,7 @@ async fn the_waiting_task_resumes(db: &Database, gateway: &Gateway, agent: Uuid)
         select devart.decide_approval(approval_id, 'approve') from devart.tool_calls
         where tool = 'refund'";
     sql(db, approve).await?;
-    let task = claim(&db.owner, agent).await?.context("the task")?;
-    let (id, lease) = (task.task_id, task.lease_token);
-    let prompt = format!("select description from devart.tasks where id = '{id}'");
+    let prompt = format!("select description from devart.tasks where title = '{WAITING_TASK}'");
     let request = json!({
         "model": "mock",
         "tools": [{"type": "function", "function": {"name": "send_email"}}],
@@ -55,13 +53,28 @@ async fn the_waiting_task_resumes(db: &Database, gateway: &Gateway, agent: Uuid)
             {"role": "user", "content": value(db, &prompt).await?},
         ],
     });
-    let token = value(
-        db,
-        &format!("select devart.gateway_token('{id}', '{lease}')"),
-    )
-    .await?;
-    let client = gateway.http.with_token(token.as_str().context("a token")?);
-    let response = client.post("/v1/chat/completions", request).await?;
+    let attempt = async || {
+        let task = claim(&db.owner, agent).await?.context("the task")?;
+        let token = format!(
+            "devart.gateway_token('{}', '{}')",
+            task.task_id, task.lease_token
+        );
+        let token = value(db, &token).await?;
+        let client = gateway.http.with_token(token.as_str().context("a token")?);
+        anyhow::Ok((
+            task,
+            client.post("/v1/chat/completions", request.clone()).await?,
+        ))
+    };
+    assert_eq!(
+        attempt().await?.1.header("x-devart-error"),
+        "attempt_differs"
+    );
+    let answer = "select devart.decide_approval(id, 'same_work_everywhere')
+        from devart.approvals where status = 'PENDING' and detail ? 'changed'";
+    sql(db, answer).await?;
+    let (task, response) = attempt().await?;
+    let (id, lease) = (task.task_id, task.lease_token);
     assert_eq!(response.header("x-devart-replayed"), "true");
     for (call, expected) in [
         (

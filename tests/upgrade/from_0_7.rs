@@ -183,6 +183,9 @@ impl Upgraded {
         }
         // The changed request keeps the response, so the original one goes to the model.
         self.decide("claimed", "reject").await?;
+        // 0.7.0 did not ask about the change itself.
+        assert_eq!(self.repeat_last_attempt().await?.1, "waiting");
+        self.decide("claimed", "reject").await?;
         assert_eq!(self.repeat_last_attempt().await?.1, "run");
         self.decide("unmade", "reject").await?;
         assert_eq!(status(&self.db, "unmade").await?, "DONE");
@@ -226,6 +229,9 @@ impl Upgraded {
         for call in value(db, &calls).await?.as_array().context("calls")? {
             if let Some(request) = call.get("request") {
                 let response = client.post("/v1/chat/completions", request.clone()).await?;
+                if response.header("x-devart-error") == "attempt_differs" {
+                    return Ok((task, json!("waiting")));
+                }
                 let is_replayed = response.header("x-devart-replayed") == "true";
                 response.expect(200);
                 verdict = json!(if is_replayed { "replay" } else { "run" });

@@ -148,7 +148,8 @@ def test_a_second_try_is_the_same_step() -> None:
     def handle(_: Task) -> None:
         for _try in range(2):
             with contextlib.suppress(OSError):
-                return sdk.step("item")(work)
+                sdk.step("item")(work)
+                break
 
     rehearsal.run(handle)
     assert (paid, list(rehearsal.steps)) == (["a"], ["pay in item", "item"])

@@ -43,6 +43,12 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<Examp
     steps.say("a new system prompt is deployed while the email waits for approval");
     let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &environment)?;
     approve(supervisor, &approval, steps).await?;
+    let question = pending_approval(supervisor, &task_id, &mut process).await?;
+    let path = format!("/api/approvals/{}/decision", text(&question, "id")?);
+    supervisor
+        .post(&path, &json!({"decision": "same_work"}))
+        .await?;
+    steps.say("the prompt has changed, so the supervisor confirms that it is the same work");
     wait_for(&mut process, async || {
         Ok(proxy.is_waited_for().then_some(()))
     })

@@ -40,7 +40,7 @@ create or replace trigger approvals_after_insert after insert on devart.approval
 
 -- When the question that stood for others has ended, the oldest of them is due for a reminder.
 create or replace function devart_private.approvals_after_shared_question()
-returns trigger language plpgsql security definer
+returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.status <> 'EXPIRED' or not devart_private.waits_behind(new) then

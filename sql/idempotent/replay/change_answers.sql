@@ -41,8 +41,8 @@ set search_path = pg_catalog, pg_temp as $$
     ) || case when p_approval.detail #> '{changed,0}' ? 'grant' then jsonb_build_array(
         jsonb_build_object('name', 'same_work_everywhere', 'decision', 'reject',
             'label', 'It is the same work in all tasks',
-            'effect', 'Choose this after a deploy. Every task of the project that meets this '
-                'change in work done before now continues as with "the same work".'))
+            'effect', 'Choose this after a deploy. Every task of the project with this change '
+                'continues in the same way. It covers only the decisions made so far.'))
         else '[]' end
     || jsonb_build_object('name', 'other_work', 'decision', 'approve',
         'label', 'It is other work',

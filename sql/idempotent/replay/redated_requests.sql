@@ -1,5 +1,5 @@
 -- System prompts that state the current date or time. A budget wait commits no calls, but may last
--- until the next day (pg_devart/core/src/replay/redated.rs).
+-- until the next day (pg_devart/core/src/replay/prompts.rs).
 
 -- Whether this attempt may have skipped a recorded call. A request with a later date is then new
 -- work, as in a loop over days. The signs are a finished step or tool call around the call, and

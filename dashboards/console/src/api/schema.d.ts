@@ -19997,7 +19997,7 @@ export interface components {
         ToolCallPermit: {
             /** Format: uuid */
             approval_id: string | null;
-            /** @description Present if a policy denied the call, now or earlier, and no model asked for the call. */
+            /** @description Present if the call is rejected or denied, and no model asked for it. */
             by_code: boolean;
             /** Format: uuid */
             call_id: string | null;

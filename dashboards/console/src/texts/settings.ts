@@ -84,8 +84,6 @@ export const texts = {
     fieldHint:
       "Once approved in the inbox, a change to this field counts as the same work, and the tasks that wait because of it continue. Each task uses it once.",
     fieldReason: (field: string) => `A change to the context field ${field} is the same work`,
-    promptHint:
-      "Once approved in the inbox, this change of words counts as the same work in the whole project, and the tasks that wait because of it continue. Each task uses it once.",
     asked: "Approval requested",
     kind: "Action type",
     kinds: { command: "Command", publish: "Publication", sandbox: "Sandbox" },

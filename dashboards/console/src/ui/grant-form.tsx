@@ -81,15 +81,15 @@ export function GrantForm({ tool, field, onClose }: GrantFormProps) {
       onOpenChange={onClose}
       form={form}
       title={words.askTitle}
-      description={tool ? words.toolHint : field ? words.fieldHint : prompt ? words.promptHint : words.askHint}
+      description={tool ? words.toolHint : field ? words.fieldHint : words.askHint}
       action={words.ask}
     >
-      {!tool && !field && !prompt && (
+      {!tool && !field && (
         <Field form={form} name="subject" label={words.kind}>
           {(bind) => <Select {...bind} options={kinds} />}
         </Field>
       )}
-      <Field form={form} name="pattern" label={words.pattern} hint={field || prompt ? undefined : words.patternHint}>
+      <Field form={form} name="pattern" label={words.pattern} hint={field ? undefined : words.patternHint}>
         {(bind) => (
           <Input {...bind} autoFocus readOnly={!!(field ?? prompt)} maxLength={2000} placeholder={words.patternExample} className="font-mono" />
         )}

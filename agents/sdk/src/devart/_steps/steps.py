@@ -96,7 +96,7 @@ class Step:
         saved_usd: dollars that an earlier attempt paid for it.
     """
 
-    def __init__(  # noqa: PLR0913 - only `Client.step` calls it
+    def __init__(
         self,
         api: StepApi,
         task: Task[Any],
