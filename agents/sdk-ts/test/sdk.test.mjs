@@ -93,7 +93,7 @@ test("steps, waits, approvals and children happen once although responses are lo
   const ran = [];
   async function handle(task) {
     const page = await task.step("page", () => ran.push(1) && { z: new Date(0), a: "\0" });
-    const second = await task.step("page", () => void ran.push(2), { effect: "once" });
+    const second = await task.step("page", () => void ran.push(2), { effect: "once", numbered: true });
     await task.createChild("half", { title: "Half", required_capabilities: [helper.capability] });
     const children = await task.waitForChildren();
     const event = await task.waitForEvent("ready", { key: task.id });

@@ -609,6 +609,9 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.delete_task(t.id) from devart.tasks t where t.title = 'a/z: p'
         and t.template_id is not null"),
     ("devart_owner", "insert into devart_private.github_changed_runs (run_id) values (gen_random_uuid())"),
+    ("devart_owner", "insert into devart.approvals (subject, subject_id, digest, action, key, quorum, detail)
+        values ('command', '{agent}', pg_catalog.sha256('x'), 'x', 'deploy', 1, '{\"changed\": [{\"grant\": \"g\"}]}');
+        update devart.approvals set status = 'EXPIRED', decided_at = pg_catalog.now() where key = 'deploy'"),
     ("authenticator", "select devart_private.is_ready()"),
     ("authenticator", "select devart_private.can_grow()"),
     ("authenticator", "select devart_private.ready_lanes()"),

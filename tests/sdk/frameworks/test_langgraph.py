@@ -247,10 +247,13 @@ def test_a_workspace_has_each_change_once(runs: Runs) -> None:
 
 
 def test_a_loop_asks_the_same_question_each_time(runs: Runs) -> None:
+    def pay(name: str) -> None:
+        runs.sdk.step(name, numbered=True)(lambda: runs.pay(name))
+
     def node(_: State) -> Any:
-        runs.pay("Ada")
+        pay("Ada")
         while (answer := interrupt("More?")) == "what":
-            runs.pay("hint")
+            pay("hint")
         return {"log": [answer]}
 
     builder = StateGraph(State).add_node(node).add_edge(START, "node")
