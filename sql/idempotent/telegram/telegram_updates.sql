@@ -82,8 +82,8 @@ begin
         select coalesce(jsonb_agg(f.id order by uuid_send(f.id) desc), '[]')
         from devart.find_approvals('PENDING', ($1 ->> 'before')::uuid, 1000) as f (id)
         $sql$, p_arguments);
-    -- The oldest question about a change stands for the others. The last of a full page stays, since
-    -- that one may come later.
+    -- The oldest question about a change stands for the others. The last of a full page stays,
+    -- since that one may come later.
     select coalesce(jsonb_agg(a.id order by f.place), '[]') into v_ids
     from jsonb_array_elements_text(v_ids) with ordinality as f (id, place)
     join devart.approvals a on a.id = f.id::uuid

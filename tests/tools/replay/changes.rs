@@ -104,14 +104,14 @@ async fn one_answer_releases_all_tasks_with_the_same_change_and_no_later_call() 
         let inbox = "select replay_question::text from devart.inbox(only_kind => 'approval')";
         assert!(world.value(inbox).await?.to_string().contains("3 tasks"));
         assert_eq!(world.value(ALERTS).await?, 1);
-        let answer = "select devart.decide_approval(id, 'same_work_everywhere')
-            from devart.inbox(only_kind => 'approval')";
-        let supervisor = world.db.person("supervisor").await?;
-        run_sql(
-            &mut world.db.session_as(supervisor).await?,
-            answer.to_owned(),
-        )
-        .await?;
+        let supervisor = world.db.person("supervisor").await?.id();
+        let from_chat = format!(
+            "set role devart_owner;
+             select devart_private.decide_from_chat('{}', a, 'same_work_everywhere', null)
+             from devart.approvals a where id = (select id from devart.approvals order by id limit 1)",
+            supervisor.context("a user")?
+        );
+        run_sql(&mut world.db.session().await?, from_chat).await?;
         anyhow::Ok(())
     });
     answered?;

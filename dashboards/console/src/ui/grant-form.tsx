@@ -108,7 +108,7 @@ export function GrantForm({ tool, field, onClose }: GrantFormProps) {
           {(bind) => <NumberInput {...bind} min={1} after={words.times} />}
         </Field>
         {/* A tool call states no cost, so a grant with a cost limit would never cover it. */}
-        {!tool && !field && !prompt && (
+        {!tool && !field && (
           <Field form={form} name="max_usd" label={words.forAtMost} optional>
             {(bind) => <MoneyInput {...bind} />}
           </Field>
