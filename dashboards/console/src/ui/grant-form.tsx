@@ -91,7 +91,7 @@ export function GrantForm({ tool, field, onClose }: GrantFormProps) {
       )}
       <Field form={form} name="pattern" label={words.pattern} hint={field ? undefined : words.patternHint}>
         {(bind) => (
-          <Input {...bind} autoFocus readOnly={!!(field ?? prompt)} maxLength={2000} placeholder={words.patternExample} className="font-mono" />
+          <Input {...bind} autoFocus readOnly={!!field} maxLength={2000} placeholder={words.patternExample} className="font-mono" />
         )}
       </Field>
       <Field form={form} name="agent_id" label={words.agent} optional>
