@@ -7,3 +7,31 @@ CREATE  FUNCTION devart_private."intended_tool"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'intended_tool_wrapper';
+
+DROP FUNCTION devart_private."difference_of_requests"(TEXT, TEXT, TEXT, TEXT, jsonb);
+
+CREATE  FUNCTION devart_private."arguments_share_value"(
+	"one" TEXT, /* & str */
+	"other" TEXT /* & str */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'arguments_share_value_wrapper';
+
+CREATE  FUNCTION devart_private."change_of_request"(
+	"recorded" TEXT, /* & str */
+	"response" TEXT, /* & str */
+	"request" TEXT, /* & str */
+	"periods" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'change_of_request_wrapper';
+
+CREATE  FUNCTION devart_private."contains_user_message"(
+	"request" TEXT, /* & str */
+	"earlier" TEXT /* & str */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'contains_user_message_wrapper';

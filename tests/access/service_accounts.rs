@@ -304,7 +304,6 @@ const SETTINGS: &[(&str, bool)] = &[
     ("password_sign_in", false),
     ("priority_aging_seconds", true),
     ("record_model_bodies", false),
-    ("repeats_by_code", false),
     ("replay_matching", false),
     ("retention_days_charges", false),
     ("retention_days_model_bodies", false),
@@ -326,7 +325,6 @@ const SETTINGS: &[(&str, bool)] = &[
     ("session_max_hours", false),
     ("shared_provider_objects", false),
     ("sign_up_open", false),
-    ("weak_signs", false),
 ];
 
 #[tokio::test]

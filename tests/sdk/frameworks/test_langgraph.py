@@ -66,7 +66,8 @@ def test_a_fallback_from_a_budget_stop_is_not_the_result(runs: Runs, world: Worl
 def test_two_nodes_can_have_the_same_key_and_step(runs: Runs) -> None:
     def pay(name: str) -> str:
         answer = runs.sdk.ask(f"Pay {name}?", key="confirm")
-        runs.sdk.step("pay", effect="once")(lambda: runs.paid.append(f"{name} {answer}"))
+        step = runs.sdk.step("pay", effect="once", numbered=True)
+        step(lambda: runs.paid.append(f"{name} {answer}"))
         return answer
 
     graph = chain(lambda: pay("Ada"), lambda: pay("Bob"))
@@ -89,7 +90,7 @@ def test_work_between_two_interrupts_is_done_once(runs: Runs) -> None:
     def node() -> list[Any]:
         first = interrupt("First?")
         runs.pay("Ada")
-        runs.pay("Ada")
+        runs.sdk.step("again")(lambda: runs.pay("Ada"))
         subgraph(lambda: runs.pay("Bob"), checkpointer=False)()
         found = runs.sdk.step("mail", effect="once")(lambda: runs.paid.append("mail") or [])
         found += [first, runs.sdk.ask("Why?")]
@@ -100,9 +101,9 @@ def test_work_between_two_interrupts_is_done_once(runs: Runs) -> None:
 
     children: set[str] = set()
     answers = {"First?": 1, "Why?": "So", "Second?": False}
-    graph = chain(node, lambda: runs.pay("Ada"))
+    graph = chain(node, lambda: runs.pay("Eve"))
     assert runs.finish(graph, answers=answers) == [[1, "So", False], None]
-    assert runs.paid == ["Ada", "Ada", "Bob", "mail", "Ada"]
+    assert runs.paid == ["Ada", "Ada", "Bob", "mail", "Eve"]
     assert (runs.asked, len(children)) == (list(answers), 1)
 
 
@@ -135,7 +136,7 @@ def test_parallel_interrupts_keep_their_answers(runs: Runs) -> None:
 
 def test_parallel_nodes_cannot_share_a_step(runs: Runs) -> None:
     graph = parallel(lambda name: runs.sdk.step("pay")(lambda: name), "a", "b")
-    assert "give each step a unique name" in runs.finish(graph)
+    assert "a unique name" in runs.finish(graph)
 
 
 def test_a_changed_value_is_asked_again(runs: Runs) -> None:
@@ -246,10 +247,13 @@ def test_a_workspace_has_each_change_once(runs: Runs) -> None:
 
 
 def test_a_loop_asks_the_same_question_each_time(runs: Runs) -> None:
+    def pay(name: str) -> None:
+        runs.sdk.step(name, numbered=True)(lambda: runs.pay(name))
+
     def node(_: State) -> Any:
-        runs.pay("Ada")
+        pay("Ada")
         while (answer := interrupt("More?")) == "what":
-            runs.pay("hint")
+            pay("hint")
         return {"log": [answer]}
 
     builder = StateGraph(State).add_node(node).add_edge(START, "node")
