@@ -8468,6 +8468,51 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1204_undone_erasures.sql', '7da6e537670da448ce464ebdba70ba25359811076133d225d454096296d59f0c');
 commit;
 
+-- ---- sql/incremental/1220_general_tasks.sql ----
+
+begin;
+-- An agent with capabilities can leave the tasks that require none to other agents.
+
+set local role devart_owner;
+
+alter table devart.agents add column takes_general_tasks boolean not null default true;
+
+-- Their results get that column.
+drop function if exists devart_private.agent_states(uuid[], uuid[]),
+    devart_private.claimants_as(uuid[], text[], uuid[]);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1220_general_tasks.sql', 'fcf1410c2158b768156da6b9d92e1f89f44dc8080fec50995031ee596b63aff0');
+commit;
+
+-- ---- sql/incremental/1230_replay_rules.sql ----
+
+begin;
+-- Replay asks about every changed request, and the SDKs require unique names.
+
+set local role devart_owner;
+
+delete from devart.system_settings s where s.key in ('repeats_by_code', 'weak_signs');
+delete from devart_private.setting_defaults d where d.key in ('repeats_by_code', 'weak_signs');
+
+alter table devart.approval_votes
+    drop constraint approval_votes_answer_check,
+    add constraint approval_votes_answer_check check (answer in (
+        'same_work', 'same_work_everywhere', 'other_work', 'use_earlier', 'run_again', 'stop'));
+
+-- The pending questions about the same change of a request.
+create index approvals_change_idx
+    on devart.approvals (project_id, (detail #>> '{changed,0,grant}'), id)
+    where status = 'PENDING' and detail #>> '{changed,0,grant}' is not null;
+
+alter table devart_private.replay_attempts
+    -- Its SDK names a step within its enclosing step or tool call (replay/unique_names.sql).
+    add column has_unique_names boolean not null default false,
+    -- The step or call whose repetition ended it, in words.
+    add column repeated text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1230_replay_rules.sql', 'ff33a1f8d3605117e24cd7f55ecb25072b85f57fbcd9760d258f2b273695e56d');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -10336,17 +10381,9 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'attempted again pays for its calls again.',
      '{"type": "boolean"}'),
     ('replay_matching', '"conversation"',
-     'With conversation, the model calls that led to an effect or an approval request are replayed '
-     'even if their requests have changed. With exact, only identical requests are replayed.',
+     'With conversation, a user can have the model calls that led to an effect replayed although '
+     'their requests have changed. With exact, only identical requests are replayed.',
      '{"type": "string", "enum": ["conversation", "exact"]}'),
-    ('repeats_by_code', '"ask"',
-     'What happens when code calls a once tool with new arguments while an earlier attempt''s call '
-     'of it has not been replayed. With ask, a user decides. With alert, it runs with an alert.',
-     '{"type": "string", "enum": ["ask", "alert"]}'),
-    ('weak_signs', '"ask"',
-     'What happens when a replay finds that a system prompt has lost words, or that a once method '
-     'has another object. With ask, a user decides. With alert, it is replayed with an alert.',
-     '{"type": "string", "enum": ["ask", "alert"]}'),
     ('retention_days_model_bodies', '30',
      'Requests and responses of model calls are deleted after this many days. The calls themselves '
      'are kept for retention_days_tasks.',
@@ -14034,7 +14071,8 @@ set search_path = pg_catalog, pg_temp as $$
     select exists (
         select from devart.agents a
         where a.status in ('IDLE', 'BUSY') and a.project_id = p_lane.project_id
-          and a.capabilities @> p_lane.required_capabilities)
+          and a.capabilities @> p_lane.required_capabilities
+          and (a.takes_general_tasks or p_lane.required_capabilities <> '{}'))
 $$;
 
 -- Returns the ready_at of a lane's oldest queued task, with one index probe per priority.
@@ -14173,6 +14211,7 @@ declare
             select from devart.agents a
             where a.status in ('IDLE', 'BUSY') and a.project_id = l.project_id
               and a.capabilities @> l.required_capabilities
+              and (a.takes_general_tasks or l.required_capabilities <> '{}')
               and not exists (
                   select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)));
 begin
@@ -15241,14 +15280,10 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     if devart.is_my_task_in_progress(p_parent_task_id) then
+        -- With this lock, a cancellation either finds the child or precedes its creation.
+        perform from devart.tasks t where t.id = p_parent_task_id for no key update;
         if exists (select from devart.model_calls c where c.task_id = p_parent_task_id) then
-            perform from devart.tasks t where t.id = p_parent_task_id for no key update;
             perform devart_private.commit_calls(p_parent_task_id);
-        else
-            -- With this lock, a customer's Stop either finds the child or precedes its creation.
-            perform from devart.tasks t
-            where t.id = p_parent_task_id and coalesce(t.customer, t.conversation) is not null
-            for no key update;
         end if;
         if strpos(p_key, 'devart:child:') > 0 then
             perform devart_private.release_child_key(p_parent_task_id, p_key);
@@ -15385,6 +15420,11 @@ begin
         return query select unnest(v_ids);
         return;
     end if;
+    -- Locks an agent's parents, as create_task does.
+    perform from (
+        select distinct (p #>> '{}')::uuid
+        from jsonb_path_query(create_tasks.tasks, '$[*].parent_task_id ? (@ != null)') p order by 1
+    ) n (id), devart.child_of_earlier_attempt(n.id, null);
     return query
     insert into devart.tasks as t (
         title, description, priority, payload, parent_task_id, service_id, required_capabilities,
@@ -15739,6 +15779,7 @@ set jit = off set max_parallel_workers_per_gather = 0 as $$
         join devart.agents a
             on a.project_id = t.project_id and a.capabilities @> t.required_capabilities
         where t.id = p_task_id and a.id <> p_agent_id and a.status <> all (p_but)
+          and (a.takes_general_tasks or t.required_capabilities <> '{}')
           and not exists (
               select from devart_private.declined_tasks d
               where d.task_id = t.id and d.agent_id = a.id and d.until > clock_timestamp()))
@@ -16894,6 +16935,22 @@ end
 $$;
 create or replace trigger agents_make_lanes after insert or update of capabilities on devart.agents
     for each row execute function devart_private.agents_make_lanes();
+
+-- Keeps takes_general_tasks in step with the heartbeat's detail, which is too large to read in
+-- every claim. An agent without capabilities could take no other tasks, so it always takes those.
+create or replace function devart_private.agents_note_general_tasks()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.takes_general_tasks := not new.takes_general_tasks;
+    return new;
+end
+$$;
+create or replace trigger agents_note_general_tasks before update of detail, capabilities
+    on devart.agents
+    for each row when (new.takes_general_tasks <> (
+        new.capabilities = '{}' or new.detail -> 'takes_general_tasks' is distinct from 'false'))
+    execute function devart_private.agents_note_general_tasks();
 
 -- Errors: P0002.
 create or replace function devart_private.require_agent(p_agent_id uuid)
@@ -18792,6 +18849,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.agents a
     where a.status in ('IDLE', 'BUSY') and a.project_id = p_task.project_id
       and a.capabilities @> p_task.required_capabilities
+      and (a.takes_general_tasks or p_task.required_capabilities <> '{}')
 $$;
 
 -- Returns when a task that this agent declined will be offered to it again
@@ -18831,6 +18889,7 @@ set search_path = pg_catalog, pg_temp as $$
         from devart_private.agents_at_limit() l join devart.agents a on a.id = l.id
         where (a.status in ('IDLE', 'BUSY') or a.last_heartbeat_at is null)
           and a.project_id = p_task.project_id and a.capabilities @> p_task.required_capabilities
+          and (a.takes_general_tasks or p_task.required_capabilities <> '{}')
           and not exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)
           and devart_private.offered_again_at(p_task.id, a.id) is null
     )
@@ -18909,6 +18968,11 @@ begin
                 'again at %s.', devart_private.minute(v_again))
             when not v_are_paused then coalesce(
                 devart_private.why_all_full(p_task), 'Queued for the next available agent.')
+            when p_task.required_capabilities = '{}' and exists (
+                select from devart.agents a
+                where a.status in ('IDLE', 'BUSY') and a.project_id = p_task.project_id) then
+                'Queued, but it requires no capability, and no online agent takes such tasks. '
+                'Give it a capability, or start a runner with --general-tasks.'
             when p_task.required_capabilities = '{}' then
                 'Queued, but no agent is online.'
             else format(
@@ -32131,37 +32195,6 @@ begin
 end
 $$;
 
--- The difference to ask about if a changed request's response quotes values that are gone, or its
--- system prompt has lost words. p_difference: from compare_requests.
-drop function if exists devart_private.lost_values;
-create or replace function devart_private.signs_in_request(
-    p_old devart.model_calls, p_new devart.model_calls, p_difference jsonb
-)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_sign jsonb;
-begin
-    if p_difference -> 'values' = '[]' and not p_difference ? 'rewording' then
-        return null;
-    end if;
-    select jsonb_build_object('key', 'turn:' || coalesce(s.replay_of, s.id)) into v_sign
-    from devart_private.turn_start(p_old) s;
-    if p_difference -> 'values' = '[]'
-       and not devart_private.is_same_work(p_new.task_id, v_sign ->> 'key') then
-        v_sign := devart_private.rewording_as_difference(
-            p_new.project_id, p_difference -> 'rewording');
-    end if;
-    return case when not devart_private.is_same_work(p_new.task_id, v_sign ->> 'key')
-        then jsonb_build_array(v_sign || jsonb_build_object(
-            'kind', 'request', 'call_id', p_old.id,
-            'changes', devart_private.request_changes(p_old, p_new)
-        ) || case when devart_private.shows_prompts(p_new.task_id)
-            then p_difference - 'rewording' else '{}' end)
-    end;
-end
-$$;
-
 -- Replays a stored response, so that a call is paid for only once. p_options is as for
 -- begin_model_call. Returns the verdict replay, wait_for_response, send_request or refused, or null
 -- if the model must be called.
@@ -32203,9 +32236,9 @@ begin
     if v_verdict is not null then
         return v_verdict;
     end if;
-    v_id := coalesce(v_id, devart_private.corresponding_call(p_call, v_offered));
     if v_id is null and v_can_ask then
-        v_redatable := devart_private.calls_to_redate(p_call);
+        v_id := devart_private.corresponding_call(p_call, v_offered);
+        v_redatable := case when v_id is null then devart_private.calls_to_redate(p_call) end;
     end if;
     if v_redatable <> '{}' and p_options ->> 'request' is null then
         return '{"verdict": "send_request"}';
@@ -32224,14 +32257,15 @@ begin
        or v_original.request_digest <> p_call.request_digest
           and not v_offered @> (v_original.turn -> 'calls') then
         return '{"verdict": "wait_for_response"}';
-    elsif v_original.request_digest <> p_call.request_digest and v_can_ask then
+    elsif v_original.request_digest <> p_call.request_digest then
         if p_options ->> 'request' is null then
             return '{"verdict": "send_request"}';
         end if;
         v_difference := devart_private.compare_requests(
             v_original, v_response, p_call, p_options ->> 'request');
-        v_changed := devart_private.signs_in_request(v_original, p_call, v_difference);
-        v_difference := v_difference - 'rewording';
+        v_changed := devart_private.unanswered_change(
+            v_original, p_call, p_options ->> 'request', v_difference);
+        v_difference := v_difference - 'edits';
         if v_changed is not null then
             -- Only readers of prompts may see this. It expires with the recorded request.
             update devart_private.model_bodies b
@@ -32260,7 +32294,7 @@ begin
     returning c.id into v_id;
     insert into devart_private.model_bodies (
         call_id, day, known_messages, member_parts, message_parts, difference)
-    select v_id, now() at time zone 'UTC', 0, '{}', '{}', v_difference - 'values'
+    select v_id, now() at time zone 'UTC', 0, '{}', '{}', v_difference
     where v_difference is not null and devart_private.setting('record_model_bodies') = 'true';
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
@@ -32274,14 +32308,16 @@ commit;
 -- ---- sql/idempotent/replay/changed_requests.sql ----
 
 begin;
--- Loads a recorded request for its comparison with a changed one
--- (pg_devart/core/src/replay/requests.rs).
+-- Compares a changed request with the recorded one (pg_devart/core/src/replay/requests.rs), and
+-- names the change for the question about it.
 
 drop function if exists
     devart_private.as_jsonb, devart_private.stored_request, devart_private.request_lines,
     devart_private.texts_without, devart_private.as_words, devart_private.quoted_values,
     devart_private.time_readings, devart_private.earliest_clock, devart_private.is_time_of_request,
-    devart_private.changed_passages;
+    devart_private.changed_passages, devart_private.lost_values, devart_private.signs_in_request,
+    devart_private.rewording_as_difference, devart_private.only_alerts,
+    devart_private.alert_weak_sign;
 
 -- The JSON text of a call's request. Null if it is not stored.
 create or replace function devart_private.request_text(p_call devart.model_calls)
@@ -32305,28 +32341,98 @@ begin
 end
 $$;
 
--- An object with the passages that were removed and added, the values that the recorded response
--- quotes although only the old request had them, and any rewording of the system prompt.
+-- An object with the passages that were removed and added, and the edits. Without edits, only the
+-- current time differs.
 create or replace function devart_private.compare_requests(
     p_old devart.model_calls, p_response text, p_new devart.model_calls, p_request text
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_turn_of_bare_call text;
-begin
-    if exists (
-        select from devart.tool_calls c
-        where c.task_id = p_new.task_id and c.asked_by = p_old.id and c.effect = 'once'
-          and c.arguments = '{}'
-    ) then
-        v_turn_of_bare_call := devart_private.request_text(devart_private.turn_start(p_old));
-    end if;
-    return devart_private.difference_of_requests(
-        coalesce(devart_private.request_text(p_old), ''), p_response,
-        coalesce(v_turn_of_bare_call, ''), p_request, jsonb_build_object(
+    v_difference jsonb := devart_private.change_of_request(
+        coalesce(devart_private.request_text(p_old), ''), p_response, p_request,
+        jsonb_build_object(
             'old', devart_private.period_of(p_old, p_old.created_at),
             'new', devart_private.period_of(p_new, now())));
+begin
+    -- Gemini's requests have the model in their URL.
+    if p_old.model_asked <> p_new.model_asked then
+        v_difference['edits'] := v_difference -> 'edits' || jsonb_build_object(
+            'part', 'parameters', 'lost', p_old.model_asked, 'added', p_new.model_asked);
+    end if;
+    return v_difference;
+end
+$$;
+
+-- Names words of a prompt. The digest has a secret key, because short words could be guessed by
+-- users who may not read prompts.
+create or replace function devart_private.name_of_words(p_project_id uuid, p_words jsonb)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select left(encode(sha256(w.digest || k.secret), 'hex'), 16)
+        from devart_private.lease_key k,
+            sha256(convert_to(concat('prompt', p_project_id, p_words), 'UTF8')) w (digest));
+end
+$$;
+
+-- The tool whose result has changed in a request, if the task has no recorded call of it.
+create or replace function devart_private.unwrapped_tool(
+    p_old devart.model_calls, p_new devart.model_calls, p_request text
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_cause constant jsonb := devart_private.cause_of_miss(
+        devart_private.request_text(p_old), p_request,
+        devart_private.conversation_member(p_new.route));
+begin
+    return case when v_cause ->> 'kind' = 'result' and not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_new.task_id and 0 < devart_private.times_called(
+            jsonb_build_object('calls', array[v_cause ->> 'name']), c.server, c.tool)
+    ) then left(v_cause ->> 'name', 128) end;
+end
+$$;
+
+-- The differences (change_questions.sql) to ask about before a changed request gets the response of
+-- p_old. Null if an answer covers its conversation or its change. p_difference: from
+-- compare_requests. No grant covers the messages of an untrusted task.
+create or replace function devart_private.unanswered_change(
+    p_old devart.model_calls, p_new devart.model_calls, p_request text, p_difference jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_edits constant jsonb := p_difference -> 'edits';
+    v_has_other_messages constant boolean := v_edits @> '[{"part": "conversation"}]';
+    v_name text;
+    v_conversation text;
+begin
+    if v_edits = '[]' then
+        return null;
+    end if;
+    v_name := devart_private.name_of_words(p_new.project_id, v_edits);
+    if devart_private.is_same_work(p_new.task_id, 'change:' || v_name) then
+        return null;
+    end if;
+    select 'turn:' || c.ids[cardinality(c.ids)] into v_conversation
+    from devart_private.conversation_of(p_old.task_id, p_old.id) c (ids);
+    if devart_private.is_same_work(p_new.task_id, v_conversation) then
+        return null;
+    end if;
+    return jsonb_build_array(jsonb_strip_nulls(jsonb_build_object(
+        'kind', 'request', 'key', 'change:' || v_name, 'conversation', v_conversation,
+        'call_id', p_old.id, 'changes', devart_private.request_changes(p_old, p_new),
+        'grant', case when not v_has_other_messages or exists (
+                select from devart.tasks t where t.id = p_new.task_id and t.trust <> 'external')
+            then 'prompt change ' || v_name end,
+        'has_other_prompt', nullif(v_edits @> '[{"part": "system"}]', false),
+        'unwrapped', case when v_has_other_messages
+            then devart_private.unwrapped_tool(p_old, p_new, p_request) end)
+    ) || case when devart_private.shows_prompts(p_new.task_id)
+        then p_difference - 'edits' else '{}' end);
 end
 $$;
 reset role;
@@ -32431,57 +32537,33 @@ begin
 end
 $$;
 
--- Returns the responses of a turn that was interrupted before p_next began, given its first call.
--- Empty if the turn continued, finished with a text or a final-output tool, or still ran its tools.
--- One that ended with its tools' results may have reached a limit of turns. The exception is a
--- single response whose calls have no arguments, as in a loop over closures.
-create or replace function devart_private.broken_turn(
-    p_start devart.model_calls, p_next devart.model_calls
-)
+drop function if exists devart_private.broken_turn;
+
+-- A response and those whose tool calls its request carries, newest first. That is its
+-- conversation, which can have several turns.
+create or replace function devart_private.conversation_of(p_task_id uuid, p_response_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_last devart.model_calls := p_start;
-    v_ids jsonb := p_start.turn -> 'ids';
-    v_responses uuid[] := array[coalesce(p_start.replay_of, p_start.id)];
-    v_call devart.model_calls;
+    v_row record;
+    v_wanted text;
+    v_ids uuid[] := array[p_response_id];
 begin
-    for v_call in
-        select c.* from devart.model_calls c
-        where c.task_id = p_start.task_id and c.attempt = p_start.attempt
-          and c.created_at > p_start.created_at
-        order by c.created_at
+    for v_row in
+        select coalesce(c.replay_of, c.id) as id, c.turn from devart.model_calls c
+        where c.task_id = p_task_id order by c.created_at desc
     loop
-        if v_ids ? (v_call.turn ->> 'answers') then
-            v_last := v_call;
-            if v_call.outcome = 'succeeded' then
-                v_ids := v_call.turn -> 'ids';
-                v_responses := v_responses || coalesce(v_call.replay_of, v_call.id);
-            end if;
+        if v_wanted is null then
+            continue when v_row.id <> p_response_id;
         else
-            -- Some servers reuse the ids of tool calls.
-            exit when v_ids ?| array(select jsonb_array_elements_text(v_call.turn -> 'ids'));
+            continue when (v_row.turn -> 'ids' ? v_wanted) is not true;
+            v_ids := v_ids || v_row.id;
         end if;
+        v_wanted := coalesce(
+            v_row.turn ->> 'answers', v_row.turn ->> 'continues', v_row.turn ->> 'carries');
+        exit when v_wanted is null;
     end loop;
-    if v_last.created_at > p_next.created_at or v_last.outcome = 'running' then
-        return '{}';
-    end if;
-    -- Frameworks name a final-output tool final_something, or after its class. One that has a
-    -- recorded call is an ordinary tool.
-    return case when v_last.outcome <> 'succeeded' or (
-        select count(*) from jsonb_array_elements_text(v_last.turn -> 'calls') n (name)
-        where n.name !~ '^(final|[A-Z])' or exists (
-            select from devart.tool_calls c
-            where c.task_id = v_last.task_id and c.tool = n.name)
-    ) > (
-        select case when bool_or(c.outcome = 'running' or c.finished_at > p_next.created_at)
-            or cardinality(v_responses) = 1 and bool_and(o.arguments = '{}')
-            then count(*) else 0 end
-        from devart.tool_calls c left join devart.tool_calls o on o.id = coalesce(c.replay_of, c.id)
-        where c.task_id = v_last.task_id and c.attempt = v_last.attempt
-          and c.asked_by = coalesce(v_last.replay_of, v_last.id)
-          and c.outcome in ('running', 'succeeded')
-    ) then v_responses else '{}' end;
+    return v_ids;
 end
 $$;
 reset role;
@@ -36326,7 +36408,7 @@ drop function if exists
 -- - delegate: the user delegate_to votes in place of the caller.
 --
 -- A question of replay also takes its answers by name (the column replay_question of devart.inbox):
--- same_work, other_work or stop, and use_earlier, run_again or stop.
+-- same_work, same_work_everywhere, other_work or stop, and use_earlier, run_again or stop.
 --
 -- comment is required for reject and revise.
 -- Errors: P0002 no such approval; 55000 already decided, the subject has changed, or the money
@@ -36390,7 +36472,8 @@ returns void language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
     if coalesce(p_decision, '') not in ('approve', 'substitute', 'reject', 'revise', 'delegate',
-        'same_work', 'other_work', 'use_earlier', 'run_again', 'stop') then
+        'same_work', 'same_work_everywhere', 'other_work', 'use_earlier', 'run_again', 'stop')
+    then
         perform devart_private.refuse_argument(
             'decision', 'must be approve, substitute, reject, revise or delegate, or the name of '
             'an answer to a question of replay');
@@ -37195,9 +37278,10 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.stops_in(devart.current_project()) s
     where (s.id = any (p_ids)) = p_are_in
     union all
-    select t.id, 'starved', t.title::text, format(
-        'no online agent has the required capabilities: %s',
-        array_to_string(l.required_capabilities, ', ')),
+    select t.id, 'starved', t.title::text, coalesce(
+        'no online agent has the required capabilities: '
+            || nullif(array_to_string(l.required_capabilities, ', '), ''),
+        'no online agent takes tasks that require no capability'),
         l.starved_since
     from devart_private.lanes l cross join lateral (
         select w.id, w.title from devart.tasks w
@@ -37211,6 +37295,22 @@ set search_path = pg_catalog, pg_temp as $$
      where t.project_id = (select devart.current_project())
        and o.task_id > p_after and (o.task_id = any (p_ids)) = p_are_in
      order by o.task_id limit p_max_rows)
+$$;
+
+-- Whether an older pending question with an id after p_after is about the same change of a request,
+-- as after a deploy. The oldest stands for all of them.
+create or replace function devart_private.waits_behind(
+    p_approval devart.approvals, p_after uuid default '00000000-0000-0000-0000-000000000000'
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_approval.detail #>> '{changed,0,grant}' is not null and exists (
+        select from devart.approvals a
+        where a.project_id = p_approval.project_id and a.status = 'PENDING'
+          and a.detail #>> '{changed,0,grant}' = p_approval.detail #>> '{changed,0,grant}'
+          and a.id > p_after and a.id < p_approval.id);
+end
 $$;
 
 -- The inbox items with ids after p_after, at most p_max_rows of each kind. It returns the items
@@ -37231,6 +37331,7 @@ begin
      where p.project_id = (select devart.current_project())
        and p.status = 'PENDING' and uuid_send(p.id) > uuid_send(p_after)
        and (p.id = any (v_snoozed)) = p_snoozed and p.detail -> 'approver' is null
+       and not devart_private.waits_behind(p, p_after)
      order by uuid_send(p.id) limit p_max_rows)
     union all
     (select q.id, 'question', (select t.title::text from devart.tasks t where t.id = q.task_id),
@@ -37284,7 +37385,8 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 -- - cost_usd: the requested amount, or the cost of the task or run.
 -- - lacks_approvers: it is the caller's own request, and too few other users can approve it.
 -- - call: for an approval of a tool call, its tool, arguments and customer in one line.
--- - replay_question: for a question of replay, its text, evidence, answers and advice.
+-- - replay_question: for a question of replay, its text, evidence, answers and advice. Of the
+--   questions about the same change of a request, a page has only the oldest.
 --
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(
@@ -39085,10 +39187,25 @@ set search_path = pg_catalog, pg_temp as $$
         'expires_at', p_approval.expires_at), p_approval.project_id)
 $$;
 
+-- Questions about the same change of a request share an alert. If their lock is taken, a concurrent
+-- transaction sends it.
 create or replace function devart_private.approvals_after_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_change constant text := new.detail #>> '{changed,0,grant}';
 begin
+    if v_change is not null then
+        if not devart_private.try_lock(hashtextextended('devart ' || v_change, 0)) then
+            return null;
+        end if;
+        perform from devart.approvals a
+        where a.project_id = new.project_id and a.status = 'PENDING' and a.id <> new.id
+          and a.detail #>> '{changed,0,grant}' = v_change limit 1;
+        if found then
+            return null;
+        end if;
+    end if;
     perform devart_private.tell_of_question(new);
     return null;
 end
@@ -39097,6 +39214,27 @@ $$;
 create or replace trigger approvals_after_insert after insert on devart.approvals
     for each row when (new.status = 'PENDING' and new.detail -> 'approver' is null)
     execute function devart_private.approvals_after_insert();
+
+-- When the question that stood for others has ended, the oldest of them is due for a reminder.
+create or replace function devart_private.approvals_after_shared_question()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if new.status <> 'EXPIRED' or not devart_private.waits_behind(new) then
+        update devart.approvals a set remind_at = now() where a.id = (
+            select n.id from devart.approvals n
+            where n.project_id = new.project_id and n.status = 'PENDING'
+              and n.detail #>> '{changed,0,grant}' = new.detail #>> '{changed,0,grant}'
+            order by n.id limit 1 for no key update skip locked);
+    end if;
+    return null;
+end
+$$;
+
+create or replace trigger approvals_after_shared_question after update of status on devart.approvals
+    for each row when (old.status = 'PENDING' and new.status <> 'PENDING'
+        and new.detail #>> '{changed,0,grant}' is not null)
+    execute function devart_private.approvals_after_shared_question();
 
 -- Repeats the alert about a pending approval at half and at nine tenths of its lifetime. Returns
 -- the number of reminders.
@@ -39118,7 +39256,7 @@ begin
                 select a.created_at + (a.expires_at - a.created_at) * 0.9 as at) r
             where r.at > now())
         where a.id = v_approval.id;
-        if v_approval.expires_at > now() then
+        if v_approval.expires_at > now() and not devart_private.waits_behind(v_approval) then
             perform devart_private.tell_of_question(v_approval);
             v_count := v_count + 1;
         end if;
@@ -39942,7 +40080,7 @@ begin
         'objections', p_answer.detail -> 'policies',
         'chose_earlier_run', p_answer.detail -> 'repeats' is not null
             and p_answer.decision is not distinct from 'reject',
-        'is_overtaken', p_last_effect_at is not null and p_last_effect_at > p_answer.decided_at);
+        'is_overtaken', p_last_effect_at is not null and p_last_effect_at > p_answer.created_at);
 end
 $$;
 
@@ -40229,9 +40367,6 @@ begin
     when 'replay' then
         return devart_private.write_replay(p_call, p_decision, p_verdicts);
     when 'run' then
-        if p_call.effect = 'once' and p_call.task_id is not null then
-            perform devart_private.alert_repeat_by_code(p_call, p_options);
-        end if;
         return devart_private.write_run(p_call, p_decision, p_verdicts);
     when 'deny' then
         return devart_private.write_refusal(p_call, p_decision);
@@ -40555,7 +40690,18 @@ begin
     v_decided := devart_private.decide_tool_call(v_call, v_options);
     v_call := v_decided.tool_call;
     v_decision := v_decided.decision;
-    if v_decision is null
+    if v_call.effect = 'once' and v_decision ->> 'verdict' in ('run', 'ask') and occurrence > 1
+       and coalesce(v_decision ->> 'kind', '') not in ('changes', 'second_run')
+       and devart_private.is_repeated_in_scope(v_call, context) then
+        perform devart_private.note_repetition(task_id, v_call.attempt, 'a call of ' || tool);
+        v_written := devart_private.fail_at_call(v_call, lease_token, format(
+            'The once tool %s was called again with the same arguments, so a replay could give one '
+            'call the result of the other. Add an argument that tells them apart, or make each '
+            'call in a step with a name of its own.', tool));
+        return query select v_written ->> 'verdict', (v_written ->> 'call_id')::uuid, null,
+            v_written ->> 'error', null::uuid, null, occurrence, false, false, false;
+        return;
+    elsif v_decision is null
        or (case when wait is not null then devart_private.wait_for_replays(v_call, v_decision) end)
     then
         return query select case when v_decision is null then 'other_files' else 'pending' end,
@@ -43086,17 +43232,18 @@ begin;
 -- Asks a user whether an attempt does the same work as the task's record, or other work. The
 -- question is an approval whose detail.changed lists the differences. Its answers are in
 -- change_answers.sql. Each difference has a key, which "the same work" covers, and a kind:
--- - request: the response of the recorded call call_id quotes values that the new request lacks.
---   With the member grant, its system prompt has lost words instead (weak_signs.sql)
+-- - request: the request of the recorded call call_id has changed (changed_requests.sql). The
+--   answer also covers the key in its member conversation. grant names the change in all tasks
 -- - claimed: call_id was replayed for a changed request, and then its own request arrived
 -- - field: a field of a tool's context differs from that of call_id
 -- - message: call_id was requested after a different user message
+-- - repeated: an earlier attempt failed because it repeated the step or call in what
 -- - unmade: the handler returned without making the call that approval_id approved, or without a
 --   call that still waited to ask for approval
 
--- Whether a user has accepted the difference with this key. A field, message or prompt can differ
--- again in a new way, so the answer does not count while it would lend an approval that its user
--- may not give.
+-- Whether a user has accepted the difference with this key. A field, message or conversation can
+-- differ again in a new way, so the answer does not count while it would lend an approval that its
+-- user may not give.
 create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -43105,7 +43252,8 @@ begin
         select from devart.approvals a
         where a.subject_id = p_task_id and a.decision = 'reject' and case
             when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
-            then p_key !~ '^(field|call|turn|prompt):' or not exists (
+                or a.detail #>> '{changed,0,conversation}' = p_key
+            then p_key !~ '^(field|call|turn):' or not exists (
                 select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
                 where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
                   and o.detail -> 'approver' is null
@@ -43164,9 +43312,8 @@ declare
     v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
     v_request devart.approvals := devart_private.change_request(v_task, p_changed);
     v_verdict jsonb := devart_private.join_pending_request(v_task, v_request.key, p_can_wait);
-    v_expires_in interval := least(
-        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8),
-        case when v_task.conversation is not null then interval '10 minutes' end);
+    v_expires_in constant interval :=
+        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8);
 begin
     if v_verdict is not null then
         return v_verdict;
@@ -43403,6 +43550,7 @@ begin
     where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt < p_call.attempt
       and c.outcome <> 'refused' and c.occurrence not in (select unnest(v_taken))
       and (c.denied is not true or c.asked_by is not distinct from p_call.asked_by)
+      and not devart_private.is_in_other_step(c, p_call)
     order by c.asked_by = p_call.asked_by is true desc, c.occurrence = p_call.occurrence desc,
         c.occurrence, c.created_at desc;
 end
@@ -43496,10 +43644,7 @@ begin
             changed := null;
             return;
         end if;
-        if changed is null or devart_private.only_alerts(v_differences)
-           and not devart_private.only_alerts(changed) then
-            changed := nullif(v_differences, '[]');
-        end if;
+        changed := coalesce(changed, nullif(v_differences, '[]'));
     end loop;
     if changed is null then
         select case when bool_or(c.occurrence = p_call.occurrence) then max(c.occurrence) + 1
@@ -44198,6 +44343,7 @@ begin
                 'result', c.result, 'error', c.error, 'extra', c.extra)
             from devart_private.tool_outcomes(v_task.id, 'infinity') c
             where c.attempt > 0 order by c.created_at),
+        'unique_names', devart_private.has_unique_names(v_task.id),
         'steps', array(
             select json_build_object(
                 'key', s.key, 'effect', s.effect, 'result', coalesce(s.result_json, case
@@ -44346,6 +44492,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_related constant uuid[] := devart_private.lock_related_tasks(p_task_id);
 begin
+    perform devart_private.doubt_moved_step(p_task_id, p_key);
     if v_related = '{}' then
         perform devart_private.doubt_restored_step(p_task_id, p_key);
         return;
@@ -44487,7 +44634,7 @@ commit;
 
 begin;
 -- System prompts that state the current date or time. A budget wait commits no calls, but may last
--- until the next day (pg_devart/core/src/replay/redated.rs).
+-- until the next day (pg_devart/core/src/replay/prompts.rs).
 
 -- Whether this attempt may have skipped a recorded call. A request with a later date is then new
 -- work, as in a loop over days. The signs are a finished step or tool call around the call, and
@@ -44604,7 +44751,9 @@ commit;
 
 begin;
 -- `once` calls that code makes with new arguments, such as a uuid, while a run of an earlier
--- attempt has not been replayed. The setting repeats_by_code chooses a question or an alert.
+-- attempt has not been replayed.
+
+drop function if exists devart_private.asks_about_code, devart_private.alert_repeat_by_code;
 
 -- How many calls of this tool its response asks for. Null while that response is streamed.
 create or replace function devart_private.times_requested(p_call devart.tool_calls)
@@ -44643,23 +44792,11 @@ begin
     select r.id from devart.tool_calls r
     where r.id = any (v_runs) and not devart_private.is_other_effect(p_call, r, p_options)
       -- If one attempt has made both calls, they are distinct, in whichever order they arrive.
-      and r.digest not in (
+      and (r.digest = p_call.digest and devart_private.is_in_other_step(r, p_call)
+        or r.digest not in (
           select o.digest from devart.tool_calls c join devart.tool_calls o using (task_id, attempt)
           where c.task_id = p_call.task_id and c.digest = p_call.digest and o.digest is not null
-            and c.outcome <> 'refused');
-end
-$$;
-
--- Whether a user is asked about such calls. A task in which a user has found a repeat keeps asking,
--- so that the answer outlasts a change of the setting.
-create or replace function devart_private.asks_about_code(p_task_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.setting('repeats_by_code') <> '"alert"' or exists (
-        select from devart.approvals a
-        where a.subject_id = p_task_id and a.decision = 'reject'
-          and a.detail ->> 'reason' = 'by_code');
+            and c.outcome <> 'refused'));
 end
 $$;
 
@@ -44671,38 +44808,6 @@ set search_path = pg_catalog, pg_temp as $$
             when p_call.server is null
             then 'the tool''s option identified_by (TypeScript: identifiedBy).'
             else 'identifiedBy, in the tool server''s entry.' end
-$$;
-
--- Sends an alert about a `once` call that is about to run without the question. An attempt sends
--- one for each tool.
-create or replace function devart_private.alert_repeat_by_code(
-    p_call devart.tool_calls, p_options jsonb
-)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_tool constant text := devart_private.tool_name(p_call);
-begin
-    if devart_private.asks_about_code(p_call.task_id) or not exists (
-        select from devart_private.runs_repeated_by_code(p_call, p_options) r
-        where not exists (
-            select from devart.approvals a
-            where a.id = p_call.approval_id and a.detail -> 'repeats' ? r::text)
-    ) then
-        return;
-    end if;
-    insert into devart_private.replay_attempts as a (task_id, attempt, alerted_tools)
-    values (p_call.task_id, p_call.attempt, array[v_tool])
-    on conflict (task_id, attempt) do update set alerted_tools = a.alerted_tools || v_tool
-        where array_position(a.alerted_tools, v_tool) is null;
-    if found then
-        perform devart_private.alert('possible_repeat', p_call.task_id::text, jsonb_build_object(
-            'task_id', p_call.task_id, 'tool', v_tool, 'message', format(
-                'The task %s called %s with new arguments, and may have repeated a call of an '
-                'earlier attempt. %s', p_call.task_id, v_tool,
-                devart_private.advice_on_repeats(p_call))), p_call.project_id);
-    end if;
-end
 $$;
 reset role;
 commit;
@@ -44780,60 +44885,6 @@ begin
               select from devart.tool_calls c
               where c.task_id = p_task.id and c.digest = (d.value ->> 'digest')::uuid
                 and c.created_at > (d.value ->> 'since')::timestamptz));
-end
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/replay/weak_signs.sql ----
-
-begin;
--- The signs of other work that a correct program shows too: a system prompt that has lost words, as
--- after a deploy, and another value in a method's object. The setting weak_signs chooses a question
--- or an alert.
-
--- Names words of a prompt. The digest has a secret key, because short words could be guessed by
--- users who may not read prompts.
-create or replace function devart_private.name_of_words(p_project_id uuid, p_words jsonb)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select left(encode(sha256(w.digest || k.secret), 'hex'), 16)
-    from devart_private.lease_key k,
-        sha256(convert_to(concat('prompt', p_project_id, p_words), 'UTF8')) w (digest)
-$$;
-
--- The members of a difference (change_questions.sql) for a rewording from compare_requests. An
--- answer covers the lost words whatever replaces them, or a random id would ask in every attempt. A
--- grant covers only this change.
-create or replace function devart_private.rewording_as_difference(
-    p_project_id uuid, p_rewording jsonb
-)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object(
-        'key', 'prompt:' || devart_private.name_of_words(p_project_id, p_rewording -> 'lost'),
-        'grant', 'prompt change ' || devart_private.name_of_words(p_project_id, p_rewording))
-$$;
-
--- Whether these differences send an alert instead of a question.
-create or replace function devart_private.only_alerts(p_changed jsonb)
-returns boolean language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.setting('weak_signs') = '"alert"'
-        and bool_and((c ? 'grant' or split_part(c ->> 'field', '.', 1) = 'self') is true) is true
-    from jsonb_array_elements(p_changed) c
-$$;
-
-create or replace function devart_private.alert_weak_sign(p_task devart.tasks, p_change jsonb)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    perform devart_private.alert('possible_other_work', p_task.id::text, jsonb_build_object(
-        'task_id', p_task.id, 'message', format(
-            'The task %s may have got the result of another item. %s Read a changing list in a '
-            'step. If it is the same work, a standing grant for "%s" stops this alert.',
-            p_task.id, devart_private.change_in_words(p_change),
-            devart_private.grant_pattern(p_change))), p_task.project_id);
 end
 $$;
 reset role;
@@ -45432,8 +45483,8 @@ commit;
 
 begin;
 -- The answers to the question whether an attempt does the same work (change_questions.sql): the
--- handlers of the kind change, and the answers that need no user. The same work is stored as the
--- decision reject, and other work as approve.
+-- handlers of the kind change. The same work is stored as the decision reject, and other work as
+-- approve.
 
 drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task,
     devart_private.use_field_grants, devart_private.answer_by_field_grants,
@@ -45456,7 +45507,13 @@ $$;
 create or replace function devart_private.approval_answers_change(p_approval devart.approvals)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_array(
+    select case when p_approval.detail -> 'changed' @> '[{"kind": "repeated"}]'
+    then jsonb_build_array(
+        jsonb_build_object('name', 'same_work', 'decision', 'reject', 'label', 'Continue the task',
+            'effect', 'Finished work that has a new name runs again. Under its old name, its '
+                'result goes to the first item, which is then skipped. Continue only if the agent '
+                'now leaves out the finished items, and names each of the others.'))
+    else jsonb_build_array(
         jsonb_build_object('name', 'same_work', 'decision', 'reject',
             'label', 'It is the same work',
             'effect', case when p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]'
@@ -45464,11 +45521,17 @@ set search_path = pg_catalog, pg_temp as $$
                     when p_approval.detail #> '{changed,0}' ? 'approval_id' then 'approved ' end)
                 else 'The task continues with its earlier decisions, and uses an open approval if '
                     'you could have given it. If this is really other work, that work may never '
-                    'be done.' end),
-        jsonb_build_object('name', 'other_work', 'decision', 'approve',
-            'label', 'It is other work',
-            'effect', 'The agent decides again, and unused approvals no longer count. A user is '
-                'asked before an action may be repeated.'))
+                    'be done.' end)
+    ) || case when p_approval.detail #> '{changed,0}' ? 'grant' then jsonb_build_array(
+        jsonb_build_object('name', 'same_work_everywhere', 'decision', 'reject',
+            'label', 'It is the same work in all tasks',
+            'effect', 'Choose this after a deploy. Every task of the project with this change '
+                'continues in the same way. It covers only the decisions made so far.'))
+        else '[]' end
+    || jsonb_build_object('name', 'other_work', 'decision', 'approve',
+        'label', 'It is other work',
+        'effect', 'The agent decides again, and unused approvals no longer count. A user is '
+            'asked before an action may be repeated.') end
 $$;
 
 -- The approvals and confirmations that the task has received and not used yet.
@@ -45523,16 +45586,23 @@ create or replace function devart_private.approval_rejected_change(
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_voter_for_all constant uuid := (
+        select v.voter from devart.approval_votes v
+        where v.approval_id = p_approval.id and v.answer = 'same_work_everywhere');
 begin
     if devart_private.end_undecided_task(
         p_approval, 'this attempt does the same work as the earlier ones'
     ) then
         return;
+    elsif v_voter_for_all is not null then
+        perform devart_private.answer_everywhere(p_approval, v_voter_for_all);
+    else
+        update devart.approvals a set voided_at = now()
+        where a.id in (
+            select o.id from devart_private.open_approvals(p_approval.subject_id) o
+            where not devart_private.could_have_approved(o));
     end if;
-    update devart.approvals a set voided_at = now()
-    where a.id in (
-        select o.id from devart_private.open_approvals(p_approval.subject_id) o
-        where not devart_private.could_have_approved(o));
     if p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]' then
         update devart.tasks t
         set status = 'DONE', finished_at = now(), agent_id = p_approval.requested_by, result = (
@@ -45543,6 +45613,15 @@ begin
     perform devart_private.wake_with_decision(p_approval);
 end
 $$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/replay/change_grants.sql ----
+
+begin;
+-- Standing grants that answer "the same work" without a user (change_questions.sql): those for a
+-- field of a context, and those for a change of a request, which a supervisor creates by the answer
+-- same_work_everywhere.
 
 -- The pattern of the standing grant that answers "the same work" for a difference, if any can.
 create or replace function devart_private.grant_pattern(p_change jsonb)
@@ -45551,10 +45630,12 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(p_change ->> 'grant', 'context field ' || (p_change ->> 'field'))
 $$;
 
--- Counts a use of a standing grant for each difference, if all have one. Returns whether the grants
--- were used.
+-- Counts a use of a standing grant for each difference, if all have one, and returns the grants. A
+-- grant for a request covers only calls that were recorded before it, since what was taken for a
+-- deploy may be a loop.
+drop function if exists devart_private.use_change_grants;
 create or replace function devart_private.use_change_grants(p_task devart.tasks, p_changed jsonb)
-returns boolean language plpgsql
+returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_ids uuid[] := array(
@@ -45563,65 +45644,126 @@ declare
             where g.project_id = p_task.project_id and g.subject = 'command'
               and g.pattern = devart_private.grant_pattern(c) and g.uses < g.max_uses
               and coalesce(g.agent_id = p_task.agent_id, g.agent_id is null)
+              and case when c ? 'grant' then g.granted_at > (
+                      select m.created_at from devart.model_calls m
+                      where m.id = (c ->> 'call_id')::uuid)
+                  else p_task.trust <> 'external' end
               and devart_private.grant_is_in_force(g.id)
             order by g.expires_at limit 1 for no key update)
         from jsonb_array_elements(p_changed) c);
 begin
-    if array_position(v_ids, null) is not null or p_task.trust = 'external' then
-        return false;
+    if array_position(v_ids, null) is not null then
+        return null;
     end if;
     update devart.approval_grants g set uses = g.uses + 1 where g.id = any (v_ids);
-    return true;
+    return v_ids;
 end
 $$;
 
--- Records the answer "the same work" if standing grants cover all differences, or if they only send
--- an alert. Returns whether it did.
+-- Voids the task's unused approvals that the user who answered for all tasks could not have given.
+-- Confirmations stay, since any supervisor may give them in the customer's place.
+create or replace function devart_private.void_lent_approvals(p_task_id uuid, p_voter uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set voided_at = now()
+    where a.id in (
+        select o.id from devart_private.open_approvals(p_task_id) o
+        where o.detail -> 'approver' is null and (o.quorum > 1
+            or p_voter <> '00000000-0000-0000-0000-000000000000'
+               and devart_private.objection_to_vote(o, p_voter, 'approve') is not null));
+end
+$$;
+
+-- Records the answer "the same work" if standing grants cover all differences, and returns whether
+-- it did. Nobody has seen this conversation, so the answer covers only the change.
 create or replace function devart_private.answer_without_user(p_task_id uuid, p_changed jsonb)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
-    v_note text;
+    v_task constant devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
+    v_grant_ids constant uuid[] := devart_private.use_change_grants(v_task, p_changed);
+    v_request devart.approvals;
 begin
-    if devart_private.use_change_grants(v_task, p_changed) then
-        v_note := 'A standing grant covers this change.';
-    elsif devart_private.only_alerts(p_changed) then
-        v_note := 'Nobody was asked, because the setting weak_signs is alert.';
-        perform devart_private.alert_weak_sign(v_task, p_changed -> 0);
-    else
+    if v_grant_ids is null then
         return false;
     end if;
-    perform devart_private.withdraw_tool_request(p_task_id, r.key)
-    from devart_private.change_request(v_task, p_changed) r;
+    v_request := devart_private.change_request(v_task, p_changed #- '{0,conversation}');
+    perform devart_private.withdraw_tool_request(p_task_id, v_request.key);
     insert into devart.approvals (
         subject, subject_id, digest, action, key, summary, requested_by, detail, status, decision,
         decided_at, note)
-    select r.subject, r.subject_id, r.digest, r.action, r.key, r.summary, r.requested_by, r.detail,
-        'REJECTED', 'reject', now(), v_note
-    from devart_private.change_request(v_task, p_changed) r;
+    values (
+        v_request.subject, p_task_id, v_request.digest, v_request.action, v_request.key,
+        v_request.summary, v_request.requested_by, v_request.detail, 'REJECTED', 'reject', now(),
+        'A standing grant covers this change.');
+    perform devart_private.void_lent_approvals(p_task_id, v.voter)
+    from devart.approvals a join devart.approval_votes v on v.approval_id = a.id
+    where a.subject = 'grant' and a.subject_id = any (v_grant_ids) and a.detail ? 'question_id';
     return true;
 end
 $$;
 
--- Requeues the tasks that wait for the answer that a new grant gives. Their next attempts use it.
--- The caller has locked an approval, so a task that is locked keeps its request.
+-- Ends the questions that a new grant answers. Their tasks use it when they ask again. The caller
+-- has locked an approval, so a task that is locked keeps its request.
 create or replace function devart_private.release_tasks_of_grant(p_grant_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row record;
 begin
-    perform devart_private.wake_task(w.id, '{"reason": "approval", "decision": "reject"}')
-    from (
-        select t.id
+    for v_row in
+        select t.id, t.status, a.key
         from devart.approval_grants g
         join devart.approvals a on a.project_id = g.project_id and a.status = 'PENDING'
         join devart.tasks t on t.id = a.subject_id
         where g.id = p_grant_id and g.subject = 'command' and g.pattern in (
               select devart_private.grant_pattern(c)
-              from jsonb_path_query(a.detail, '$.changed[*]') c)
+              from jsonb_path_query(a.detail, '$.changed[*]') c
+              where c ? 'grant' or t.trust <> 'external')
           and coalesce(g.agent_id = a.requested_by, g.agent_id is null)
-          and t.status = 'AWAITING_APPROVAL' and t.trust <> 'external'
-        order by t.id for no key update of t skip locked) w;
+          and (t.status = 'AWAITING_APPROVAL' or a.detail #> '{changed,0}' ? 'grant')
+        order by t.id for no key update of t skip locked
+    loop
+        if v_row.status = 'AWAITING_APPROVAL' then
+            perform devart_private.wake_task(
+                v_row.id, '{"reason": "approval", "decision": "reject"}');
+        else
+            perform devart_private.withdraw_tool_request(v_row.id, v_row.key);
+        end if;
+    end loop;
+end
+$$;
+
+-- Creates the grant of the answer same_work_everywhere. It approves no action, so that one vote is
+-- enough.
+create or replace function devart_private.answer_everywhere(
+    p_question devart.approvals, p_voter uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_grant devart.approval_grants;
+    v_approval_id uuid;
+begin
+    insert into devart.approval_grants as g (
+        subject, pattern, max_uses, expires_at, reason, requested_by, project_id, granted_at)
+    values (
+        'command', p_question.detail #>> '{changed,0,grant}', 1000000, now() + interval '365 days',
+        format('The change in %s that the task %s met is the same work in all tasks.',
+            p_question.detail #>> '{changed,0,changes}', p_question.subject_id),
+        devart.my_id(), p_question.project_id, clock_timestamp())
+    returning g.* into v_grant;
+    insert into devart.approvals as a (
+        subject, subject_id, digest, action, summary, quorum, detail, status, decision, decided_at)
+    select 'grant', v_grant.id, sha256(t.terms), t.terms, v_grant.reason, 1,
+        jsonb_build_object('question_id', p_question.id), 'APPROVED', 'approve', now()
+    from devart_private.terms_of_grant(v_grant) as t (terms)
+    returning a.id into v_approval_id;
+    insert into devart.approval_votes (approval_id, voter, approve)
+    values (v_approval_id, p_voter, true);
+    perform devart_private.void_lent_approvals(p_question.subject_id, p_voter);
+    perform devart_private.release_tasks_of_grant(v_grant.id);
 end
 $$;
 reset role;
@@ -45638,12 +45780,8 @@ create or replace function devart_private.change_in_words(p_change jsonb)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case p_change ->> 'kind'
-        when 'request' then case when p_change ? 'grant'
-            then 'Words of the system prompt are gone or in another order, and may have named what '
-                'the agent works on.'
-            else format(
-                'There is a change in %s, and an earlier decision of the agent mentions something '
-                'that is no longer there.', p_change ->> 'changes') end
+        when 'request' then format(
+            'There is a change in %s since the agent made a decision.', p_change ->> 'changes')
         when 'claimed' then
             'The agent works in another order than before, and an earlier decision may have been '
             'applied to the wrong item.'
@@ -45652,10 +45790,26 @@ set search_path = pg_catalog, pg_temp as $$
             p_change ->> 'field', p_change ->> 'tool')
         when 'message' then format(
             'The call of %s now follows another message.', p_change ->> 'tool')
+        when 'repeated' then format(
+            'The task failed because it repeated %s, so its record does not tell the items apart.',
+            p_change ->> 'what')
         when 'unmade' then format(case when p_change ? 'approval_id'
             then 'The agent finished without making the approved call of %s.'
             else 'The agent finished without its call of %s, which needed a user and timed out.'
             end, p_change ->> 'tool') end
+$$;
+
+-- The line of code that avoids the question about a request.
+create or replace function devart_private.advice_on_change(p_change jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(e'\n',
+        'The tool ' || (p_change ->> 'unwrapped') || ' is not recorded, so it ran again. Add '
+            '@sdk.tool(effect="pure") above it (TypeScript: wrap it in agent.tool).',
+        case when p_change ? 'has_other_prompt'
+        then 'If nothing was deployed, the system prompt varies by itself. Read what varies in a '
+            'step: value = sdk.step("value")(read_value) (TypeScript: await task.step("value", '
+            'readValue)).' end)
 $$;
 
 -- The passages that were removed and added in the request that raised the question, or else in the
@@ -45740,7 +45894,12 @@ declare
         when v_kind = 'field'
         then 'Its values are not stored. A change in the prompt may have another cause.' end));
 begin
-    if not p_shows_prompts then
+    if v_kind = 'repeated' then
+        v_lines := v_lines || devart_private.evidence_line('Finished steps', (
+            select string_agg(s.key, e'\n' order by s.finished_at desc)
+            from devart_private.plain_steps(p_approval.subject_id) s
+            where s.status = 'DONE' and s.effect <> 'wait'));
+    elsif not p_shows_prompts then
         v_lines := v_lines || devart_private.evidence_line(
             'Not shown', 'Only users who may read this project''s prompts see the changed text.');
     elsif v_kind = 'message' then
@@ -45757,7 +45916,8 @@ begin
             select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
     end if;
     return jsonb_build_object(
-        'kind', 'changed', 'text', 'Is this the same work as before?',
+        'kind', 'changed', 'text', case v_kind when 'repeated' then 'Should this task continue?'
+            else 'Is this the same work as before?' end,
         'evidence', v_lines || devart_private.evidence_line(
             case v_kind when 'unmade' then 'Approved call' else 'Approval that would be used' end, (
             select string_agg(concat(
@@ -45768,9 +45928,13 @@ begin
             from devart_private.open_approvals(p_approval.subject_id) o
         )) || devart_private.evidence_line('Done so far',
             devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)
-        ) || devart_private.evidence_line('After a deploy',
-            'A standing grant with the pattern "' || (v_first ->> 'grant')
-                || '" answers "the same work" for all tasks with this change.'));
+        ) || devart_private.evidence_line('Waiting with this change', (
+            select count(*) || ' tasks' from devart.approvals a
+            where a.project_id = p_approval.project_id and a.status = 'PENDING'
+              and a.detail #>> '{changed,0,grant}' = v_first ->> 'grant'
+            having count(*) > 1
+        )) || devart_private.evidence_line(
+            'For the agent''s developer', devart_private.advice_on_change(v_first)));
 end
 $$;
 
@@ -45799,7 +45963,7 @@ begin
         into v_warning
         from jsonb_array_elements(devart_private.approval_evidence_change(
             v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
-        where l ->> 'label' !~ '^(Not shown|Done|Approv|After)';
+        where l ->> 'label' !~ '^(Not shown|Done|Approv|Waiting|For the)';
         p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
         p_request.detail := p_request.detail || jsonb_build_object('after_change', v_warning);
     end if;
@@ -45833,7 +45997,7 @@ set search_path = pg_catalog, pg_temp as $$
             and p_detail ->> 'tool' <> devart_private.tool_name(p_run) then 'renamed'
             else p_detail ->> 'reason' end)
         when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
-        when 'restarted' then 'The conversation started over after a call of %s.'
+        when 'restarted' then 'The agent started over, or another conversation has called %s.'
         when 'unsaved' then 'The agent continues from files saved before a call of %s.'
         when 'renamed' then 'This may repeat a call of %s under a new name.'
         when 'earlier_turn' then 'Another turn of the conversation called %s.'
@@ -45928,6 +46092,10 @@ begin
                 then 'The new call may also have run after the backup was taken.' end)
             || devart_private.evidence_line('For the agent''s developer', case
                 when v_detail ->> 'reason' = 'by_code' then devart_private.advice_on_repeats(v_run)
+                when v_detail ->> 'reason' = 'restarted'
+                then 'If the conversations are about different items, name each item in its user '
+                    'message, and the arguments that identify it in identified_by (TypeScript and '
+                    'tool servers: identifiedBy).'
                 when v_run.outcome = 'failed' and v_run.server is null
                 then 'If this kind of error means that the tool did nothing, list its class in '
                     'no_effect_errors (TypeScript: noEffectErrors). Nobody is asked then.' end));
@@ -46028,41 +46196,56 @@ set search_path = pg_catalog, pg_temp as $$
       and (c.asked_by = p_call.asked_by and c.digest <> p_call.digest) is not true
 $$;
 
--- Runs of this tool in an interrupted turn of this attempt, which this call's turn repeats.
-create or replace function devart_private.restarted_runs(p_call devart.tool_calls, p_context jsonb)
+drop function if exists devart_private.restarted_runs;
+
+-- Runs of this tool that another conversation of the task or its forks asked for, so that this
+-- call's model does not know of them. A run counts if it shares a value with the call, or if this
+-- user message contains its own. Only the last 20 messages are read. p_options: as for
+-- decide_tool_call.
+create or replace function devart_private.runs_of_other_conversations(
+    p_call devart.tool_calls, p_options jsonb
+)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_runs uuid[] := array(
+        select c.id from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.effect = 'once'
+          and c.server is not distinct from p_call.server and c.asked_by <> p_call.asked_by
+          and c.replay_of is null and c.outcome in ('running', 'succeeded', 'unknown'));
+    v_known uuid[];
     v_start devart.model_calls;
-    v_responses uuid[];
+    v_request text;
 begin
-    if p_call.asked_by is null or not exists (
-        select from devart.model_calls m
-        where m.task_id = p_call.task_id and m.attempt = p_call.attempt and not m.turn ? 'answers'
-        group by m.turn -> 'position' having count(*) > 1
-    ) then
+    if v_runs = '{}' then
         return;
     end if;
-    select s.* into v_start from devart.model_calls m, devart_private.turn_start(m) s
-    where m.task_id = p_call.task_id and m.attempt = p_call.attempt
-      and coalesce(m.replay_of, m.id) = p_call.asked_by;
-    v_responses := array(
-        select unnest(devart_private.broken_turn(e.call, v_start)) from (
-            select m as call from devart.model_calls m
-            where m.task_id = p_call.task_id and m.attempt = p_call.attempt
-              and m.turn -> 'position' = v_start.turn -> 'position' and m.outcome = 'succeeded'
-              and m.created_at < v_start.created_at
-            order by m.created_at desc limit 20) e);
+    v_known := devart_private.conversation_of(p_call.task_id, p_call.asked_by);
+    v_start := devart_private.turn_start_of(p_call.asked_by);
+    v_runs := array(
+        select c.id from devart.tool_calls c left join devart.model_calls m on m.id = c.asked_by
+        where c.id in (
+            select unnest(v_runs)
+            except
+            select coalesce(k.replay_of, k.id) from devart.tool_calls k
+            where k.task_id = p_call.task_id and k.asked_by in (select unnest(v_known)))
+          and (m.turn -> 'stored' = v_start.turn -> 'stored') is not true
+          and not devart_private.is_other_effect(p_call, c, p_options)
+          -- The other conversation's tools may have changed a context that both share.
+          and devart_private.differing_fields(c, p_call.task_id, p_options -> 'context') <@ array(
+              select jsonb_object_keys(x.changed_fields)
+              from devart.tool_calls o join devart_private.tool_contexts x on x.call_id = o.id
+              where o.task_id = p_call.task_id)
+        order by c.created_at desc);
+    v_request := case when v_runs <> '{}' then devart_private.request_text(v_start) end;
     return query
-    select coalesce(c.replay_of, c.id) from devart.tool_calls c
-    where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.tool = p_call.tool
-      and c.server is not distinct from p_call.server and c.effect = 'once'
-      and c.outcome in ('running', 'succeeded') and c.asked_by = any (v_responses)
-      -- The first turn's tools may have changed the context that both share.
-      and devart_private.differing_fields(c, p_call.task_id, p_context) <@ array(
-          select jsonb_object_keys(x.changed_fields)
-          from devart.tool_calls o join devart_private.tool_contexts x on x.call_id = o.id
-          where o.task_id = p_call.task_id);
+    select c.id from unnest(v_runs) with ordinality as r (id, place)
+    join devart.tool_calls c on c.id = r.id
+    where case when devart_private.arguments_share_value(c.arguments, p_call.arguments) then true
+        when r.place <= 20 then (
+            select s.turn -> 'position' = v_start.turn -> 'position'
+                or devart_private.contains_user_message(v_request, devart_private.request_text(s))
+            from devart_private.turn_start_of(c.asked_by) s) end;
 end
 $$;
 
@@ -46153,16 +46336,15 @@ set search_path = pg_catalog, pg_temp as $$
         select r, 'failed', 1 from devart_private.failed_runs(p_call) r
         where not devart_private.is_settled(p_call, r)
         union all
-        select r, 'restarted', 2
-        from devart_private.restarted_runs(p_call, p_options -> 'context') r
-        union all
         select r, null, 4 from unnest(devart_private.repeated_runs(p_call, p_options)) r
         union all
         -- If a response names the tool, the rules for a model's calls take precedence.
         select r, 'by_code',
             case (select devart_private.times_requested(p_call)) when 0 then 3 else 5 end
         from devart_private.runs_repeated_by_code(p_call, p_options) r
-        where devart_private.asks_about_code(p_call.task_id)
+        union all
+        select r, 'restarted', 6
+        from devart_private.runs_of_other_conversations(p_call, p_options) r
         union all
         select r, 'renamed', 6 from devart_private.runs_under_other_names(p_call, p_options) r
         union all
@@ -46518,6 +46700,188 @@ begin
     select r.id, case when a = v_first then r.made_at end
     from generate_series(v_first, v_last) a,
         devart_private.calls_of_attempt(p_task_id, a, p_at, null, null) r;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/replay/unique_names.sql ----
+
+begin;
+-- A recorded result goes only to work that is unique in its task. An SDK names each step within its
+-- enclosing step or tool call, as in "pay in item 7", and refuses a name that is repeated there.
+-- Calls are checked here, since only the record tells a model's calls from those of code.
+
+create or replace function devart_private.has_unique_names(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.replay_attempts a
+        where a.task_id = any (p_task_id || devart_private.related_tasks(p_task_id))
+          and a.has_unique_names);
+end
+$$;
+
+-- Notes the repetition that ends an attempt, so that the next one asks a user.
+create or replace function devart_private.note_repetition(
+    p_task_id uuid, p_attempt int, p_repeated text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.replay_attempts a set repeated = coalesce(a.repeated, p_repeated)
+    where a.task_id = p_task_id and a.attempt = p_attempt
+$$;
+
+-- Tells an attempt how to name its steps, before its first step or tool call:
+--   unique    by their enclosing step or tool call
+--   numbered  by their order, since an SDK without unique names began the task or its original
+--   waiting   the lease has ended: a user must see what ran before an earlier repetition
+-- With repeated, the attempt reports that it fails because of a step with this repeated name.
+-- Errors: those of begin_step.
+create or replace function devart.use_unique_names(
+    task_id uuid, lease_token uuid, repeated text default null
+)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+#variable_conflict use_variable
+declare
+    v_attempt constant int := devart_private.lock_lease(task_id, lease_token);
+    v_task_ids constant uuid[] := task_id || devart_private.related_tasks(task_id);
+    v_changed jsonb;
+begin
+    perform devart_private.check_length('repeated', repeated, 200);
+    if not devart_private.has_unique_names(task_id) and (exists (
+        select from devart.task_steps s
+        where s.task_id = any (v_task_ids) and s.effect <> 'wait' and not s.key ^@ 'tool:'
+          and (s.task_id, s.attempt) <> (task_id, v_attempt)
+    ) or exists (
+        select from devart.tool_calls c
+        where c.task_id = any (v_task_ids) and c.server is null and c.effect = 'once'
+    )) then
+        return 'numbered';
+    end if;
+    insert into devart_private.replay_attempts as a (task_id, attempt, has_unique_names)
+    values (task_id, v_attempt, true)
+    on conflict on constraint replay_attempts_pkey do update set has_unique_names = true;
+    if repeated is not null then
+        perform devart_private.note_repetition(
+            task_id, v_attempt, format('the step "%s"', repeated));
+        return 'unique';
+    end if;
+    select jsonb_agg(d.change) into v_changed
+    from devart_private.replay_attempts a, jsonb_build_object('kind', 'repeated',
+        'key', format('repeated:%s:%s', a.task_id, a.attempt), 'what', a.repeated) d (change)
+    where a.task_id = any (v_task_ids) and a.repeated is not null
+      and (a.task_id, a.attempt) <> (task_id, v_attempt) and not exists (
+          select from devart.approvals q
+          where q.subject_id = task_id and q.decision in ('approve', 'reject')
+            and q.detail -> 'changed' @> jsonb_build_array(d.change));
+    if v_changed is null then
+        return 'unique';
+    elsif devart_private.ask_about_changes(task_id, v_changed, false) ->> 'verdict' = 'busy' then
+        raise exception 'The task must wait for a user, but another call is running.'
+            using errcode = '55000';
+    end if;
+    return 'waiting';
+end
+$$;
+
+-- Whether code repeats a `once` call of this attempt with the same arguments and context, within
+-- the same step or tool call. A call is the model's if a response names its tool, or may know it by
+-- another name.
+create or replace function devart_private.is_repeated_in_scope(
+    p_call devart.tool_calls, p_context jsonb
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.tool_calls c
+        left join devart_private.tool_contexts x on x.call_id = c.id
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt = p_call.attempt
+          and c.attempt_occurrence <> p_call.attempt_occurrence
+          and c.outcome in ('running', 'succeeded')
+          and c.nested_in is not distinct from p_call.nested_in
+          and c.asked_by is not distinct from p_call.asked_by
+          and coalesce(devart_private.difference_of_contexts(x.fields, p_context), '{}') = '{}'
+          -- A replay does not change a method's object again.
+          and not exists (
+              select from devart_private.tool_contexts o
+              where o.call_id = c.replay_of and o.changed_fields is not null)
+    ) and devart_private.times_requested(p_call) = 0 and not exists (
+        select from devart.model_calls m
+        where m.id = p_call.asked_by and jsonb_array_length(m.turn -> 'calls') > 1
+          and not exists (select from unnest(p_call.nested_in) n where n ^@ 'tool:')
+    ) and exists (
+        select from devart_private.replay_attempts a
+        where a.task_id = p_call.task_id and a.attempt = p_call.attempt and a.has_unique_names);
+end
+$$;
+
+-- Whether a `once` function was recorded inside other steps. Their names may be all that tells two
+-- items apart.
+create or replace function devart_private.is_in_other_step(
+    p_recorded devart.tool_calls, p_call devart.tool_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_call.server is not null or p_call.effect <> 'once'
+       or p_recorded.nested_in is not distinct from p_call.nested_in then
+        return false;
+    end if;
+    return array(select n from unnest(p_recorded.nested_in) n where not n ^@ 'tool:')
+            <> array(select n from unnest(p_call.nested_in) n where not n ^@ 'tool:')
+        and devart_private.has_unique_names(p_call.task_id);
+end
+$$;
+
+-- Before a `once` step begins for the first time, looks for its record under another key. If it ran
+-- inside a tool call that this attempt has not made, as when a model rewords the call, it counts as
+-- failed, so that a user decides. Errors: 55000 this attempt's SDK cannot find its key.
+create or replace function devart_private.doubt_moved_step(p_task_id uuid, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_attempt constant int := (select t.attempt from devart.tasks t where t.id = p_task_id);
+    v_task_ids constant uuid[] := p_task_id || devart_private.related_tasks(p_task_id);
+    v_name constant text := substring(p_key from '^(.* in call )[0-9a-f]{16}[.][0-9]+$');
+begin
+    if v_attempt = 1 and cardinality(v_task_ids) = 1 or exists (
+        select from devart.task_steps s where s.task_id = any (v_task_ids) and s.key = p_key
+    ) or not devart_private.has_unique_names(p_task_id) then
+        return;
+    elsif not exists (
+        select from devart_private.replay_attempts a
+        where a.task_id = p_task_id and a.attempt = v_attempt and a.has_unique_names
+    ) then
+        perform devart_private.refuse_argument('key', format(
+            'A newer SDK has recorded this step as "%s". Retry the task with that SDK.', s.key),
+            '55000')
+        from devart.task_steps s
+        where s.task_id = any (v_task_ids) and s.effect = 'once'
+          and s.key ^@ (regexp_replace(p_key, '#[0-9]+$', '') || ' in ');
+    elsif v_name is not null then
+        insert into devart.task_steps (task_id, key, effect, status, attempt, error, finished_at)
+        select p_task_id, p_key, s.effect, 'FAILED', 0, format(
+            'It may have run as "%s", in a call of %s with other arguments.', s.key, c.tool), now()
+        from devart.tool_calls c join devart.task_steps s on s.task_id = c.task_id
+            and s.key = format(
+                '%s%s.%s', v_name, left(replace(c.digest::text, '-', ''), 16), c.occurrence)
+        where c.task_id = any (v_task_ids) and c.effect <> 'once' and s.effect = 'once'
+          and s.tries > 0 and not exists (
+              select from devart.model_calls m
+              where m.task_id = p_task_id and m.attempt = v_attempt and m.replay_of = c.asked_by)
+          and c.digest not in (
+              select r.digest from devart.tool_calls r
+              where r.task_id = p_task_id and r.attempt = v_attempt and r.digest is not null
+              union all
+              select k.digest
+              from devart_private.skipped_calls(p_task_id, v_attempt, clock_timestamp(), '{}') k
+              where k.digest is not null)
+        limit 1;
+    end if;
 end
 $$;
 reset role;
@@ -60833,8 +61197,8 @@ create or replace function devart_private.decline_unless_goal_runs(
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_reason constant text := 'The assignment has a goal, which only `devart agent run --sandbox` '
-        'of 0.11.0 or later can run.';
+    v_reason constant text := 'The assignment has a goal, which only `devart agent run` of '
+        '0.11.0 or later can run, and only in its sandbox. Start a runner without --no-sandbox.';
 begin
     if not exists (
         select from devart_private.issue_turns u
@@ -63279,7 +63643,7 @@ declare
     v_runners constant uuid[] := array(
         select a.id from devart.agents a
         where a.status in ('IDLE', 'BUSY') and a.project_id = v_project_id
-          and a.capabilities @> v_needs);
+          and a.capabilities @> v_needs and (a.takes_general_tasks or v_needs <> '{}'));
     -- The best model that is not the local stack's mock.
     v_model constant devart.model_status := (
         select m from devart.model_status m
@@ -63333,7 +63697,7 @@ begin
                  from unnest(v_needs) c),
                 ' --preset ', case v_model.provider when 'anthropic' then 'claude' else 'codex' end,
                 ' --model ', devart_private.shell_word(coalesce(v_model.name, 'gpt-6.1-terra')),
-                ' --sandbox --no-provider-fetch')),
+                ' --allow-untrusted')),
         (devart_private.setting('self_approval') <> 'true' and (v_runners = '{}' or exists (
                 select from unnest(v_runners) r, devart_private.owners_of_agent(r) o
                 where o = devart.my_user_id())) and devart.my_user_id()
@@ -65149,8 +65513,14 @@ declare
 begin
     v_ids := devart_private.as_person(p_person, $sql$
         select coalesce(jsonb_agg(f.id order by uuid_send(f.id) desc), '[]')
-        from devart.find_approvals('PENDING', ($1 ->> 'before')::uuid, 6) as f (id)
+        from devart.find_approvals('PENDING', ($1 ->> 'before')::uuid, 1000) as f (id)
         $sql$, p_arguments);
+    -- The oldest question about a change stands for the others. The last of a full page stays,
+    -- since that one may come later.
+    select coalesce(jsonb_agg(a.id order by f.place), '[]') into v_ids
+    from jsonb_array_elements_text(v_ids) with ordinality as f (id, place)
+    join devart.approvals a on a.id = f.id::uuid
+    where f.place = 1000 or not devart_private.waits_behind(a);
     perform devart_private.write_to_telegram(f.id, jsonb_build_object(
         'kind', 'question', 'approval_id', f.id, 'chat', p_chat_id::text))
     from jsonb_array_elements_text(v_ids) with ordinality as f (id, place)
@@ -70423,7 +70793,7 @@ $$;
 create or replace function devart_private.agent_states(p_ids uuid[], p_claim_keys uuid[])
 returns table (
     item bigint, project_id uuid, capabilities text[], active_task_count int, has_claimed boolean,
-    is_paused boolean, is_passed_over boolean
+    is_paused boolean, is_passed_over boolean, takes_general_tasks boolean
 ) language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_bitmapscan = off set enable_hashjoin = off
@@ -70440,7 +70810,8 @@ begin
            exists (
                select from devart_private.declined_tasks d
                where d.agent_id = i.id and d.until > now())
-           and devart_private.is_passed_over(i.id)
+           and devart_private.is_passed_over(i.id),
+           a.takes_general_tasks is not false
     from unnest(p_ids, p_claim_keys) with ordinality i (id, key, n)
     left join devart.agents a on a.id = i.id
     order by i.n;
@@ -70454,7 +70825,7 @@ create or replace function devart_private.claimants_as(
 )
 returns table (
     project_id uuid, capabilities text[], must_claim boolean, is_blocked boolean,
-    is_passed_over boolean
+    is_passed_over boolean, takes_general_tasks boolean
 ) language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
@@ -70467,6 +70838,7 @@ begin
         project_id := v_agent.project_id;
         capabilities := v_agent.capabilities;
         is_passed_over := v_agent.is_passed_over;
+        takes_general_tasks := v_agent.takes_general_tasks;
         begin
             is_blocked := devart.room_for_tasks() = 0 or v_agent.is_paused;
             must_claim := v_agent.has_claimed;
@@ -73838,6 +74210,10 @@ begin;
 comment on function devart.begin_step is
     'Starts a step. Returns RUNNING if the agent should run it, DONE with the saved result, or '
     'ASKED if the task now awaits approval. effect is pure, idempotent or once.';
+comment on function devart.use_unique_names is
+    'For SDKs, before an attempt''s first step or tool call. Returns unique if the task names '
+    'steps within their enclosing work, numbered if an older SDK began it, or waiting if a user '
+    'must first see what ran before a name was repeated. repeated reports such a name.';
 comment on function devart.complete_step is
     'Saves a step''s result (up to 1 MiB), settles its hold if one is given, and extends the '
     'lease, in one transaction.';
@@ -74726,6 +75102,8 @@ comment on column devart.agents.active_task_count is
     'Tasks in progress, as of the last heartbeat or scheduler round.';
 comment on column devart.agents.item_id is
     'The marketplace item that it was installed from.';
+comment on column devart.agents.takes_general_tasks is
+    'Whether it gets tasks that require no capability, as of the last heartbeat.';
 comment on column devart.approval_votes.is_revision is
     'Whether this vote sends the request back for changes.';
 comment on column devart.approvals.decision is
@@ -75571,6 +75949,7 @@ grant select on devart.tool_calls to authenticated, devart_agent;
 grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authenticated;
 grant execute on function devart.begin_tool_call, devart.finish_tool_call, devart.yield_tool_call
     to devart_agent;
+grant execute on function devart.use_unique_names to devart_agent;
 grant execute on function devart.fork_task, devart.export_task to authenticated;
 grant execute on function devart.call_numbers to authenticated, devart_agent;
 grant execute on function
