@@ -2,14 +2,17 @@
 
 import asyncio
 import uuid
+from dataclasses import dataclass
 from typing import Any
 
 import pytest
 from graph_runs import Runs
+from langchain_core.messages import AnyMessage, HumanMessage
 from langgraph import func
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, StateGraph
 from langgraph.types import interrupt
+from pydantic import BaseModel
 from test_langgraph import State, chain, parallel
 
 pytestmark = pytest.mark.parametrize("runs", ["ainvoke"], indirect=True)
@@ -95,6 +98,32 @@ def test_subgraphs_in_turn_need_the_same_input(runs: Runs, has_step: bool) -> No
 
     result = finish(runs, work)
     assert result == REVIEWED if has_step else "with varying input" in result
+
+
+@dataclass
+class Chat:
+    messages: list[AnyMessage]
+
+
+class ChatModel(BaseModel):
+    messages: list[AnyMessage]
+
+
+@pytest.mark.parametrize("kind", [dict, Chat, ChatModel])
+@pytest.mark.parametrize("later", ["sofa", "kettle"])
+def test_a_subgraphs_messages_count_without_their_ids(runs: Runs, kind: Any, later: str) -> None:
+    texts = ["sofa", later]
+
+    def ask(state: Chat) -> Any:
+        return {"messages": [HumanMessage(interrupt(state.messages[0].text))]}
+
+    async def node(_: State) -> Any:
+        graph = StateGraph(Chat).add_node(ask).add_edge(START, "ask").compile()
+        state = await graph.ainvoke(kind(messages=[HumanMessage(texts.pop(0))]))
+        return {"log": [state["messages"][0].text]}
+
+    result = runs.finish(graph_of(node, checkpointer=InMemorySaver()), answer=lambda *_: "refused")
+    assert result == ["refused"] if later == "sofa" else "with varying input" in result
 
 
 def test_parallel_subgraphs_need_no_send_without_an_interrupt(runs: Runs) -> None:

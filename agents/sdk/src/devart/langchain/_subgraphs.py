@@ -12,13 +12,15 @@ import threading
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, fields, is_dataclass
 from typing import Any
 from uuid import UUID
 
 from langchain_core.callbacks import BaseCallbackHandler
+from langchain_core.messages import BaseMessage, RemoveMessage
 from langchain_core.tracers.context import register_configure_hook
 from langgraph.errors import GraphInterrupt
+from pydantic import BaseModel
 
 from devart._core.attempt import Attempt
 from devart._core.errors import StepRefused
@@ -151,17 +153,24 @@ class Subgraphs(BaseCallbackHandler):
 
 def _digest(name: object, inputs: object) -> int | None:
     with contextlib.suppress(Exception):  # The application's `__repr__` may raise anything.
-        return hash(repr([name, _as_stored(inputs)]))
+        return hash(repr([name, _essence(inputs)]))
     return None
 
 
-def _as_stored(value: object) -> object:
-    """Drop what a checkpoint does not keep, since a resumed node gets its state from there."""
+def _essence(value: object) -> object:
+    """Drop what a checkpoint does not keep, and the ids that LangChain invents for messages."""
+    if isinstance(value, BaseMessage) and not isinstance(value, RemoveMessage):
+        return _essence({**dict(value), "id": None})
+    if isinstance(value, BaseModel):
+        return type(value).__name__, _essence(dict(value))
+    if is_dataclass(value):
+        shown = {it.name: getattr(value, it.name) for it in fields(value) if it.repr}
+        return type(value).__name__, _essence(shown)
     if isinstance(value, Mapping):
-        return sorted((repr(key), repr(_as_stored(it))) for key, it in value.items())
+        return sorted((repr(key), repr(_essence(it))) for key, it in value.items())
     if isinstance(value, (set, frozenset)):
         return sorted(map(repr, value))
-    return [_as_stored(it) for it in value] if isinstance(value, (list, tuple)) else value
+    return [_essence(it) for it in value] if isinstance(value, (list, tuple)) else value
 
 
 def _refusal(node: str, how: str) -> StepRefused:
