@@ -1,7 +1,7 @@
 //! Approval requests and their buttons.
 
 use super::*;
-use crate::tools::{World, call};
+use crate::tools::{World, call, two_tasks_meet_a_deploy};
 
 /// Clicks, and checks the reply that only this user sees.
 async fn is_refused(slack: &mut MockSlack, user: &str, button: &Value, cause: &str) -> Result<()> {
@@ -161,4 +161,17 @@ async fn a_possible_repeat_shows_its_evidence_and_takes_a_named_answer() -> Resu
     let decided = message(&slack, "Stop the task, answered by").await;
     until(&world.db, "select status = 'CANCELLED' from devart.tasks").await;
     validate_with_sdk(&[request, decided]).await
+}
+
+#[tokio::test]
+async fn one_click_answers_a_deploy_in_all_tasks() -> Result<()> {
+    let db = Database::create().await?;
+    let (mut slack, _bridge) = connect(&db).await?;
+    link(&db, &mut slack, "U1", db.person("supervisor").await?).await?;
+    two_tasks_meet_a_deploy(&db).await?;
+    let request = message(&slack, "Is this the same work").await;
+    let for_all = button(&request, "It is the same work in all tasks").expect("a button");
+    slack.click("U1", &for_all).await?;
+    until(&db, "select bool_and(status = 'TODO') from devart.tasks").await;
+    Ok(())
 }

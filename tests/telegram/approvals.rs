@@ -8,6 +8,8 @@ use uuid::Uuid;
 use super::Alerting;
 use crate::support::Caller;
 use crate::support::queue::{create, start, status};
+use crate::support::statements::until;
+use crate::tools::two_tasks_meet_a_deploy;
 
 /// The chat that gets alerts.
 const GROUP: i64 = -100;
@@ -496,5 +498,21 @@ async fn delegate_is_asked_in_a_private_chat() -> Result<()> {
     it.telegram.press(other.number, asked.number, "Approve")?;
     assert_eq!(it.note(2).await, "✅ approved");
     assert_eq!(status(&it.db.owner, task).await?, "TODO");
+    Ok(())
+}
+
+#[tokio::test]
+async fn one_button_answers_a_deploy_in_all_tasks() -> Result<()> {
+    let it = Alerting::start().await?;
+    let _bridge = it.bridge().await?;
+    let (person, _) = it.linked("supervisor").await?;
+    two_tasks_meet_a_deploy(&it.db).await?;
+    it.wait_until_all_is_told(0).await;
+    let asked = it.chat(GROUP);
+    assert_eq!(asked.len(), 1, "{asked:?}");
+    it.telegram
+        .press(person.number, asked[0].number, "in all tasks")?;
+    assert_eq!(it.note(1).await, "☑️ answered for all tasks");
+    until(&it.db, "select bool_and(status = 'TODO') from devart.tasks").await;
     Ok(())
 }

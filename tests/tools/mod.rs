@@ -231,6 +231,23 @@ pub async fn call(client: &Http, tool: &str, arguments: Value) -> Result<String>
     })
 }
 
+/// Two tasks wait for the answer about the same change of their system prompts.
+pub async fn two_tasks_meet_a_deploy(db: &Database) -> Result<()> {
+    let agent = db.agent(&[]).await?;
+    for title in ["Ada", "Bob"] {
+        let task = queue::create(&db.owner, json!({"title": title})).await?;
+        queue::start(&db.owner, task, agent.id).await?;
+        let changed = json!([{"kind": "request", "key": "change:1", "grant": "prompt change 1",
+            "changes": "the system prompt"}]);
+        let ask = format!(
+            "set role devart_owner;
+             select devart_private.ask_about_changes('{task}', '{changed}', false)"
+        );
+        run_sql(&mut db.session().await?, ask).await?;
+    }
+    Ok(())
+}
+
 fn spawn_call(client: &Http, tool: &'static str) -> JoinHandle<Result<String>> {
     let client = client.clone();
     tokio::spawn(async move { call(&client, tool, json!({})).await })
