@@ -35,3 +35,10 @@ CREATE  FUNCTION devart_private."contains_user_message"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'contains_user_message_wrapper';
+
+CREATE  FUNCTION devart_private."goal_problem"(
+	"command" TEXT /* & str */
+) RETURNS TEXT /* Option < String > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'goal_problem_wrapper';

@@ -555,6 +555,13 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'fill_variables_wrapper';
 
+CREATE  FUNCTION devart_private."goal_problem"(
+	"command" TEXT /* & str */
+) RETURNS TEXT /* Option < String > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'goal_problem_wrapper';
+
 CREATE  FUNCTION devart_private."hold_for_task"(
 	"service_id" uuid, /* Uuid */
 	"amount_usd" NUMERIC, /* AnyNumeric */

@@ -27,6 +27,12 @@ mod devart_private {
         Ok(RawJsonb::of(&json!(assignment::decide(&facts))))
     }
 
+    /// Returns why the command cannot be a goal, or null.
+    #[pg_extern(immutable, parallel_safe)]
+    fn goal_problem(command: &str) -> Option<String> {
+        goal::problem(command)
+    }
+
     /// Returns the `goal::Outcome` for `goal::Facts`.
     #[pg_extern(immutable, parallel_safe)]
     fn judge_goal(facts: RawJsonb) -> Result<RawJsonb, ErrorReport> {

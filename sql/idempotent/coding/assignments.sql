@@ -135,8 +135,8 @@ begin
     perform devart_private.check_base(base);
     perform devart_private.check_list('depends_on', depends_on);
     environment := devart_private.checked_environment(nullif(environment, 'null'), 'environment');
-    if goal !~ '[^[:space:]]' or octet_length(goal) > 10000 then
-        perform devart_private.refuse_argument('goal', 'must be a command of at most 10,000 bytes');
+    if devart_private.goal_problem(goal) is not null then
+        perform devart_private.refuse_argument('goal', devart_private.goal_problem(goal));
     elsif dry_run and goal is null then
         perform devart_private.refuse_argument('dry_run', 'needs a goal');
     end if;

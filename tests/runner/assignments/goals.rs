@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use super::{CALL_MODEL, REPOSITORY, Site, assert_has};
 use crate::support::cli::Folder;
 
-/// It also writes files, which must not be proposed.
-const GOAL: &str = "touch litter; echo >>other; ! git grep -n old -- code";
+/// It also writes a file, which must not be proposed.
+const GOAL: &str = "touch litter; ! git grep -n old -- code";
 
 /// An agent that acts on a word of its first prompt, and counts its runs.
 const AGENT: &str = r#"
@@ -23,12 +23,15 @@ const AGENT: &str = r#"
 
 impl Site {
     async fn for_goals() -> Result<Self> {
+        Self::with_scripts("setup: export STAGE=ready\nverify:\n  tests: test -s code\n").await
+    }
+
+    async fn with_scripts(file: &str) -> Result<Self> {
         let home = Folder::new()?;
         home.write(
             "agent/run",
             format!("{CALL_MODEL}\n{{ {AGENT}\n}} | tail -1"),
         )?;
-        let file = "setup: export STAGE=ready\nverify:\n  tests: test -s code\n";
         let files = json!({"code": "old\n", "other": "", ".github/devart.yml": file});
         let site = Self::start(home, "/bin".as_ref(), files).await?;
         site.allow_assignments("--no-approval --ready")?;
@@ -102,6 +105,7 @@ async fn a_goal_that_is_met_broken_or_only_tried_calls_no_model() -> Result<()> 
     for (goal, cause) in [
         ("! git grep --typo old", "exited with 129"),
         ("test -z \"$(missing)\"", "missing: command not found"),
+        ("sed -i s/old/new/ code", "it changed tracked files: code"),
         (
             "! git grep -n \"$DEVART_VAR_NAME\"",
             "DEVART_VAR_NAME is not set",
@@ -120,6 +124,22 @@ async fn a_goal_that_is_met_broken_or_only_tried_calls_no_model() -> Result<()> 
         assert_has(&ended["error"].to_string(), &causes);
     }
     assert_eq!(site.provider.served().calls, 0);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn a_goal_is_judged_on_the_committed_files_whatever_setup_does() -> Result<()> {
+    let site = Site::with_scripts("setup: echo new >code; git rm -q other; touch made\n").await?;
+    let refusal = site.sh(&format!(
+        "devart assign Lazy --repo {REPOSITORY} --goal '! node check.js' 2>&1"
+    ))?;
+    assert_has(&refusal.stdout, &["negates `node`", "! COMMAND | grep"]);
+    let _runner = site.start_agent("--concurrency 2")?;
+    let needed = site.assign("Lazy", "! git grep -n old\r", ", dry_run => true")?;
+    let met = site.assign("Lazy", "git ls-files | grep other && ls made other", "")?;
+    assert_eq!(site.end_of(&needed).await?["outcome"], "needed");
+    assert_eq!(site.end_of(&met).await?["outcome"], "not_needed");
     Ok(())
 }
 

@@ -1,11 +1,16 @@
-//! Derives the status of an assignment's goal from the runner's record of its command.
+//! Which commands can be an assignment's goal, and its status after the runner's record of a run.
 
 use serde::{Deserialize, Serialize};
 
+use super::shell::{self, Command, Script, Unreadable};
 use super::verification::Run;
 
 /// The `stage` of the goal's run.
 pub const STAGE: &str = "goal";
+const MAX_BYTES: usize = 10_000;
+/// These exit with 1 only to say "no", and write no file.
+const ANSWERING: &str = "grep, egrep, fgrep, zgrep, rg, git grep, git diff, git ls-files, \
+    git check-ignore, test, [, [[, ((, diff, cmp, jq, command -v, type, which, true, false";
 
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -24,10 +29,62 @@ pub enum Outcome {
     Broken(String),
 }
 
+/// The goal without the carriage returns of a file from Windows.
+pub fn cleaned(goal: &str) -> String {
+    goal.replace("\r\n", "\n").trim_end_matches('\r').to_owned()
+}
+
+/// Whether its status 1 always means "no". A script in Python or Node.js also exits with 1 if it
+/// crashes.
+pub fn answers(command: &Command<'_>) -> bool {
+    let mut words = command.words.iter();
+    let name = words.next().copied().unwrap_or_default();
+    let name = name.trim_start_matches("/usr").trim_start_matches("/bin/");
+    let mut second = words.next();
+    while let Some(option) = second.filter(|it| name == "git" && it.starts_with('-')) {
+        second = words.nth(usize::from(matches!(*option, "-C" | "-c")));
+    }
+    ANSWERING.split(", ").any(|it| match it.split_once(' ') {
+        Some((program, action)) => program == name && second == Some(&action),
+        None => it == name,
+    })
+}
+
+/// Reads a [`cleaned`] goal. The error is a sentence without its subject, "the goal".
+pub fn read(goal: &str) -> Result<Script<'_>, String> {
+    if goal.trim().is_empty() || goal.len() > MAX_BYTES {
+        return Err("must be a command of at most 10,000 bytes".to_owned());
+    }
+    let script = shell::read(goal).map_err(|Unreadable(at)| {
+        let line = 1 + goal.bytes().take(at).filter(|it| *it == b'\n').count();
+        format!("has a syntax error in line {line}. Check it with `bash -n`")
+    })?;
+    for negated in &script.negations {
+        let name = match negated.map(|it| &script.commands[it]) {
+            Some(it) if answers(it) && !script.functions.contains(&it.words[0]) => continue,
+            Some(it) => format!("`{:.60}`", it.words[0]),
+            None => "a loop, a branch or a group that opens a file".to_owned(),
+        };
+        return Err(format!(
+            "negates {name}, so an error would count as done. Write a command that passes when the \
+             work is done, or test the output, as in `! COMMAND | grep -q TEXT`. `!` can negate \
+             grep, git grep, rg, test, diff, cmp and jq"
+        ));
+    }
+    Ok(script)
+}
+
+/// Why a new goal is refused.
+pub fn problem(goal: &str) -> Option<String> {
+    read(&cleaned(goal)).err()
+}
+
 pub fn judge(command: &str, run: &Run) -> Outcome {
     let broken = |cause: &str| Outcome::Broken(cause.to_owned());
     if run.stage != STAGE || run.command != command {
         return broken("the runner ran another command");
+    } else if let Some(problem) = problem(command) {
+        return Outcome::Broken(format!("it {problem}"));
     }
     match (&run.problem, run.exit_code) {
         (Some(problem), _) => broken(problem),
@@ -44,6 +101,38 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+
+    #[test]
+    fn only_a_program_whose_failure_means_no_can_be_negated() {
+        for goal in [
+            "! git grep -n old\r",
+            "! git -C lib --no-pager grep old && ! LC_ALL=C /usr/bin/grep -r old .",
+            "! { npm outdated || true; } | grep lodash",
+            "! (cd lib && rg old) 2>/dev/null",
+            "! [[ -e a ]]\r\n! command -v a\r\n",
+            "python3 check.py '! node a.js' && [ ! -e a ] && find . ! -name a",
+        ] {
+            assert_eq!(problem(goal), None, "{goal}");
+        }
+        for (goal, cause) in [
+            ("! node missing.js", "negates `node`"),
+            ("true && ! python3 check.py", "negates `python3`"),
+            ("! git grep old | head", "negates `head`"),
+            ("! git log old", "negates `git`"),
+            ("if ! sh -c 'grep a b'; then :; fi", "negates `sh`"),
+            ("test -z \"$(!(./check))\"", "negates `./check`"),
+            ("grep() { node a; }; ! grep", "negates `grep`"),
+            ("! { grep old; } <typo", "negates a loop"),
+            ("true\ngrep 'a", "syntax error in line 2"),
+            (" \r", "must be a command"),
+        ] {
+            let found = problem(goal).unwrap_or_default();
+            assert!(found.contains(cause), "{goal}: {found}");
+            let run = json!({"stage": "goal", "name": "goal", "command": goal, "exit_code": 0});
+            let stored = judge(goal, &serde_json::from_value(run).expect("a run"));
+            assert_eq!(stored, Outcome::Broken(format!("it {found}")));
+        }
+    }
 
     #[test]
     fn only_a_clean_exit_of_the_stored_command_is_met_or_failed() {

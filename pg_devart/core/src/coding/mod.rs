@@ -2,5 +2,6 @@
 
 pub mod assignment;
 pub mod goal;
+pub mod shell;
 pub mod test_files;
 pub mod verification;

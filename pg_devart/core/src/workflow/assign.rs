@@ -7,9 +7,9 @@ use super::check::{check_usd, mistake};
 use super::definition::Template;
 use super::placeholder;
 use crate::argument_error::ArgumentError;
+use crate::coding::goal;
 use crate::template;
 
-const MAX_GOAL_BYTES: usize = 10_000;
 const MAX_PATTERNS: usize = 10_000;
 
 /// What to assign, and where.
@@ -104,12 +104,10 @@ pub(super) fn check(template: &Template, assign: &Assign) -> Result<(), Argument
     if assign.prompt.trim().is_empty() {
         return refuse("assign.prompt", "must not be empty");
     }
-    match &assign.goal {
-        Some(goal) if goal.trim().is_empty() || goal.len() > MAX_GOAL_BYTES => {
-            return refuse("assign.goal", "must be a command of at most 10,000 bytes");
-        }
-        None if assign.dry_run => return refuse("assign.dry_run", "needs a goal"),
-        _ => (),
+    if let Some(problem) = assign.goal.as_deref().and_then(goal::problem) {
+        return refuse("assign.goal", &problem);
+    } else if assign.dry_run && assign.goal.is_none() {
+        return refuse("assign.dry_run", "needs a goal");
     }
     check_usd(assign.budget_usd.as_ref()).or_else(|it| refuse("assign.budget_usd", it))?;
     match (&assign.repository, &assign.repositories) {
@@ -220,6 +218,7 @@ mod tests {
             (none(), json!({"base": "{{ item }}"}), "assign.base"),
             (none(), json!({"dry_run": true}), "assign.dry_run"),
             (none(), json!({"goal": ""}), "assign.goal"),
+            (none(), json!({"goal": "! node a.js"}), "assign.goal"),
             (none(), json!({"budget_usd": -1}), "assign.budget_usd"),
             (none(), json!({"repository": "a/*"}), "assign.repository"),
             (none(), json!({"repository": null}), "assign must"),

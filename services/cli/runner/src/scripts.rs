@@ -21,7 +21,6 @@ use crate::checkout::{Goal, Repository, Stage};
 use crate::environment::{self, Variables};
 use crate::shell::{Ended, Group, Shell};
 use crate::{directory, executable};
-use goal::Finding;
 pub use record::Run;
 pub use strict::strict_setup;
 
@@ -222,7 +221,7 @@ impl<'a> Scripts<'a> {
         Ok(())
     }
 
-    /// Nothing follows the goal, so it may change tracked files.
+    /// The goal is judged on the committed files, so it must find them, and leave them, as they are.
     async fn run_goal(&self, shell: &mut Shell<'_>, group: &mut Group, goal: &Goal) -> Result<Run> {
         let (bash, state) = (executable::find("bash")?, shell.directory.join("state"));
         if let Some(name) = goal.missing_variable() {
@@ -231,16 +230,20 @@ impl<'a> Scripts<'a> {
             );
             return Ok(Run::of_invalid_goal(&goal.command, problem));
         }
-        let Some(code) = block_in_place(|| goal::code(&bash, &goal.command))? else {
-            let problem = "it has a syntax error. Check it with `bash -n`".to_owned();
-            return Ok(Run::of_invalid_goal(&goal.command, problem));
+        let prepared = match block_in_place(|| goal::prepare(&bash, &goal.command))? {
+            Ok(prepared) => prepared,
+            Err(problem) => return Ok(Run::of_invalid_goal(&goal.command, problem)),
         };
+        // With `verify`, a script that changes tracked files has failed by now.
+        if self.file.verify.is_empty() && !self.runs.is_empty() {
+            self.repository.run(shell, Stage::Restore).await?;
+        }
         Folder::open(&state)?.write(TRACE, "")?;
         let mut command = Command::new(bash);
         command
             .args(["-eo", "pipefail", "-c", goal::WRAPPER, "goal"])
             .arg(state.join(TRACE))
-            .arg(code)
+            .arg(prepared.code)
             .envs(CI)
             .envs(&self.variables)
             .envs(goal.variables());
@@ -253,11 +256,15 @@ impl<'a> Scripts<'a> {
                 (trace.len() as u64) < MAX_TRACE_BYTES,
                 "the goal runs too many commands"
             );
-            match goal::examine(&goal.command, exit_code, &trace) {
-                Finding::Nothing => (),
-                Finding::Failed(status) => run.exit_code = Some(status),
-                Finding::Broken(cause) => run.problem = Some(cause),
-            }
+            run.problem = goal::examine(exit_code, &trace);
+        }
+        if run.problem.is_none() && prepared.may_write {
+            run.problem = self.changed_files(shell).await?.map(|paths| {
+                format!(
+                    "it changed tracked files: {paths:.800}. A goal must only check, so leave out \
+                     options such as --fix"
+                )
+            });
         }
         Ok(run)
     }
@@ -310,17 +317,21 @@ impl<'a> Scripts<'a> {
         }
     }
 
+    /// Names the first tracked files that scripts have changed.
+    async fn changed_files(&self, shell: &mut Shell<'_>) -> Result<Option<String>> {
+        let paths = self.repository.altered_paths(shell).await?;
+        Ok((!paths.is_empty()).then(|| paths[..paths.len().min(20)].join(", ")))
+    }
+
     /// Returns the error of a script that has changed tracked files.
     async fn find_changed_files(
         &mut self,
         shell: &mut Shell<'_>,
         name: &str,
     ) -> Result<Option<String>> {
-        let paths = self.repository.altered_paths(shell).await?;
-        if paths.is_empty() {
+        let Some(paths) = self.changed_files(shell).await? else {
             return Ok(None);
-        }
-        let paths = paths[..paths.len().min(20)].join(", ");
+        };
         if let Some(run) = self.runs.last_mut() {
             run.problem = Some(format!("it changed tracked files: {paths:.900}"));
         }

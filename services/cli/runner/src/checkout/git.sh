@@ -235,6 +235,13 @@ reset() {
     git clean -qffdx
 }
 
+# Undoes the changes of scripts to tracked files, and keeps their other files.
+restore() {
+    snapshot "$(carried)" >/dev/null
+    git read-tree --reset -u "$(carried)"
+    commands_git read-tree --reset "$(carried)"
+}
+
 # Lists the files of the tree $1 that scripts have altered, as index entries that undo it. A file
 # that was committed with the wrong line endings differs in every snapshot, and does not count.
 altered() {

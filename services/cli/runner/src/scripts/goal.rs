@@ -1,22 +1,28 @@
 //! Finds the errors that a goal's exit code hides: `! git grep --typo` and `test -z "$(missing)"`
 //! both exit with 0. `goal.sh` traces the status of each command, and this file reads that trace.
 
+use std::cmp::Reverse;
 use std::io;
 use std::path::Path;
+
+use devart_core::coding::goal;
+use devart_core::coding::shell::{Command, Script};
 
 use super::strict;
 
 pub const WRAPPER: &str = include_str!("goal.sh");
 /// The status of a command whose reader has stopped early, as `grep -q` does after a match.
 const BROKEN_PIPE: i32 = 141;
+/// These would act on the function that watches them, or their failure says nothing about the code.
+const UNWATCHED: &str = ". : [[ (( break continue declare echo eval exec exit export false getopts \
+    kill let local mapfile printf read readarray readonly return set shift shopt source trap true \
+    typeset unset wait";
 
-/// What the trace adds to the exit code.
-#[derive(Debug, PartialEq)]
-pub enum Finding {
-    Nothing,
-    /// `pipefail` has turned a failure into 0. This is the real status.
-    Failed(i32),
-    Broken(String),
+/// A goal that is ready to run.
+pub struct Prepared {
+    /// The argument of [`WRAPPER`].
+    pub code: String,
+    pub may_write: bool,
 }
 
 /// A line of the trace.
@@ -27,31 +33,76 @@ struct Pipeline {
     statuses: Vec<i32>,
 }
 
-/// Returns the code for [`WRAPPER`], or `None` after a syntax error. Bash would otherwise run the
-/// lines before that error, and exit with 2 like an ordinary failure.
-pub fn code(bash: &Path, command: &str) -> io::Result<Option<String>> {
-    if !strict::parses(bash, command)? {
-        return Ok(None);
+/// The inner error says why the goal is broken. After a syntax error, bash would run the earlier
+/// lines, and exit with 2 like an ordinary failure.
+pub fn prepare(bash: &Path, command: &str) -> io::Result<Result<Prepared, String>> {
+    let command = goal::cleaned(command);
+    let script = match goal::read(&command) {
+        Ok(script) if strict::parses(bash, &command)? => script,
+        Ok(_) => return Ok(Err("it has a syntax error. Check it with `bash -n`".into())),
+        Err(problem) => return Ok(Err(format!("it {problem}"))),
+    };
+    let mut watched = Vec::from_iter(script.commands.iter().filter(|it| {
+        let name = it.words[0];
+        let is_own = script.functions.contains(&name) || UNWATCHED.split(' ').any(|it| it == name);
+        !is_own && !it.is_in_background
+    }));
+    watched.sort_by_key(|it| Reverse(it.name_at));
+    let mut code = command.clone();
+    for it in watched {
+        code.insert_str(it.name_at, &format!("devart_run {} ", role(&script, it)));
     }
-    let code = strict::with_checks(bash, command)?;
-    Ok(Some(
-        code.trim_start_matches(strict::EXPLANATION).to_owned(),
-    ))
+    let code = strict::with_checks(bash, &code)?;
+    let only_reads = |it: &Command<'_>| goal::answers(it) && !it.opens_file;
+    Ok(Ok(Prepared {
+        code: code.trim_start_matches(strict::EXPLANATION).to_owned(),
+        may_write: !script.commands.iter().all(only_reads),
+    }))
 }
 
-pub fn examine(command: &str, exit_code: i32, trace: &str) -> Finding {
+/// The first argument of `devart_run`.
+fn role(script: &Script<'_>, command: &Command<'_>) -> String {
+    let at = |index: Option<usize>| index.map(|it| &script.commands[it]);
+    let answers = goal::answers(command);
+    let may_fail = at(command.fallback).is_some_and(|it| !matches!(it.words[0], "exit" | "return"));
+    let is_read = command.substitutions > 0 || at(command.reader).is_some_and(goal::answers);
+    let letters = [
+        // It answers with 0 or 1.
+        ("a", answers),
+        // Its failure is written down, because a goal that passes must not depend on it.
+        ("w", !answers && !may_fail),
+        // Its reader may stop early.
+        ("p", command.is_piped),
+        // Its "no" is only empty output, as in `git grep old | wc -l | grep -qx 0`.
+        ("n", answers && command.is_piped && is_read),
+        // It opens a file, and does not start if that fails.
+        ("f$(devart_opening)", command.opens_file),
+    ];
+    let letters = letters.iter().filter(|it| it.1).map(|it| it.0);
+    format!("-{}", String::from_iter(letters))
+}
+
+/// Returns why the goal is broken, if it is.
+pub fn examine(exit_code: i32, trace: &str) -> Option<String> {
     let pipelines = Vec::from_iter(trace.lines().filter_map(Pipeline::read));
+    let notes = |kind| trace.lines().filter_map(move |it| it.strip_prefix(kind));
     let all = || pipelines.iter().flat_map(|it| &it.statuses);
-    let broken = |cause: &str| Finding::Broken(cause.to_owned());
     match all().chain([&exit_code]).find(|it| matches!(it, 126 | 127)) {
-        Some(126) => return broken("a command is not executable"),
+        Some(126) => return Some("a command is not executable".to_owned()),
         Some(_) => {
-            return broken(
+            return Some(
                 "a command was not found. Install it in setup. If the agent is to create it, write \
-                 `test -x FILE && FILE`",
+                 `test -x FILE && FILE`"
+                    .to_owned(),
             );
         }
         None => (),
+    }
+    if let Some(file) = notes("missing ").next() {
+        return Some(format!(
+            "the script {file:.200} does not exist. If the agent is to create it, begin with \
+             `test -f FILE &&`"
+        ));
     }
     let hidden = || {
         let pipelines = pipelines.iter();
@@ -59,26 +110,29 @@ pub fn examine(command: &str, exit_code: i32, trace: &str) -> Finding {
     };
     let is_error = |status: &&i32| **status > 1 && **status != BROKEN_PIPE;
     if let Some(status) = hidden().flat_map(|it| &it.statuses).find(is_error) {
-        return Finding::Broken(format!(
+        return Some(format!(
             "a command exited with {status}, which `!`, `if`, `||` or `$(...)` would hide. Only 1 \
-             means \"no\". If {status} is expected, write `sh -c 'COMMAND || exit 1'`"
+             means \"no\". If {status} is expected, write `sh -c 'COMMAND || true'`"
         ));
+    } else if exit_code != 0 {
+        return None;
     }
-    let mut overruled = hidden().filter(|it| it.is_overruled()).peekable();
-    if overruled.peek().is_none() {
-        return Finding::Nothing;
+    let mut failures = notes("failed ").filter_map(|it| it.split_once(' '));
+    if let Some((status, name)) = failures.find(|it| it.0.parse() != Ok(BROKEN_PIPE)) {
+        return Some(format!(
+            "`{name:.200}` exited with {status}, which may be an error, and yet the goal passed. If \
+             that failure is expected, write `{{ COMMAND || true; }}`"
+        ));
+    } else if notes("opening").count() > notes("opened").count() {
+        return Some(
+            "a file after `<` or `>` cannot be opened, and yet the goal passed".to_owned(),
+        );
     }
-    let mut words = command.split(|it: char| !it.is_alphanumeric());
-    let has_branches =
-        command.contains("||") || words.any(|it| matches!(it, "if" | "while" | "until"));
-    match !has_branches && overruled.all(|it| !it.statuses.contains(&1)) {
-        true if exit_code == 0 => Finding::Failed(1),
-        true => Finding::Nothing,
-        false => broken(
-            "the last command of a tested pipeline passed, but an earlier one did not. Remove the \
-             last one if the earlier one decides, and otherwise write `{ EARLIER || true; } | LAST`",
-        ),
-    }
+    hidden().any(Pipeline::is_overruled).then(|| {
+        "the last command of a tested pipeline passed, but an earlier one did not. Remove the last \
+         one if the earlier one decides, and otherwise write `{ EARLIER || true; } | LAST`"
+            .to_owned()
+    })
 }
 
 impl Pipeline {
@@ -106,12 +160,13 @@ mod tests {
 
     use super::*;
 
-    /// Runs a goal in a folder whose file `code` has the word `old`.
+    /// Runs a goal in a folder whose file `code` has the word `old`, and whose `crash.sh` fails.
     fn status(command: &str) -> io::Result<&'static str> {
         let folder = tempfile::tempdir()?;
         let trace = folder.path().join("trace");
         fs::write(folder.path().join("code"), "old\n")?;
-        let Some(code) = code(Path::new("/bin/bash"), command)? else {
+        fs::write(folder.path().join("crash.sh"), "exit 1\n")?;
+        let Ok(Prepared { code, .. }) = prepare(Path::new("/bin/bash"), command)? else {
             return Ok("broken");
         };
         let mut bash = Command::new("bash");
@@ -119,10 +174,10 @@ mod tests {
         let output = bash.arg(&trace).arg(code).current_dir(&folder).output()?;
         let exit_code = output.status.code().unwrap_or(-1);
         let trace = fs::read_to_string(trace).unwrap_or_default();
-        Ok(match examine(command, exit_code, &trace) {
-            Finding::Nothing if exit_code == 0 => "met",
-            Finding::Nothing | Finding::Failed(_) => "failed",
-            Finding::Broken(_) => "broken",
+        Ok(match examine(exit_code, &trace) {
+            Some(_) => "broken",
+            None if exit_code == 0 => "met",
+            None => "failed",
         })
     }
 
@@ -151,6 +206,9 @@ mod tests {
             "test -z \"$(SEARCH)\"",
             "test -z \"`SEARCH`\" && true",
             "[[ $(SEARCH | wc -l) -eq 0 ]]",
+            "SEARCH | wc -l | grep -qx 0",
+            "count=$(SEARCH | wc -l); test $count = 0",
+            "! SEARCH\r\n! SEARCH\r",
         ] {
             for (search, expected) in [
                 ("grep new code", "met"),
@@ -159,9 +217,26 @@ mod tests {
                 ("missing old code", "broken"),
                 ("./missing", "broken"),
                 ("./code", "broken"),
+                ("sh missing.sh", "broken"),
             ] {
                 let command = form.replace("SEARCH", search);
+                // Without a negation, grep's error is an ordinary failure.
+                let is_plain = form.starts_with("SEARCH |") || form.starts_with("count");
+                let expected = if is_plain && search.contains("typo") {
+                    "failed"
+                } else {
+                    expected
+                };
                 assert_eq!(status(&command)?, expected, "{command}");
+            }
+            for error in [
+                "sh crash.sh",
+                "grep old <typo",
+                "cat typo | grep old",
+                "grep old code >a/b",
+            ] {
+                let command = form.replace("SEARCH", error);
+                assert_ne!(status(&command)?, "met", "{command}");
             }
         }
         Ok(())
@@ -172,7 +247,24 @@ mod tests {
         for (command, expected) in [
             ("true", "met"),
             ("grep new code || grep old code", "met"),
-            ("! sh -c 'grep --typo || exit 1'", "met"),
+            ("! sh -c 'grep --typo || true' | grep old", "met"),
+            ("sh crash.sh || grep old <code >out", "met"),
+            ("! { sh crash.sh || true; } | grep old", "met"),
+            ("yes | grep -q y", "met"),
+            ("grep new code || [ $? = 1 ] >out", "met"),
+            ("sleep 9 >&- 2>&- & kill $!", "met"),
+            ("A=1 sh -c 'test $A = 1' && cd / && test $PWD = /", "met"),
+            ("sh crash.sh", "failed"),
+            ("grep new code | head", "failed"),
+            ("grep old <absent", "failed"),
+            ("test -f new.py && python3 new.py", "failed"),
+            ("python3 -m unittest absent.py", "failed"),
+            ("python3 missing.py", "broken"),
+            ("env A=1 python3 -u missing.py", "broken"),
+            ("! grep -q old <typo", "broken"),
+            ("! cat typo | grep -q old", "broken"),
+            ("test -z \"$(sh crash.sh)\" || false", "broken"),
+            ("sh crash.sh || exit 0; false", "broken"),
             ("test -n \"$(yes | head -1)\"", "met"),
             ("! { false || true; } | grep old", "met"),
             ("sh -c 'exit 2'", "failed"),
@@ -184,7 +276,7 @@ mod tests {
             ("! (yes | grep -q y)", "failed"),
             ("set +e; ! yes | grep -q y", "failed"),
             ("! { yes || true; } | grep -q y || false", "failed"),
-            ("! yes | grep -q y || true", "broken"),
+            ("! yes | grep -q y || true", "met"),
             ("! (cat code; exit 1) | grep old", "broken"),
             ("! grep --typo && false", "broken"),
             ("missing | true", "broken"),
