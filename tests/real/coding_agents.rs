@@ -3,6 +3,7 @@
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
+use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
 use devart_common::layout::cache_dir;
@@ -22,6 +23,7 @@ pub const CLAUDE: &str = "@anthropic-ai/claude-code@2.1.358";
 pub const CODEX: &str = "@openai/codex@0.177.3";
 pub const GEMINI: &str = "@google/gemini-cli@0.72.0";
 pub const OPENCODE: &str = "opencode-ai@1.19.5";
+const OPENCODE_2: &str = "@opencode/cli@2.2.5";
 
 /// Installs an npm package the first time, and returns the folder of its programs.
 pub async fn install(preset: &str, package: &str) -> Result<PathBuf> {
@@ -214,6 +216,58 @@ async fn codex_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
 #[tokio::test]
 async fn opencode_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
     finishes_after_approval("opencode", OPENCODE).await
+}
+
+#[tokio::test]
+async fn opencode_2_resumes_after_a_wait_for_budget_and_is_refused_tool_servers() -> Result<()> {
+    let programs = install("opencode", OPENCODE_2).await?;
+    let world = World::with_mail().await?;
+    let model = json!({"upstream": "mock:tool=none", "budget_usd": 0});
+    add_model(&world.db.owner, "smart", model).await?;
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
+    let mut command = world.command(&["--preset", "opencode", "--tools", "mail"])?;
+    let refused = command.env("PATH", &path).stderr(Stdio::piped()).output();
+    let error = String::from_utf8(refused.await?.stderr)?;
+    assert!(error.contains("previous major version"), "{error}");
+
+    let mut command = world.command(&["--preset", "opencode", "--resume"])?;
+    let _runner = command.env("PATH", path).spawn()?;
+    let id = world.create(json!({"title": "Say hello"})).await?;
+    world.reaches(id, "AWAITING_APPROVAL").await;
+    world.prints(&format!("task {id}: ended")).await;
+    assert_eq!(world.approve().await?, 1);
+    assert_eq!(world.reaches(id, "DONE").await.retry_count, 0);
+    assert_eq!(world.provider.served().calls, 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn each_version_of_opencode_calls_the_model_with_its_own_tasks_key() -> Result<()> {
+    for package in [OPENCODE, OPENCODE_2] {
+        let programs = install("opencode", package).await?;
+        let world = World::start().await?;
+        let model = json!({"upstream": "mock:tool=none"});
+        add_model(&world.db.owner, "smart", model).await?;
+        let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
+        let mut command = world.command(&["--preset", "opencode", "--concurrency", "2"])?;
+        let _runner = command.env("PATH", path).spawn()?;
+        let mut ids = Vec::new();
+        for title in ["apples", "pears", "plums"] {
+            ids.push(
+                world
+                    .create(json!({"title": title, "max_retries": 0}))
+                    .await?,
+            );
+        }
+        for id in ids {
+            world.reaches(id, "DONE").await;
+            let calls =
+                sqlx::query_scalar("select count(*) from devart.model_calls where task_id = $1");
+            let calls: i64 = calls.bind(id).fetch_one(&world.db.owner).await?;
+            assert_eq!(calls, 1, "{package}");
+        }
+    }
+    Ok(())
 }
 
 #[tokio::test]

@@ -221,13 +221,13 @@ impl<'a> Launcher<'a> {
             false => Some(File::open(prompt_file)?),
         };
         Ok(Launch {
-            command: self.command(exported),
+            command: self.command(exported, &program.listed_options().await?),
             input,
             needs_reply: review.is_some_and(|it| it.needs_reply),
         })
     }
 
-    fn command(&self, mut exported: Variables) -> Command {
+    fn command(&self, mut exported: Variables, options: &[String]) -> Command {
         let (program, preset) = (self.program, &self.program.preset);
         let expand = |text: &String| preset.expand(text, &self.variables, &self.servers);
         let own_path = environment::with(&program.passed).remove("PATH");
@@ -242,6 +242,7 @@ impl<'a> Launcher<'a> {
         }
         command
             .args(preset.command.iter().map(expand))
+            .args(options)
             .args(preset.tool_arguments(&self.servers).iter().map(expand))
             .args(self.events().iter().flat_map(|it| &it.arguments))
             .args(&program.arguments)

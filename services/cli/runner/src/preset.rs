@@ -44,6 +44,8 @@ pub type Servers = BTreeMap<String, String>;
 #[serde(default, deny_unknown_fields)]
 pub struct Preset {
     pub command: Vec<String>,
+    /// Options that only some versions have. Each is appended if `command --help` lists it.
+    pub if_in_help: Vec<String>,
     pub env: BTreeMap<String, String>,
     /// Files to write to the state directory, by name.
     pub files: BTreeMap<String, String>,
@@ -89,6 +91,8 @@ pub struct Tools {
     arguments: Vec<String>,
     /// Inserted at `${TOOL_ENTRIES}`.
     entry: String,
+    /// An option of `if_in_help` that identifies the versions which cannot use tool servers.
+    pub not_with: Option<String>,
 }
 
 /// How the program continues its own session.

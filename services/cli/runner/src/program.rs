@@ -93,6 +93,55 @@ impl Program {
         arguments.map(Path::new).filter(|it| it.is_file()).collect()
     }
 
+    /// Those of the preset's `if_in_help` that the program has. It is asked for each command, since
+    /// it may be upgraded while the runner is running.
+    pub async fn listed_options(&self) -> Result<Vec<String>> {
+        let mut options = self.preset.if_in_help.clone();
+        if options.is_empty() {
+            return Ok(options);
+        }
+        let home = tempfile::tempdir()?;
+        let mut command = Command::new(&self.executable);
+        command
+            .args(
+                self.preset
+                    .command
+                    .iter()
+                    .take_while(|it| !it.starts_with('-')),
+            )
+            .arg("--help")
+            .current_dir(&home)
+            .env_clear()
+            .envs(environment::inherited())
+            .env("HOME", home.path())
+            .stdin(Stdio::null())
+            .kill_on_drop(true);
+        let asking = || format!("running {} --help", self.name());
+        let output = timeout(CHECK_TIMEOUT, command.output()).await;
+        let output = output.with_context(asking)?.with_context(asking)?;
+        let help = [output.stdout, output.stderr].concat();
+        let help = String::from_utf8_lossy(&help);
+        ensure!(
+            output.status.success(),
+            "{}: {:.500}",
+            asking(),
+            one_line(&help)
+        );
+        options.retain(|option| help.split([' ', ',', '\n']).any(|it| it == option));
+        let unfit = self
+            .preset
+            .tools
+            .as_ref()
+            .and_then(|it| it.not_with.as_ref());
+        ensure!(
+            self.tools.is_empty() || unfit.is_none_or(|it| !options.contains(it)),
+            "--tools: this version of {} calls the model before its tool servers are connected. \
+             Install the previous major version",
+            self.name()
+        );
+        Ok(options)
+    }
+
     /// For a runner without a sandbox. If the program's own one cannot start, all of its commands
     /// fail, and it still exits with 0.
     pub async fn check_own_sandbox(&mut self) -> Result<()> {
@@ -197,6 +246,7 @@ impl Program {
     /// typo must stop the runner.
     pub async fn check_tools(&self, api: &Api) -> Result<()> {
         let ping = json!({"jsonrpc": "2.0", "id": 1, "method": "ping"});
+        self.listed_options().await?;
         for name in &self.tools {
             let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_.-".contains(it);
             ensure!(
