@@ -186,6 +186,26 @@ async fn outcomes(world: &World) -> Result<Vec<String>> {
 }
 
 #[tokio::test]
+async fn a_late_run_knows_the_local_time_for_which_it_was_planned() -> Result<()> {
+    let world = World::create().await?;
+    let late = json!({"time_zone": "Pacific/Marquesas", "catch_up_seconds": 90_000});
+    schedule(&world, "55 23 * * *", late).await?;
+    let title = json!({"title_template": "{{ run.planned_at[:10] }} {{ run.planned_at }}"});
+    let workflow = json!({"name": "w", "templates": [template("a", title)]});
+    world.apply(workflow).await?;
+    look_back(&world, "24 hours").await?;
+    sqlx::query(START_DUE).execute(&world.db.owner).await?;
+    let (title, day): (String, String) = sqlx::query_as(
+        "select t.title::text, (s.planned_at at time zone 'Pacific/Marquesas')::date::text
+         from devart.tasks t, devart.schedule_starts s where s.run_id is not null",
+    )
+    .fetch_one(&world.db.owner)
+    .await?;
+    assert_eq!(title, format!("{day} {day}T23:55:00-09:30"));
+    Ok(())
+}
+
+#[tokio::test]
 async fn concurrent_schedulers_start_nothing_twice() -> Result<()> {
     two_maintainers(Database::create().await?).await
 }

@@ -160,6 +160,9 @@ comment on column devart.tasks.trust is
     'external if it contains untrusted input. Only trust_task clears that.';
 comment on column devart.workflow_runs.cost_usd is
     'The cost of its tasks and their descendants, seconds behind. run_cost() is exact.';
+comment on column devart.workflow_runs.planned_at is
+    'The time for which a schedule planned it, or the run that it was forked from.';
+comment on column devart.workflow_runs.time_zone is 'The time zone of that schedule.';
 comment on column devart.workflow_runs.priority is
     'The priority of tasks whose template sets none.';
 comment on column devart.workflow_runs.reason is

@@ -8,6 +8,15 @@
 -- function that pins its path is parsed and planned again in each transaction, which costs more
 -- than its work.
 
+-- A time in RFC 3339 with the zone's offset, so that its first ten characters are the local date.
+create or replace function devart_private.local_time(p_at timestamptz, p_zone text)
+returns text language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select to_char(p_at at time zone p_zone, 'YYYY-MM-DD"T"HH24:MI:SS')
+        || case when o < '0' then to_char(-o, '"-"HH24:MI') else to_char(o, '"+"HH24:MI') end
+    from (select (p_at at time zone p_zone) - (p_at at time zone 'UTC')) s (o)
+$$;
+
 -- Returns the tasks of a node. They form a range of ids, since they were created consecutively.
 create or replace function devart_private.tasks_of_node(p_node devart.run_nodes)
 returns setof devart.tasks language sql stable
@@ -103,7 +112,9 @@ begin
         'tasks', v_tasks,
         'run', (select jsonb_build_object(
                     'id', p_run.id, 'workflow', w.name, 'version', w.version,
-                    'started_at', p_run.started_at)
+                    'started_at', p_run.started_at, 'planned_at', coalesce(
+                        devart_private.local_time(p_run.planned_at, p_run.time_zone),
+                        to_jsonb(p_run.started_at) #>> '{}'))
                 from devart.workflows w where w.id = p_run.workflow_id));
 end
 $$;

@@ -36,7 +36,8 @@ $$;
 
 -- Creates a run on behalf of p_started_by. The same key from the same caller returns the existing
 -- run with is_new false, which must not be started again. p_as has further columns of the run
--- (forked_from, schedule_id, trust, repository, priority, customer, budget_usd).
+-- (forked_from, schedule_id, trust, repository, priority, customer, budget_usd, planned_at,
+-- time_zone).
 -- Errors: P0002 no such workflow, 55000 it is not active, 22023 variables.<path>, 23505 the key was
 -- used for another run.
 create or replace function devart_private.start_run(
@@ -50,6 +51,7 @@ declare
     v_variables jsonb;
     v_digest bytea;
     v_run devart.workflow_runs;
+    v_origin devart.workflow_runs;
 begin
     is_new := false;
     select w.* into v_workflow from devart.workflows w where w.id = p_workflow_id for key share;
@@ -78,23 +80,24 @@ begin
                 format('Workflow %s, version %s, is not active.',
                        v_workflow.name, v_workflow.version), '55000');
         end if;
+        select o.* into v_origin from devart.workflow_runs o
+        where o.id = (p_as ->> 'forked_from')::uuid;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
             forked_from, schedule_id, trust, repository, priority, project_id, customer,
-            initial_budget_usd)
+            initial_budget_usd, planned_at, time_zone)
         values (
             p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
             now() + make_interval(secs => v_workflow.timeout_seconds),
             (p_as ->> 'forked_from')::uuid, (p_as ->> 'schedule_id')::uuid,
             coalesce((p_as ->> 'trust')::devart.task_trust, 'internal'), p_as ->> 'repository',
             (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id,
-            coalesce(p_as ->> 'customer', (
-                select o.customer from devart.workflow_runs o
-                where o.id = (p_as ->> 'forked_from')::uuid)),
-            devart.round_up_usd(coalesce((p_as ->> 'budget_usd')::numeric, (
-                select o.initial_budget_usd from devart.workflow_runs o
-                where o.id = (p_as ->> 'forked_from')::uuid
-            ), (v_workflow.definition ->> 'budget_usd')::numeric)))
+            coalesce(p_as ->> 'customer', v_origin.customer),
+            devart.round_up_usd(coalesce(
+                (p_as ->> 'budget_usd')::numeric, v_origin.initial_budget_usd,
+                (v_workflow.definition ->> 'budget_usd')::numeric)),
+            coalesce((p_as ->> 'planned_at')::timestamptz, v_origin.planned_at),
+            coalesce(p_as ->> 'time_zone', v_origin.time_zone))
         on conflict (
             coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
             project_id

@@ -452,7 +452,8 @@ begin
         devart_private.newest_workflow(p_schedule.workflow, p_schedule.project_id),
         p_schedule.variables, null,
         p_schedule.created_by, jsonb_strip_nulls(jsonb_build_object(
-            'schedule_id', p_schedule.id, 'budget_usd', p_schedule.budget_usd)));
+            'schedule_id', p_schedule.id, 'budget_usd', p_schedule.budget_usd,
+            'planned_at', p_schedule.next_at, 'time_zone', p_schedule.time_zone)));
     -- The author of the workflow version counts as a requester, like the schedule's creator.
     insert into devart_private.schedule_editors as e (schedule_id, editor, edited_at)
     select p_schedule.id, w.created_by, w.created_at from devart.workflows w

@@ -12,7 +12,7 @@ use crate::template;
 /// The readable fields of a finished task.
 const OF_TASKS: [&str; 3] = ["status", "result", "items"];
 /// The readable fields of a run.
-const OF_RUNS: [&str; 4] = ["id", "workflow", "version", "started_at"];
+const OF_RUNS: [&str; 5] = ["id", "workflow", "version", "started_at", "planned_at"];
 
 /// The maximum number of subschemas checked for one segment of a path.
 const MOST_PARTS: usize = 50;

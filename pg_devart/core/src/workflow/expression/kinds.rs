@@ -145,7 +145,9 @@ fn filtered(filter: &Filter, sample: &Value) -> Kinds {
 fn read(steps: &[Cow<str>], sample: &Value) -> Kinds {
     let steps: Vec<&str> = steps.iter().map(|step| &**step).collect();
     match steps.as_slice() {
-        ["tasks", _, "status"] | ["run", "id" | "workflow" | "started_at"] => Kinds::TEXT,
+        ["tasks", _, "status"] | ["run", "id" | "workflow" | "started_at" | "planned_at"] => {
+            Kinds::TEXT
+        }
         ["tasks", _, "items"] => Kinds::LIST.or(Kinds::NULL),
         ["run", "version"] => Kinds::NUMBER,
         ["variables", name] => match sample["variables"].get(*name).map(Kinds::of) {

@@ -73,6 +73,9 @@ pub struct Add {
     /// What to do if the previous run has not finished [default: skip; allow for a campaign]
     #[arg(long)]
     overlap: Option<Overlap>,
+    /// How late a missed start may still happen [default: 3600]
+    #[arg(long, value_name = "SECONDS", allow_negative_numbers = true)]
+    catch_up_seconds: Option<i32>,
     /// The most that each run may spend [default: the workflow's budget_usd]
     #[arg(long, value_name = "USD", allow_negative_numbers = true)]
     budget: Option<Decimal>,
@@ -165,6 +168,9 @@ async fn add(db: &mut PgConnection, it: &Add) -> Result<()> {
     call.push_bind(Json(variables::parse(&it.variables, schema)?));
     if let Some(overlap) = it.overlap {
         call.push(", overlap => ").push_bind(overlap.as_str());
+    }
+    if let Some(seconds) = it.catch_up_seconds {
+        call.push(", catch_up_seconds => ").push_bind(seconds);
     }
     if let Some(budget) = it.budget {
         call.push(", budget_usd => ").push_bind(budget);

@@ -50,6 +50,7 @@ async fn add(remote: &Remote, it: &Add) -> Result<()> {
         "cron": it.cron,
         "time_zone": it.time_zone,
         "overlap": it.overlap.map(Overlap::as_str),
+        "catch_up_seconds": it.catch_up_seconds,
         "budget_usd": it.budget.map(table::number),
         "variables": variables::parse(&it.variables, schema)?,
     });
