@@ -157,6 +157,26 @@ async fn other_events_create_work_only_through_a_rule() -> Result<()> {
 }
 
 #[tokio::test]
+async fn one_event_under_several_ids_at_once_has_one_task_and_names_it() -> Result<()> {
+    let world = World::create().await?;
+    set(&world, "'*', 'issues', required_capabilities => '{triage}'").await?;
+    for number in 1..=4 {
+        let deliveries = (0..4).map(|_| world.deliver("issues", issue(number)));
+        let mut answers = futures::future::try_join_all(deliveries).await?;
+        answers.sort_by_key(|it| it["status"].to_string());
+        let task = &answers[0]["task_id"];
+        assert!(task.is_string() && answers[0]["status"] == "accepted");
+        for answer in &answers[1..] {
+            assert_eq!(
+                (&answer["status"], &answer["task_id"]),
+                (&json!("duplicate"), task)
+            );
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn rule_priority_is_the_default_for_workflow_tasks() -> Result<()> {
     let world = World::create().await?;
     let workflow = json!({

@@ -76,7 +76,7 @@ begin
         else devart_private.follow_installation(p_event, p_payload)
     end;
     return case when v_answer ->> 'status' in ('accepted', 'duplicate') then v_answer
-        else coalesce(v_of_issue, v_answer) end;
+        else coalesce(devart_private.answer_to_replay(p_subject), v_of_issue, v_answer) end;
 exception when others then
     if devart_private.is_transient_error(sqlstate) then
         raise;
@@ -159,6 +159,9 @@ begin
     if v_delivery.status = 'accepted' or v_delivery.task_id is not null then
         return devart_private.github_answer('duplicate', 'delivered before', v_delivery.task_id);
     end if;
+    -- The same event under another id waits, and then finds this one's outcome.
+    perform devart_private.take_lock(hashtextextended('devart event ' || v_subject, 0))
+    where v_subject is not null;
     v_answer := devart_private.take_github_event(
         receive_github_delivery.delivery_id, receive_github_delivery.event, v_payload, v_subject,
         v_problem);
