@@ -113,21 +113,29 @@ fn paragraph(node: Node, styles: &Styles, numbers: &Numbers) -> String {
     }
 }
 
+/// A cell that is merged downward has its text in each of its rows.
 fn rows(table: Node, numbers: &Numbers) -> Vec<Vec<String>> {
-    let cells = |row| {
-        parts(row, "tc").flat_map(|cell| {
-            let span = child(cell, "tcPr").and_then(|it| attribute(child(it, "gridSpan")?, "val"));
-            let mut cells = vec![text(cell, numbers)];
-            cells.resize(
-                span.and_then(|it| it.parse().ok())
-                    .unwrap_or(1)
-                    .clamp(1, 63),
-                String::new(),
+    let mut rows: Vec<Vec<String>> = Vec::new();
+    for row in parts(table, "tr") {
+        let count = |it: Option<Node>| attribute(it?, "val")?.parse::<usize>().ok();
+        let skipped = child(row, "trPr").and_then(|it| count(child(it, "gridBefore")));
+        let mut cells = vec![String::new(); skipped.unwrap_or(0).min(63)];
+        for cell in parts(row, "tc") {
+            let property = |name| child(child(cell, "tcPr")?, name);
+            let above = rows.last().and_then(|it| it.get(cells.len()));
+            let merge = property("vMerge").filter(|it| attribute(*it, "val") != Some("restart"));
+            let end = cells.len() + count(property("gridSpan")).unwrap_or(1).clamp(1, 63);
+            cells.push(
+                merge
+                    .and(above)
+                    .cloned()
+                    .unwrap_or_else(|| text(cell, numbers)),
             );
-            cells
-        })
-    };
-    parts(table, "tr").map(|row| cells(row).collect()).collect()
+            cells.resize(end, String::new());
+        }
+        rows.push(cells);
+    }
+    rows
 }
 
 /// The rows of a table or the cells of a row, without those of tables inside it.
@@ -243,6 +251,26 @@ mod tests {
             &parse(lists)?,
         )?;
         assert_eq!(text.trim(), expected.join("\n\n"));
+        Ok(())
+    }
+
+    #[test]
+    fn a_cell_that_is_merged_downward_has_its_value_in_each_row() -> Result<()> {
+        let cell = |properties: &str, text: &str| {
+            format!("<tc><tcPr>{properties}</tcPr><p><t>{text}</t></p></tc>")
+        };
+        let rows = [
+            cell("", "a") + &cell("<vMerge val='restart'/>", "EU") + &cell("", "1"),
+            cell("", "b") + &cell("<vMerge/>", "") + &cell("", "2"),
+            "<trPr><gridBefore val='1'/></trPr>".to_owned()
+                + &cell("<vMerge val='continue'/>", "")
+                + &cell("", "3"),
+            cell("", "d") + &cell("<vMerge val='restart'/>", "") + &cell("", "4"),
+        ];
+        let table = format!("<tbl><tr>{}</tr></tbl>", rows.join("</tr><tr>"));
+        let found = super::rows(parse(&table)?.root_element(), &Numbers::default());
+        let found = Vec::from_iter(found.iter().map(|it| it.join(",").replace('\n', "")));
+        assert_eq!(found, ["a,EU,1", "b,EU,2", ",EU,3", "d,,4"]);
         Ok(())
     }
 
