@@ -49,6 +49,15 @@ async fn erased_customer_leaves_no_trace_and_others_and_bills_are_unchanged() ->
         .await?
         .refused("--yes");
 
+    // The response to a typo names the customer, and would be stored under the key.
+    let typo = world
+        .admin
+        .request(reqwest::Method::POST, "/api/erasures/preview");
+    let typo = typo
+        .header("idempotency-key", "k")
+        .json(&json!({"customer": "zorblat"}));
+    let suggested = crate::support::http::send(typo).await?.expect(200);
+    assert!(suggested["suggestions"].to_string().contains("Zorblat"));
     let subject = json!({"customer": "Zorblat"});
     let preview = world
         .admin

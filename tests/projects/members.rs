@@ -3,7 +3,7 @@
 use anyhow::Result;
 use sqlx::{AssertSqlSafe, PgConnection};
 
-use crate::support::projects::Project;
+use crate::support::projects::{Project, email_of};
 use crate::support::{Database, refusal, run_sql, sqlstate};
 
 async fn text(session: &mut PgConnection, expression: &str) -> sqlx::Result<String> {
@@ -91,6 +91,66 @@ async fn a_removed_admin_loses_their_role_their_keys_and_their_pending_members()
     assert_eq!(text(&mut script, "devart.get_my_role()").await?, "null");
     let members = "select array_agg(email) from devart.list_project_members('team')";
     assert_eq!(text(&mut operator, members).await?, "{early@example.org}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_withdrawn_invitation_grants_nothing_later() -> Result<()> {
+    let db = Database::create().await?;
+    Project::create(&db, "team").await?;
+    let mut operator = db.session().await?;
+    let change = "
+        select devart.set_project_member('team', 'Ada@example.org', 'admin');
+        select devart.invite_user('ada@example.org', null);
+        select devart.remove_user(id) from devart.users() where email = 'ada@example.org';
+        select devart_private.put_user('ada@example.org', null, 'viewer')";
+    run_sql(&mut operator, change.to_owned()).await?;
+    let members = "select array_agg(email) from devart.list_project_members('team')";
+    assert_eq!(text(&mut operator, members).await?, "null");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_members_budget_is_logged_by_name_and_their_request_ends_with_their_role() -> Result<()> {
+    let db = Database::create().await?;
+    let project = Project::create(&db, "team").await?;
+    let mut admin = db.session_as(project.member(&db, "admin").await?).await?;
+    let mut operator = db.session().await?;
+    let budget = "update devart.projects set member_budget_usd = 5 where name = 'team'";
+    run_sql(&mut operator, budget.to_owned()).await?;
+    for (way_out, status) in [
+        (
+            "devart.set_project_member('team', 'EMAIL', null)",
+            "EXPIRED",
+        ),
+        ("devart_private.remove_user('EMAIL')", "EXPIRED"),
+        (
+            "devart.set_user_suspended(devart_private.user_of('EMAIL'), true)",
+            "PENDING",
+        ),
+    ] {
+        let user = project.member(&db, "viewer").await?;
+        let email = email_of(&db, user).await?;
+        let id = text(
+            &mut db.session_as(user).await?,
+            "devart.request_allowance(9)",
+        )
+        .await?;
+        let raise = format!(
+            "update devart.budgets set budget_usd = 6
+             where user_id = devart_private.user_of('{email}')"
+        );
+        run_sql(&mut operator, raise).await?;
+        let entry = "select devart_private.audit_subject(l) from devart.audit_log l
+                     where table_name = 'budgets' order by id desc limit 1";
+        assert_eq!(text(&mut operator, entry).await?, format!("for {email}"));
+
+        text(&mut operator, &way_out.replace("EMAIL", &email)).await?;
+        let approve = format!("devart.decide_approval('{id}', 'approve')");
+        assert!(text(&mut admin, &approve).await.is_err(), "{way_out}");
+        let found = format!("select status from devart.approvals where id = '{id}'");
+        assert_eq!(text(&mut operator, &found).await?, status, "{way_out}");
+    }
     Ok(())
 }
 

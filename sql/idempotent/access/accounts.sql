@@ -267,7 +267,8 @@ begin
 end
 $$;
 
--- Deletes the account with this address, its sessions, and any invitation to the address.
+-- Deletes the account with this address, any invitation to the address, and the roles in projects
+-- that wait for it.
 -- Errors: P0002 no account or invitation has this address.
 create or replace function devart_private.remove_user(email text)
 returns void language plpgsql security definer
@@ -282,6 +283,7 @@ begin
     end if;
     delete from devart_private.invitations i where i.email = lower(remove_user.email);
     get diagnostics v_withdrawn = row_count;
+    delete from devart_private.pending_members m where m.email = lower(remove_user.email);
     delete from devart_private.mailed_links l where l.email = lower(remove_user.email);
     if v_user_id is null and v_withdrawn = 0 then
         perform devart_private.refuse_argument(

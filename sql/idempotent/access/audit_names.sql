@@ -146,7 +146,8 @@ begin
             when 'customer' then concat_ws(' ', 'customer', v_row ->> 'customer')
             else devart_private.audit_label(
                 replace(v_row ->> 'scope', '_', ' '),
-                coalesce(v_row ->> 'scope_id', p_entry.row_id))
+                -- Outside the default project, a member's scope_id is not the user's id.
+                coalesce(v_row ->> 'user_id', v_row ->> 'scope_id', p_entry.row_id))
             end
         when v_table in ('agent_api_keys', 'agent_sandboxes')
             then 'of ' || devart_private.audit_label('agent', coalesce(v_row ->> 'agent_id', (

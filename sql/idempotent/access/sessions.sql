@@ -252,9 +252,22 @@ set search_path = pg_catalog, pg_temp as $$
         order by o.id for no key update))
 $$;
 
+-- Deleting an account ends its sessions.
+create or replace function devart_private.end_session_of_deleted_user()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.ended_at := coalesce(new.ended_at, clock_timestamp());
+    return new;
+end
+$$;
+create or replace trigger sessions_user_deleted before update of user_id on devart_private.sessions
+    for each row when (new.user_id is null)
+    execute function devart_private.end_session_of_deleted_user();
+
 -- Invalidates the backends' cache of ended sessions. ENABLE ALWAYS makes the trigger fire for
 -- replicated changes too.
-create or replace trigger sessions_forget_cached after update of ended_at
+create or replace trigger sessions_forget_cached after update of ended_at, user_id
     on devart_private.sessions
     for each row when (old.ended_at is null and new.ended_at is not null)
     execute function devart_private.forget_cached();

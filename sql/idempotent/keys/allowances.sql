@@ -134,7 +134,25 @@ set search_path = pg_catalog, pg_temp as $$
     select true
 $$;
 
--- Raises the member's budget for the current window. Errors: 55000 the budget has been removed.
+-- Ends the requests of a user in the projects that they have left.
+create or replace function devart_private.end_requests_of_former_member()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now(), decision = 'expire'
+    where a.status = 'PENDING' and a.subject = 'allowance' and a.requested_by = old.user_id
+      and devart_private.role_in(a.project_id, old.user_id) is null;
+    return null;
+end
+$$;
+create or replace trigger user_roles_end_requests after delete or update of role
+    on devart.user_roles
+    for each row execute function devart_private.end_requests_of_former_member();
+create or replace trigger project_members_end_requests after delete on devart.project_members
+    for each row execute function devart_private.end_requests_of_former_member();
+
+-- Raises the member's budget for the current window.
+-- Errors: 55000 the budget has been removed, or the user has no role.
 create or replace function devart_private.approval_granted_allowance(
     p_approval devart.approvals, p_substitute uuid
 )
@@ -145,6 +163,9 @@ begin
     if not found then
         perform devart_private.refuse_argument(
             'approval_id', 'The member''s budget has been removed. Reject the request.', '55000');
+    elsif devart_private.role_in(p_approval.project_id, p_approval.requested_by) is null then
+        perform devart_private.refuse_argument('approval_id',
+            'The user is suspended or has left the project. Reject the request.', '55000');
     end if;
     perform devart_private.raise_limit(p_approval.subject_id, p_approval.cost_usd);
 end

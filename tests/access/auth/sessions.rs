@@ -15,6 +15,25 @@ use crate::support::{Caller, Database, sqlstate};
 const EMAIL: &str = "ada@example.org";
 
 #[tokio::test]
+async fn a_removed_user_is_signed_out() -> Result<()> {
+    let db = Database::create().await?;
+    account(&db, EMAIL, "admin").await?;
+    let api = Api::start(&db).await?;
+    let session = log_in(&api, EMAIL).await?;
+    let user = api.anonymous.with_token(token(&session)?);
+    user.get("/api/me").await?.expect(200);
+    let remove = sqlx::query("select devart_private.remove_user($1)");
+    remove.bind(EMAIL).execute(&db.owner).await?;
+    assert_eq!(user.get("/api/me").await?.problem(401), "unauthenticated");
+    let renewal = json!({"refresh_token": session["refresh_token"]});
+    let renewed = api
+        .anonymous
+        .post("/auth/v1/token?grant_type=refresh_token", renewal);
+    assert_eq!(renewed.await?.problem(403), "session_not_found");
+    Ok(())
+}
+
+#[tokio::test]
 async fn signed_out_token_gets_not_even_a_stored_response() -> Result<()> {
     let db = Database::create().await?;
     account(&db, EMAIL, "admin").await?;

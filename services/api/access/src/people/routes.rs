@@ -159,8 +159,8 @@ async fn unsuspend_user(Id(id): Id, change: Change<NoBody>) -> ApiResult<Respons
 
 /// Remove a user
 ///
-/// Admins only, and not for themselves. Deletes the account and its sessions, or the invitation.
-/// Returns the keys that the user issued.
+/// Admins only, and not for themselves. Deletes the account and ends its sessions, or withdraws the
+/// invitation with its roles in projects. Returns the keys that the user issued.
 #[utoipa::path(
     delete, path = "/api/users/{id}", tag = "people", params(("id" = Uuid, Path)),
     responses((status = 200, body = GivenKeys), Problems),

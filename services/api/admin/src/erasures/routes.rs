@@ -60,13 +60,14 @@ async fn erase(change: Change<NewErasure>) -> ApiResult<Response> {
 
 /// Preview an erasure
 ///
-/// Admins only. Changes nothing.
+/// Admins only. Changes nothing, and ignores an Idempotency-Key.
 #[utoipa::path(
     post, path = "/api/erasures/preview", tag = "erasure", request_body = NewErasure,
     responses((status = 200, body = ErasurePreview), Problems),
 )]
 async fn preview_erasure(change: Change<NewErasure>) -> ApiResult<Response> {
     change
+        .without_key()
         .run(async |db, new| Reply::ok(&data::preview(db, &new).await?))
         .await
 }

@@ -68,6 +68,14 @@ impl<T> Change<T> {
         self.head.key.as_ref().map(IdempotencyKey::as_str)
     }
 
+    /// Ignores the idempotency key, for a request that changes nothing and whose response must not
+    /// be stored.
+    #[must_use]
+    pub fn without_key(mut self) -> Self {
+        self.head.key = None;
+        self
+    }
+
     /// Returns the session and the body, for a handler that may respond without running the change.
     pub fn parts(&mut self) -> (&mut Session, &T) {
         (&mut self.head.session, &self.body)
