@@ -187,7 +187,9 @@ async fn an_agent_that_only_says_done_is_asked_to_meet_the_goal() -> Result<()> 
         &asked,
         &["Verification failed. Repairs: 1. The goal is not met."],
     );
-    site.approve_all()?;
+    let inbox = site.sh(&format!("devart inbox {wrong}"))?.ok().stdout;
+    assert_has(&inbox, &["The goal is NOT MET"]);
+    site.sh(&format!("devart approve --task {wrong}"))?.ok();
     site.until_assignment(&wrong, "in_review").await;
     let pull = site.pull_request(&wrong)?;
     assert_eq!(pull["draft"], true, "{pull}");

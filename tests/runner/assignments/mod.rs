@@ -114,9 +114,10 @@ impl Site {
             .act(json!({"action": "push", "repository": REPOSITORY, "files": files}))?;
         let hosted = self.git("rev-parse --absolute-git-dir")?;
         std::fs::create_dir(self.home.path("shop"))?;
-        let origin = format!("git@github.com:{REPOSITORY}.git");
+        let (owner, name) = REPOSITORY.split_once('/').unwrap_or_default();
         self.sh(&format!(
-            "git clone -q {hosted} .; git remote set-url origin {origin}"
+            "git clone -q {hosted} .; git remote set-url origin work:team/{name}.git
+             git config url.git@github.com:{owner}/.insteadOf work:team/"
         ))?
         .ok();
         Ok(())

@@ -32,7 +32,7 @@ pub struct Voter {
 /// The arguments of `devart inbox`.
 #[derive(Debug, Args)]
 pub struct Inbox {
-    /// Show one approval in full, with its exact action or its task
+    /// Show one approval in full. A task or an assignment stands for the approval that it waits for
     #[arg(conflicts_with = "json")]
     id: Option<GivenId>,
     #[command(flatten)]
@@ -147,7 +147,7 @@ const WAITING: &str = "
            devart.approval_trust(a) = 'external' as is_from_outside, about.title::text, a.summary,
            devart_private.call_in_words(a) as call, (
                select c.full_arguments from devart.tool_calls c
-               where c.id = (a.detail ->> 'tool_call_id')::uuid and a.id = $1) as full_arguments,
+               where c.id = (a.detail ->> 'tool_call_id')::uuid and $1 is not null) as full_arguments,
            devart_private.replay_question(a, true) as replay_question,
            a.action, coalesce(a.cost_usd, (a.detail ->> 'needed_usd')::numeric) as cost_usd,
            jsonb_pretty(devart.readable_json(a.detail)) as detail,
@@ -162,7 +162,10 @@ const WAITING: &str = "
     left join devart.tasks t on t.id = a.subject_id and a.action is null
     left join devart.service_registry s on s.id = t.service_id
     where a.status = 'PENDING' and ($1 is null and a.project_id = (select devart.current_project())
-                                    and not devart_private.waits_behind(a) or a.id = $1)
+                                    and not devart_private.waits_behind(a)
+        or $1 in (a.id, a.subject_id) or a.subject_id in (
+            select u.task_id from devart_private.issue_turns u
+            join devart.tasks c on c.id = u.task_id where c.parent_task_id = $1))
     order by a.id";
 
 const PROPOSAL: &str = "
@@ -206,10 +209,10 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         .fetch_all(&mut connection)
         .await
         .context("listing pending approvals")?;
-    if let ([one], Some(id)) = (&mut waiting[..], id) {
-        one.policies = policies::from_database(&mut connection, id).await?;
+    if let ([one], Some(_)) = (&mut waiting[..], id) {
+        one.policies = policies::from_database(&mut connection, one.id).await?;
         let proposal = sqlx::query_scalar(PROPOSAL)
-            .bind(id)
+            .bind(one.id)
             .fetch_optional(&mut connection);
         one.proposal = proposal.await.context("reading the proposal")?;
     }
@@ -228,7 +231,8 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
 
 fn print_inbox(waiting: &[Waiting], troubles: &[Trouble], in_full: bool) {
     match (waiting, in_full) {
-        ([], _) if troubles.is_empty() => say!("The inbox is empty."),
+        ([], false) if troubles.is_empty() => say!("The inbox is empty."),
+        ([], true) if troubles.is_empty() => say!("Nothing in the inbox is about that id."),
         ([one], true) => one.show(),
         (all, _) => all.iter().for_each(Waiting::list),
     }

@@ -16,7 +16,7 @@ pub(super) async fn issue_of(remote: &Remote, task_id: Uuid) -> Result<Option<Va
     find(remote, &format!("/api/tasks/{task_id}/issue")).await
 }
 
-async fn find(remote: &Remote, path: &str) -> Result<Option<Value>> {
+pub(super) async fn find(remote: &Remote, path: &str) -> Result<Option<Value>> {
     let is_absent = |it: &Refusal| matches!(it.status, 403 | 404);
     match remote.get(path).await {
         Err(error) if error.downcast_ref().is_some_and(is_absent) => Ok(None),

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::shortened;
+use crate::commands::proposal::find;
 use crate::ids::GivenId;
 use crate::remote::Remote;
 use crate::table::plain;
@@ -21,10 +22,7 @@ pub(super) async fn pending(given: &GivenId) -> Result<GivenId> {
     let id = id.with_context(unknown)?.to_string();
     let task = remote.get(&format!("/api/tasks/{id}")).await;
     let task = task.with_context(unknown)?;
-    let filter = json!({"status": "PENDING"});
-    let mut approvals = remote.list("/api/approvals", &filter).await?;
-    approvals.retain(|it| it["subject_id"] == id);
-    match approvals.as_slice() {
+    match approvals(&remote, &id).await?.as_slice() {
         [approval] => {
             warn!("Approval: {}", describe(approval));
             Ok(GivenId::from(plain(&approval["id"]).parse::<Uuid>()?))
@@ -42,6 +40,17 @@ pub(super) async fn pending(given: &GivenId) -> Result<GivenId> {
             )
         }
     }
+}
+
+/// The pending approvals of a task. Those of an assignment include its turns'.
+pub(super) async fn approvals(remote: &Remote, id: &str) -> Result<Vec<Value>> {
+    let assignment = find(remote, &format!("/api/assignments/{id}")).await?;
+    let turns = assignment.iter().filter_map(|it| it["turns"].as_array());
+    let turns = Vec::from_iter(turns.flatten().map(|it| &it["task_id"]));
+    let filter = json!({"status": "PENDING"});
+    let mut approvals = remote.list("/api/approvals", &filter).await?;
+    approvals.retain(|it| it["subject_id"] == id || turns.contains(&&it["subject_id"]));
+    Ok(approvals)
 }
 
 /// The id, the subject, and the summary if there is one.

@@ -14,7 +14,7 @@ use crate::table::{decimal, plain};
 
 pub(super) async fn inbox(remote: &Remote, given: Option<&GivenId>, kinds: &[&str]) -> Result<()> {
     let items = match given {
-        Some(given) => Vec::from_iter(item(remote, remote.resolve(given, kinds).await?).await?),
+        Some(given) => items_about(remote, remote.resolve(given, kinds).await?).await?,
         None => {
             // Approvals are read separately, because a thousand failed tasks may come before them.
             let filter = json!({"kind": "approval"});
@@ -102,6 +102,17 @@ async fn explain(remote: &Remote, id: Uuid, error: Error) -> Error {
         return anyhow!("permission denied: {objection}{advice}");
     }
     error
+}
+
+/// The item with this id, or else the approvals that the task with this id waits for.
+async fn items_about(remote: &Remote, id: Uuid) -> Result<Vec<Value>> {
+    let mut items = Vec::from_iter(item(remote, id).await?);
+    if items.is_empty() {
+        for approval in super::of_task::approvals(remote, &id.to_string()).await? {
+            items.extend(item(remote, plain(&approval["id"]).parse()?).await?);
+        }
+    }
+    Ok(items)
 }
 
 /// One item of the inbox, snoozed or not.

@@ -10,8 +10,10 @@ const FILE: &str = ".github/devart.yml";
 pub fn origin() -> Result<String> {
     let url = git(&["config", "--get", "remote.origin.url"])
         .context("this folder is not a clone with an origin, so name one with --repo OWNER/NAME")?;
+    // git applies `insteadOf`. That may also lead to a mirror, whose path names no repository.
+    let expanded = git(&["remote", "get-url", "origin"]).and_then(|it| repository_of(&it));
     // The URL is not printed, because it can contain a token.
-    repository_of(&url).context(
+    expanded.or_else(|| repository_of(&url)).context(
         "the clone's origin is not a GitHub repository, so name one with --repo OWNER/NAME",
     )
 }
