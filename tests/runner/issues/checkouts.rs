@@ -5,6 +5,8 @@ use serde_json::{Value, json};
 
 use super::{ISOLATION, REPOSITORY, Team, assert_has};
 use crate::runner::workspace::saves;
+use crate::support::queue;
+use crate::support::wait::eventually;
 
 #[tokio::test]
 async fn only_the_commands_own_changes_are_proposed() -> Result<()> {
@@ -113,6 +115,14 @@ async fn the_shared_cases_are_proposed_after_a_restore() -> Result<()> {
     for number in 0..i32::try_from(cases.len())? {
         team.label(&format!("case{number}")).await?;
         tasks.push(team.task(number + 1).await);
+    }
+    // All first attempts may precede the first proposal, and together outlast one wait's limit.
+    for id in &tasks {
+        eventually("the first attempt begins", async || {
+            let task = queue::task(&team.world.db.owner, *id).await.ok()?;
+            (task.attempt > 0).then_some(())
+        })
+        .await;
     }
     for (id, case) in tasks.into_iter().zip(&cases) {
         team.approval(id).await?;
