@@ -99,7 +99,12 @@ async fn a_withdrawn_invitation_grants_nothing_later() -> Result<()> {
     let db = Database::create().await?;
     Project::create(&db, "team").await?;
     let mut operator = db.session().await?;
+    let admin = db.person("admin").await?;
+    let invite = "select devart.set_project_member('team', 'bob@example.org', 'admin');
+                  select devart.invite_user('bob@example.org', null)";
+    run_sql(&mut db.session_as(admin).await?, invite.to_owned()).await?;
     let change = "
+        select devart.set_user_suspended(id, true) from devart.users() where role = 'admin';
         select devart.set_project_member('team', 'Ada@example.org', 'admin');
         select devart.invite_user('ada@example.org', null);
         select devart.remove_user(id) from devart.users() where email = 'ada@example.org';

@@ -117,18 +117,27 @@ begin
 end
 $$;
 
+-- Withdraws a user's invitations, with their links and the roles in projects that the user added.
+create or replace function devart_private.withdraw_invitations_of(p_user_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    with withdrawn as (
+        delete from devart_private.invitations i where i.invited_by = p_user_id returning i.email
+    ), roles as (
+        delete from devart_private.pending_members m using withdrawn w
+        where m.email = w.email and m.added_by = p_user_id
+    )
+    delete from devart_private.mailed_links l using withdrawn w
+    where l.email = w.email and l.purpose = 'invite'
+$$;
+
 -- Withdraws the invitations of a user who loses the admin role. Otherwise they could regain it
 -- through an invitation to a second address.
 create or replace function devart_private.withdraw_invitations()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    with withdrawn as (
-        delete from devart_private.invitations i where i.invited_by = old.user_id
-        returning i.email
-    )
-    delete from devart_private.mailed_links l using withdrawn w
-    where l.email = w.email and l.purpose = 'invite';
+    perform devart_private.withdraw_invitations_of(old.user_id);
     return null;
 end
 $$;

@@ -19,11 +19,7 @@ begin
         perform devart_private.end_sessions(user_id, null, 'global');
         perform devart_private.withdraw_links(user_id);
         -- A suspended admin must not return through an invitation to a second address.
-        with withdrawn as (
-            delete from devart_private.invitations i where i.invited_by = user_id returning i.email
-        )
-        delete from devart_private.mailed_links l using withdrawn w
-        where l.email = w.email and l.purpose = 'invite';
+        perform devart_private.withdraw_invitations_of(user_id);
     else
         delete from devart_private.suspended_users s where s.user_id = user_id;
     end if;

@@ -138,7 +138,10 @@ async fn a_goal_is_judged_on_the_committed_files_whatever_setup_does() -> Result
     let _runner = site.start_agent("--concurrency 2")?;
     let needed = site.assign("Lazy", "! git grep -n old\r", ", dry_run => true")?;
     let met = site.assign("Lazy", "git ls-files | grep other && ls made other", "")?;
+    let generated = "echo new >code && git diff --exit-code";
+    let stale = site.assign("Lazy", generated, ", dry_run => true")?;
     assert_eq!(site.end_of(&needed).await?["outcome"], "needed");
+    assert_eq!(site.end_of(&stale).await?["outcome"], "needed");
     assert_eq!(site.end_of(&met).await?["outcome"], "not_needed");
     Ok(())
 }

@@ -34,20 +34,34 @@ pub fn cleaned(goal: &str) -> String {
     goal.replace("\r\n", "\n").trim_end_matches('\r').to_owned()
 }
 
-/// Whether its status 1 always means "no". A script in Python or Node.js also exits with 1 if it
-/// crashes.
-pub fn answers(command: &Command<'_>) -> bool {
-    let mut words = command.words.iter();
-    let name = words.next().copied().unwrap_or_default();
+/// The program that a command runs, and its first argument, such as `git` and `grep`.
+pub fn program<'a>(command: &Command<'a>) -> (&'a str, &'a str) {
+    let mut words = &command.words[..];
+    loop {
+        words = match words {
+            ["timeout", _, rest @ ..] => rest,
+            ["env" | "command", next, ..] if !next.starts_with('-') => &words[1..],
+            [variable, rest @ ..] if variable.contains('=') && !rest.is_empty() => rest,
+            _ => break,
+        };
+    }
+    let mut words = words.iter().copied();
+    let name = words.next().unwrap_or_default().trim_start_matches('\\');
     let name = name.trim_start_matches("/usr").trim_start_matches("/bin/");
     let mut second = words.next();
     while let Some(option) = second.filter(|it| name == "git" && it.starts_with('-')) {
-        second = words.nth(usize::from(matches!(*option, "-C" | "-c")));
+        let has_value = matches!(option, "-C" | "-c" | "--git-dir" | "--work-tree");
+        second = words.nth(usize::from(has_value));
     }
-    ANSWERING.split(", ").any(|it| match it.split_once(' ') {
-        Some((program, action)) => program == name && second == Some(&action),
-        None => it == name,
-    })
+    (name, second.unwrap_or_default())
+}
+
+/// Whether its status 1 always means "no". A script in Python or Node.js also exits with 1 if it
+/// crashes.
+pub fn answers(command: &Command<'_>) -> bool {
+    let found = program(command);
+    let mut known = ANSWERING.split(", ");
+    known.any(|it| it == found.0 || it.split_once(' ') == Some(found))
 }
 
 /// Reads a [`cleaned`] goal. The error is a sentence without its subject, "the goal".
@@ -63,12 +77,12 @@ pub fn read(goal: &str) -> Result<Script<'_>, String> {
         let name = match negated.map(|it| &script.commands[it]) {
             Some(it) if answers(it) && !script.functions.contains(&it.words[0]) => continue,
             Some(it) => format!("`{:.60}`", it.words[0]),
-            None => "a loop, a branch or a group that opens a file".to_owned(),
+            None => "a loop, a branch or a redirection".to_owned(),
         };
         return Err(format!(
             "negates {name}, so an error would count as done. Write a command that passes when the \
-             work is done, or test the output, as in `! COMMAND | grep -q TEXT`. `!` can negate \
-             grep, git grep, rg, test, diff, cmp and jq"
+             work is done, search with `! git grep TEXT -- '*.py'`, or test the output with \
+             `! COMMAND | grep TEXT`"
         ));
     }
     Ok(script)
@@ -109,6 +123,8 @@ mod tests {
             "! git -C lib --no-pager grep old && ! LC_ALL=C /usr/bin/grep -r old .",
             "! { npm outdated || true; } | grep lodash",
             "! (cd lib && rg old) 2>/dev/null",
+            "if ! make test; then exit 1; elif ! node a; then exit 1; fi",
+            "! timeout 60 env A=1 grep -r old . && ! hits=$(git --git-dir .git grep old)",
             "! [[ -e a ]]\r\n! command -v a\r\n",
             "python3 check.py '! node a.js' && [ ! -e a ] && find . ! -name a",
         ] {
@@ -119,7 +135,7 @@ mod tests {
             ("true && ! python3 check.py", "negates `python3`"),
             ("! git grep old | head", "negates `head`"),
             ("! git log old", "negates `git`"),
-            ("if ! sh -c 'grep a b'; then :; fi", "negates `sh`"),
+            ("if true; then ! sh -c 'grep a b'; fi", "negates `sh`"),
             ("test -z \"$(!(./check))\"", "negates `./check`"),
             ("grep() { node a; }; ! grep", "negates `grep`"),
             ("! { grep old; } <typo", "negates a loop"),

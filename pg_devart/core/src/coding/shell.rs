@@ -5,15 +5,13 @@
 
 mod words;
 
-use std::ops::Range;
-
 const MAX_DEPTH: usize = 40;
 /// Longer operators come first.
 const REDIRECTIONS: [&str; 12] = [
     "<<<", "<<-", "&>>", "<<", "<&", ">&", "<>", ">>", ">|", "&>", "<", ">",
 ];
 
-/// A simple command, `[[ ... ]]` or `(( ... ))`.
+/// A simple command, `[[ ... ]]`, `(( ... ))`, or assignments, which have the name `=`.
 #[derive(Debug, Default)]
 pub struct Command<'a> {
     /// The offset of its name in the script.
@@ -35,7 +33,7 @@ pub struct Command<'a> {
 #[derive(Debug, Default)]
 pub struct Script<'a> {
     pub commands: Vec<Command<'a>>,
-    /// For each `!`, the command whose status it negates, unless that depends on a branch or a loop.
+    /// For each `!` outside a condition, the command whose status it negates, if there is only one.
     pub negations: Vec<Option<usize>>,
     pub functions: Vec<&'a str>,
 }
@@ -71,6 +69,8 @@ struct Reader<'a> {
     depth: usize,
     substitutions: usize,
     is_in_backticks: bool,
+    /// The command that gave the latest substitution its status.
+    substituted: Option<usize>,
     /// The delimiters of the here-documents that begin on the next line.
     documents: Vec<String>,
     script: Script<'a>,
@@ -94,6 +94,7 @@ impl<'a> Reader<'a> {
 
     fn list(&mut self, end: End) -> Last {
         let mut last = None;
+        let mut is_condition = matches!(end, End::Keyword("fi" | "done"));
         loop {
             self.skip_lines();
             let has_ended = match end {
@@ -107,12 +108,18 @@ impl<'a> Reader<'a> {
             if has_ended {
                 return Ok(last);
             }
-            let separators = ["then", "elif", "else", "do"];
-            if self.take(";") || separators.iter().any(|it| self.take_keyword(it)) {
+            let mut separators = ["then", "elif", "else", "do"].into_iter();
+            if let Some(separator) = separators.find(|it| self.take_keyword(it)) {
+                is_condition = separator == "elif";
+                continue;
+            } else if self.take(";") {
                 continue;
             }
-            let first = self.script.commands.len();
+            let (first, negations) = (self.script.commands.len(), self.script.negations.len());
             last = self.alternatives()?;
+            if is_condition {
+                self.script.negations.truncate(negations);
+            }
             if self.take("&") {
                 for command in &mut self.script.commands[first..] {
                     command.is_in_background = true;
@@ -123,23 +130,18 @@ impl<'a> Reader<'a> {
 
     /// Pipelines that are joined with `&&` and `||`.
     fn alternatives(&mut self) -> Last {
-        let mut failing: Range<usize> = 0..0;
+        let mut failing: Option<usize> = None;
         loop {
-            let (first, is_negated) = (self.script.commands.len(), self.take_negation());
+            let is_negated = self.take_negation();
             let last = self.pipeline()?;
-            let depth = self.substitutions;
-            let earlier = self.script.commands[failing].iter_mut();
-            for command in earlier.filter(|it| it.substitutions == depth) {
-                command.fallback = command.fallback.or(last);
+            if let Some(index) = failing.take() {
+                self.script.commands[index].fallback = last;
             }
-            failing = 0..0;
             if is_negated {
                 self.script.negations.push(last);
             }
             if self.take("||") {
-                if !is_negated {
-                    failing = first..self.script.commands.len();
-                }
+                failing = last.filter(|_| !is_negated);
             } else if !self.take("&&") {
                 return Ok(last);
             }
@@ -183,10 +185,10 @@ impl<'a> Reader<'a> {
         if self.is_at("((") {
             self.at += 1;
             self.until(b')', false)?;
-            last = self.add_test(name_at, "((");
+            last = self.add_builtin(name_at, "((");
         } else if self.take_keyword("[[") {
             self.condition()?;
-            last = self.add_test(name_at, "[[");
+            last = self.add_builtin(name_at, "[[");
         } else if self.take("(") {
             last = self.list(End::Operator(")"))?;
         } else if self.take_keyword("{") {
@@ -212,7 +214,7 @@ impl<'a> Reader<'a> {
         Ok(last)
     }
 
-    fn add_test(&mut self, name_at: usize, name: &'static str) -> Option<usize> {
+    fn add_builtin(&mut self, name_at: usize, name: &'static str) -> Option<usize> {
         self.script.commands.push(Command {
             name_at,
             words: vec![name],
@@ -277,6 +279,7 @@ impl<'a> Reader<'a> {
 
     fn simple_command(&mut self) -> Last {
         let (start, mut command) = (self.at, Command::default());
+        self.substituted = None;
         loop {
             if let Some(opens_file) = self.redirection()? {
                 command.opens_file |= opens_file;
@@ -295,7 +298,8 @@ impl<'a> Reader<'a> {
         }
         self.require(self.at > start)?;
         if command.words.is_empty() {
-            return Ok(None);
+            let last = self.substituted.or_else(|| self.add_builtin(start, "="));
+            return Ok(last.filter(|_| !command.opens_file));
         }
         command.substitutions = self.substitutions;
         self.script.commands.push(command);
@@ -357,9 +361,10 @@ mod tests {
             ("time ! (a) |\n  { b é; } |& c <<<d", "a b c"),
         ] {
             let script = read(text).unwrap_or_else(|it| panic!("{text}: {it:?}"));
-            let found = Vec::from_iter(script.commands.iter().map(|it| it.words[0]));
+            let commands = script.commands.iter().filter(|it| it.words[0] != "=");
+            let found = Vec::from_iter(commands.clone().map(|it| it.words[0]));
             assert_eq!(found.join(" "), names, "{text}");
-            for command in &script.commands {
+            for command in commands {
                 assert!(text[command.name_at..].starts_with(command.words[0]));
             }
         }
@@ -382,7 +387,8 @@ mod tests {
             text in r#"([ab é!#$&(){}<>|;'"`\\\n=]|\[\[ |case |for | in |<<a|function ){0,40}"#
         ) {
             for command in read(&text).map(|it| it.commands).unwrap_or_default() {
-                prop_assert!(text[command.name_at..].starts_with(command.words[0]));
+                let name = command.words[0];
+                prop_assert!(name == "=" || text[command.name_at..].starts_with(name));
             }
         }
     }

@@ -141,7 +141,7 @@ impl<'a> Reader<'a> {
         self.at += opener;
         self.substitutions += 1;
         let outer = std::mem::replace(&mut self.is_in_backticks, closer == "`");
-        self.nested(|it| it.list(End::Operator(closer)))?;
+        self.substituted = self.nested(|it| it.list(End::Operator(closer)))?;
         self.is_in_backticks = outer;
         self.substitutions -= 1;
         Ok(())

@@ -14,7 +14,7 @@ pub const WRAPPER: &str = include_str!("goal.sh");
 /// The status of a command whose reader has stopped early, as `grep -q` does after a match.
 const BROKEN_PIPE: i32 = 141;
 /// These would act on the function that watches them, or their failure says nothing about the code.
-const UNWATCHED: &str = ". : [[ (( break continue declare echo eval exec exit export false getopts \
+const UNWATCHED: &str = ". : = [[ (( break continue declare echo eval exec exit export false getopts \
     kill let local mapfile printf read readarray readonly return set shift shopt source trap true \
     typeset unset wait";
 
@@ -23,6 +23,8 @@ pub struct Prepared {
     /// The argument of [`WRAPPER`].
     pub code: String,
     pub may_write: bool,
+    /// Whether it looks for changes itself, as in `make generate && git diff --exit-code`.
+    pub compares: bool,
 }
 
 /// A line of the trace.
@@ -54,9 +56,11 @@ pub fn prepare(bash: &Path, command: &str) -> io::Result<Result<Prepared, String
     }
     let code = strict::with_checks(bash, &code)?;
     let only_reads = |it: &Command<'_>| goal::answers(it) && !it.opens_file;
+    let mut programs = script.commands.iter().map(goal::program);
     Ok(Ok(Prepared {
         code: code.trim_start_matches(strict::EXPLANATION).to_owned(),
         may_write: !script.commands.iter().all(only_reads),
+        compares: programs.any(|it| matches!(it, ("git", "diff" | "diff-index" | "status"))),
     }))
 }
 
@@ -64,13 +68,21 @@ pub fn prepare(bash: &Path, command: &str) -> io::Result<Result<Prepared, String
 fn role(script: &Script<'_>, command: &Command<'_>) -> String {
     let at = |index: Option<usize>| index.map(|it| &script.commands[it]);
     let answers = goal::answers(command);
-    let may_fail = at(command.fallback).is_some_and(|it| !matches!(it.words[0], "exit" | "return"));
-    let is_read = command.substitutions > 0 || at(command.reader).is_some_and(goal::answers);
+    let fallback = at(command.fallback).map(|it| it.words[0]);
+    let may_fail = fallback.is_some_and(|it| !matches!(it, "exit" | "return"));
+    let is_read = at(command.reader).is_some_and(|it| match goal::program(it).0 {
+        "wc" => command.substitutions > 0,
+        // It passes without input.
+        "jq" => false,
+        _ => goal::answers(it),
+    });
     let letters = [
         // It answers with 0 or 1.
         ("a", answers),
         // Its failure is written down, because a goal that passes must not depend on it.
         ("w", !answers && !may_fail),
+        // Any of its failures is expected.
+        ("e", !answers && matches!(fallback, Some("true" | ":"))),
         // Its reader may stop early.
         ("p", command.is_piped),
         // Its "no" is only empty output, as in `git grep old | wc -l | grep -qx 0`.
@@ -112,7 +124,8 @@ pub fn examine(exit_code: i32, trace: &str) -> Option<String> {
     if let Some(status) = hidden().flat_map(|it| &it.statuses).find(is_error) {
         return Some(format!(
             "a command exited with {status}, which `!`, `if`, `||` or `$(...)` would hide. Only 1 \
-             means \"no\". If {status} is expected, write `sh -c 'COMMAND || true'`"
+             means \"no\". To search files that may be missing, use `git grep TEXT -- '*.py'`. If \
+             another program may fail, write `{{ COMMAND || true; }}`"
         ));
     } else if exit_code != 0 {
         return None;
@@ -254,6 +267,22 @@ mod tests {
             ("grep new code || [ $? = 1 ] >out", "met"),
             ("sleep 9 >&- 2>&- & kill $!", "met"),
             ("A=1 sh -c 'test $A = 1' && cd / && test $PWD = /", "met"),
+            ("if ! sh -c true; then exit 1; fi", "met"),
+            ("if hits=$(grep new code | sort); then exit 1; fi", "met"),
+            ("! ls code | { xargs grep -l new || true; } | grep .", "met"),
+            ("out=$(sh crash.sh) || true; test -z $out", "met"),
+            ("sh crash.sh || rc=$?; test $rc = 1", "met"),
+            ("v=$(grep new code | cut -c1); test \"$v\" != 1", "failed"),
+            ("out=$(diff code crash.sh | head); echo $out", "failed"),
+            ("env -C / sh -c false a.sh", "failed"),
+            ("sh -s a.sh <crash.sh", "failed"),
+            ("bash -euo pipefail missing.sh", "broken"),
+            ("python3 -W error -u scripts/check", "broken"),
+            ("if ! sh crash.sh; then exit 0; fi; false", "broken"),
+            ("test -z \"$(cat typo | grep old || true)\"", "broken"),
+            ("test -z \"$(grep --typo old code || true)\"", "broken"),
+            ("(cd typo && grep old code && exit 1) || true", "broken"),
+            ("{ missing || true; } | cat", "broken"),
             ("sh crash.sh", "failed"),
             ("grep new code | head", "failed"),
             ("grep old <absent", "failed"),

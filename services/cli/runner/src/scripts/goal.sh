@@ -7,13 +7,25 @@ devart_run() {
     local devart_role=$1 devart_status=0
     shift
     [[ $devart_role != *f* ]] || echo opened >>"$devart_file"
-    "$@" || devart_status=$?
+    if [[ $devart_role == *e* ]]; then
+        devart_run_untraced "$@" || devart_status=$?
+    else
+        "$@" || devart_status=$?
+    fi
     case $devart_status:$devart_role in
         0:* | 141:*p* | 1:*n*) return 0 ;;
         *w*) echo "failed $devart_status $1" >>"$devart_file" ;;
     esac
     [[ $devart_role == *a* ]] || devart_note_missing_script "$@"
     return "$devart_status"
+}
+
+# Turns any failure of a program that has started into a 1.
+devart_run_untraced() {
+    local devart_file=/dev/null devart_status=0
+    "$@" || devart_status=$?
+    case $devart_status in 0 | 126 | 127) return "$devart_status" ;; esac
+    return 1
 }
 
 # Bash expands this before it opens a command's files. It leaves $? as it is.
@@ -25,19 +37,26 @@ devart_opening() {
 
 # An interpreter that cannot find its script exits like one whose script has failed.
 devart_note_missing_script() {
-    local word interpreter='' interpreters='^(python[0-9.]*|node|sh|bash|ruby|perl|php)$'
-    for word; do
-        if [[ -z $interpreter ]]; then
-            if [[ ${word##*/} =~ $interpreters ]]; then interpreter=$word; fi
-        elif [[ $word =~ ^-[a-z]*[cm]$ ]]; then
-            break
-        elif [[ $word != -* ]]; then
-            if [[ "$interpreter $word" == "$1 $2" || $word =~ \.(py|[cm]?[jt]s|sh|rb|pl|php)$ ]] &&
-                [[ ! -e $word && ! -e $word.js ]]; then
-                echo "missing $word" >>"$devart_file"
-            fi
-            break
-        fi
+    local interpreters='^(python[0-9.]*|node|sh|bash|ruby|perl|php)$'
+    until [[ $# == 0 || ${1##*/} =~ $interpreters ]]; do
+        # These lead to another program, and leave the directory as it is.
+        [[ $1 =~ ^(env|timeout|uv|poetry|run|[0-9]+[smh]?|[A-Za-z_0-9]+=.*)$ ]] || return 0
+        shift
+    done
+    local program=${1:-}
+    while [[ $# -gt 1 ]]; do
+        shift
+        case ${program##*/}:$1 in
+            *:-W | *:-X | *sh:-*o | node:-r | node:--import | node:--require) shift ;;
+            # These take the program from elsewhere.
+            *:- | *:-c | *sh:-[a-z]*c | *sh:-s | python*:-m* | node:--eval | node:--run) return 0 ;;
+            node:-[ep] | ruby:-e | perl:-*e | php:-r | *:*[*?]*) return 0 ;;
+            *:-*) ;;
+            *)
+                [[ -e $1 || -e $1.js ]] || echo "missing $1" >>"$devart_file"
+                return 0
+                ;;
+        esac
     done
 }
 
