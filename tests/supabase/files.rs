@@ -72,12 +72,14 @@ fn access_requires_an_invitation_and_a_confirmed_address() -> Result<()> {
 fn supabase_emails_match_devarts_emails() -> Result<()> {
     /// Nobody has asked for it in a browser, so it names the console's page for it.
     const INVITED: &str = "{{ .SiteURL }}/login/link?token_hash={{ .TokenHash }}&type=invite";
+    /// It must also work in another browser than the one that asked for it.
+    const RESET: &str = "{{ .SiteURL }}/login/link?token_hash={{ .TokenHash }}&type=recovery";
     const ASKED: &str = "{{ .ConfirmationURL }}";
     let config = config()?;
     for (name, own, address, link) in [
         ("invite", Template::Invite, "{{ .Email }}", INVITED),
         ("confirmation", Template::SignUp, "{{ .Email }}", ASKED),
-        ("recovery", Template::Recovery, "{{ .Email }}", ASKED),
+        ("recovery", Template::Recovery, "{{ .Email }}", RESET),
         (
             "email_change",
             Template::EmailChange,

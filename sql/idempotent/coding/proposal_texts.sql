@@ -17,6 +17,16 @@ $$;
 
 drop function if exists devart_private.text_of_proposal;
 
+-- The default title of an assignment's change. The assignment's own title quotes its prompt.
+create or replace function devart_private.title_of_files(p_files jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        'Change ' || (jsonb_path_query_first(p_files, '$.size() ? (@ > 1)') #>> '{}') || ' files',
+        left(regexp_replace('Change ' || (p_files #>> '{0,path}'), '[[:cntrl:]]', ' ', 'g'), 200),
+        'Change')
+$$;
+
 -- Completes the texts that an agent gave, from the proposal that it revises or with defaults.
 create or replace function devart_private.with_all_texts(
     p_new devart_private.proposals, p_replaces_body boolean
@@ -30,26 +40,24 @@ declare
         p_new.body, '');
     v_old record;
 begin
-    select p.tree, p.title, p.body, p.commit_message, p.pull_request_title, p.created_at,
+    select p.tree, p.title, p.body, p.commit_message, p.pull_request_title, p.created_at, p.files,
         case when not p.opens_pull_request or p.reply <> p.body then p.reply end as reply
     into v_old
     from devart_private.proposals p
     where p.id = (select devart_private.revised_proposal(p_new.task_id));
-    select coalesce(p_new.title, v_old.title, case
-        -- An assignment's title quotes its prompt.
-        when i.pull_number is null and i.number is null then coalesce(
-            'Change ' || (jsonb_path_query_first(p_new.files, '$.size() ? (@ > 1)') #>> '{}')
-                || ' files',
-            left(regexp_replace('Change ' || (p_new.files #>> '{0,path}'), '[[:cntrl:]]', ' ', 'g'),
-                200), 'Change')
+    -- The old message would override a new title.
+    p_new.commit_message := coalesce(p_new.commit_message,
+        case when coalesce(p_new.title, v_old.title) = v_old.title then v_old.commit_message end);
+    -- A default title describes the old files, so it is made again.
+    select coalesce(
+        p_new.title, nullif(v_old.title, devart_private.title_of_files(v_old.files)), case
+        when i.pull_number is null and i.number is null
+            then devart_private.title_of_files(p_new.files)
         when i.pull_number is null then left(i.title, 200)
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
     into p_new.title
     from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
     where u.task_id = p_new.task_id;
-    -- The old message would override a new title.
-    p_new.commit_message := coalesce(
-        p_new.commit_message, case when p_new.title = v_old.title then v_old.commit_message end);
     p_new.pull_request_title := coalesce(p_new.pull_request_title, v_old.pull_request_title);
     p_new.reply := left(
         coalesce(devart_private.reply_in(to_jsonb(p_new.reply)), p_new.reply, v_comment), 20000);

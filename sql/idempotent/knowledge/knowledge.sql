@@ -109,6 +109,8 @@ begin
 end
 $$;
 
+drop function if exists devart.add_knowledge(text, text, jsonb, text, devart.task_trust);
+
 -- Adds a document and returns its row. It replaces a document with the same source, or without a
 -- source one with the same title and content, and keeps that id. Keyword search finds it
 -- immediately, and vector search once it is embedded in the background (status PENDING, then
@@ -118,11 +120,15 @@ $$;
 -- - metadata: an object that searches can filter on.
 -- - source: its identifier, such as a path or URL.
 -- - trust: external for untrusted input, which agents see only while running an external task.
+-- - overwrite: false refuses to replace a document that has other content.
+-- - replaces: the id of the document to replace, which keeps its source.
 --
--- Errors: 42501 not a supervisor or a supervisor's service account, 22023 an argument is invalid.
+-- Errors: 42501 not a supervisor or a supervisor's service account, 22023 an argument is invalid,
+-- 23505 it would overwrite, P0002 no document has the id in replaces.
 create or replace function devart.add_knowledge(
     title text, content text, metadata jsonb default '{}', source text default null,
-    trust devart.task_trust default 'internal'
+    trust devart.task_trust default 'internal', overwrite boolean default true,
+    replaces uuid default null
 )
 returns devart.knowledge_base language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -141,8 +147,22 @@ begin
     perform devart_private.check_document(
         add_knowledge.title, add_knowledge.content, add_knowledge.metadata, add_knowledge.source,
         add_knowledge.trust);
-    v_before := devart_private.document_like(
-        add_knowledge.source, add_knowledge.title, v_digest);
+    if add_knowledge.replaces is null then
+        v_before := devart_private.document_like(
+            add_knowledge.source, add_knowledge.title, v_digest);
+    else
+        select k.* into v_before from devart.knowledge_base k
+        where k.id = add_knowledge.replaces and k.project_id = v_project_id and k.chunk_of is null
+        for no key update;
+        if not found then
+            perform devart_private.refuse_argument(
+                'replaces', format('No document has the id %s.', add_knowledge.replaces), 'P0002');
+        end if;
+    end if;
+    if not add_knowledge.overwrite and v_before.content_sha256 <> v_digest then
+        perform devart_private.refuse_argument('source', format(
+            'The document "%s" has this source, and other content.', v_before.title), '23505');
+    end if;
     if v_before.status <> 'FAILED'
        and (v_before.title, v_before.content_sha256, v_before.metadata::jsonb, v_before.trust)
            = (add_knowledge.title, v_digest, add_knowledge.metadata, add_knowledge.trust) then

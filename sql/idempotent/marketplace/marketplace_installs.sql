@@ -29,15 +29,21 @@ begin
 end
 $$;
 
+drop function if exists devart_private.install_workflow(devart.marketplace_items);
+
 -- Creates a workflow under the item's name, as its newest version, and activates it. Each item
 -- version gets its own workflow version, even if the manifest is the same, so that their statistics
 -- stay separate.
-create or replace function devart_private.install_workflow(p_item devart.marketplace_items)
+create or replace function devart_private.install_workflow(
+    p_item devart.marketplace_items, p_overwrite boolean
+)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_definition jsonb := p_item.manifest - 'version' || jsonb_build_object('name', p_item.name);
-    v_workflow devart.workflows := devart.create_workflow(v_definition);
+    v_workflow devart.workflows := devart.create_workflow(v_definition, p_overwrite, (
+        select n.id from devart_private.newest_workflow(p_item.name) n
+        where n.item_id is not null));
 begin
     if v_workflow.item_id <> p_item.id then
         v_workflow := devart.create_workflow(
@@ -75,18 +81,20 @@ begin
 end
 $$;
 
+drop function if exists devart.install_item(text, text, text, jsonb);
+
 -- Installs a marketplace item. A null version selects the one in the view devart.marketplace. A
 -- workflow is created as owner/name and can be started. For an agent, the result has the API key,
 -- which is shown only once, and the configuration with its defaults. agent_name overrides the
--- item's name.
+-- item's name. Without overwrite, a workflow whose newest version was not installed is kept.
 --
 -- Returns item_id, name, version, type, status and status_reason, plus either workflow_id and
 -- workflow_version, or agent_id, agent_name, key_id, api_key and configuration.
 -- Errors: P0002 nothing to install, 55000 it is yanked or not approved, 22023 configuration.<path>
--- or a missing dependency, 23505 the agent's name is taken, 42501.
+-- or a missing dependency, 23505 the agent's name is taken or it would overwrite, 42501.
 create or replace function devart.install_item(
     name text, version text default null, agent_name text default null,
-    configuration jsonb default '{}'
+    configuration jsonb default '{}', overwrite boolean default true
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -102,7 +110,7 @@ begin
         elsif install_item.configuration <> '{}' then
             perform devart_private.refuse_argument('configuration', 'applies only to agents');
         end if;
-        v_installed := devart_private.install_workflow(v_item);
+        v_installed := devart_private.install_workflow(v_item, install_item.overwrite);
     else
         v_installed := devart_private.install_agent(
             v_item, install_item.agent_name, install_item.configuration);

@@ -42,7 +42,8 @@ grant select on devart.projects to authenticated, devart_agent;
 grant execute on function devart.my_projects() to authenticated, devart_agent;
 grant execute on function
     devart.create_project(text), devart.update_project(text, jsonb),
-    devart.set_project_member(text, text, devart.app_role), devart.list_project_members(text),
+    devart.set_project_member(text, text, devart.app_role, boolean),
+    devart.list_project_members(text),
     devart.set_billing_user(text, boolean), devart.billing_users()
     to authenticated;
 
@@ -156,7 +157,7 @@ grant execute on function
     devart.has_telegram_link(),
     devart.create_slack_link_code(), devart.unlink_slack(), devart.slack_status(),
     devart.set_slack_channel(text),
-    devart.create_workflow(jsonb), devart.set_workflow_activation(uuid, boolean),
+    devart.create_workflow(jsonb, boolean, uuid), devart.set_workflow_activation(uuid, boolean),
     devart.trigger_workflow, devart.check_workflow_completion(uuid),
     devart.cancel_run(uuid, text), devart.retry_run(uuid),
     devart.fork_run(uuid, text, jsonb, text, text[]),
@@ -169,13 +170,14 @@ grant execute on function
     devart.settings(), devart.reset_setting(text),
     devart.publish_item(text, text, devart.item_type, jsonb, text, text[], text),
     devart.set_item_status(text, text, devart.item_status, text),
-    devart.install_item(text, text, text, jsonb), devart.item_figures(text, text),
+    devart.install_item(text, text, text, jsonb, boolean), devart.item_figures(text, text),
     devart.search_marketplace(text, text, devart.item_type, boolean, text, int),
     devart.agent_card(text, text, text),
     devart.usage_by(text[], date, date), devart.costs_by_kind(date, date), devart.task_costs(uuid),
     devart.task_presumed_cost(uuid), devart.flag_costly_tasks(), devart.unflag_task(uuid, text),
     devart.acknowledge_failure(uuid),
-    devart.add_knowledge(text, text, jsonb, text, devart.task_trust), devart.delete_knowledge(uuid),
+    devart.add_knowledge(text, text, jsonb, text, devart.task_trust, boolean, uuid),
+    devart.delete_knowledge(uuid),
     devart.overview(), devart.health(), devart.webhook_deliveries(uuid, int),
     devart.task_messages(uuid),
     devart.task_counts(devart.task_priority, uuid, uuid, boolean, devart.task_trust),

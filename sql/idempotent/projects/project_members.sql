@@ -1,8 +1,13 @@
 -- Members of projects, and billing users.
 
+drop function if exists devart.set_project_member(text, text, devart.app_role);
+
 -- A null role removes the member. Returns whether the membership is pending, because no confirmed
--- account has the address yet. Errors: 22023, 42501, P0002, 55000 the caller's own membership.
-create or replace function devart.set_project_member(project text, email text, role devart.app_role)
+-- account has the address yet. Errors: 22023, 42501, P0002, 55000 the caller's own membership,
+-- 23505 the member has another role and overwrite is false.
+create or replace function devart.set_project_member(
+    project text, email text, role devart.app_role, overwrite boolean default true
+)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -20,6 +25,13 @@ begin
             'email', 'You cannot change your own role. Ask another admin.', '55000');
     end if;
     perform devart_private.lock_user(v_user_id);
+    if not overwrite then
+        perform devart_private.refuse_argument(
+            'email', format('The project already has the member %s, as %s.', m.email, m.role),
+            '23505')
+        from devart.list_project_members(project) m
+        where lower(m.email) = lower(email) and m.role <> role;
+    end if;
     if role is not null and v_user_id is not null then
         perform devart_private.put_member(v_project_id, v_user_id, role);
         return false;

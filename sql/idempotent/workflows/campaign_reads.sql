@@ -47,6 +47,18 @@ begin
 end
 $$;
 
+-- Why an assignment ended: the cause, and the end of its turn's output if the caller may read it.
+create or replace function devart_private.error_in_campaign(p_error text, p_turn_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when char_length(e) <= 1000 then e
+        else concat(left(split_part(e, e'\n', 1), 300), e'\n…', right(e, 690)) end
+    from coalesce((
+        select (devart_private.whole_turn(t)).last_error from devart.tasks t
+        where t.id = p_turn_id and strpos(p_error, devart_private.withheld_mark()) > 0
+          and not devart.is_withheld(t.id)), p_error) e
+$$;
+
 create or replace function devart_private.row_of_campaign(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -69,7 +81,7 @@ begin
             v_issue.pull_state, v_turn.status, v_turn.state, p_task),
         'outcome', p_task.result -> 'outcome',
         'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
-            then left(p_task.last_error, 1000) end,
+            then devart_private.error_in_campaign(p_task.last_error, v_turn.id) end,
         'needs_attention', case when v_step ->> 'step' = 'needs_attention'
             then v_step -> 'detail' end,
         -- Retention can delete the turn of a finished assignment.
@@ -110,11 +122,17 @@ begin
     end if;
     select jsonb_object_agg(c.task_id, c.total_usd) into v_costs
     from devart.run_costs(v_run.id) c where c.parent_task_id is null and c.total_usd <> 0;
-    select jsonb_agg(devart_private.row_of_campaign(t) || jsonb_build_object(
-            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0')
+    select jsonb_agg(r || jsonb_build_object(
+            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0'),
+            'waits_for_budget', a.subject is not distinct from 'budget',
+            'has_voted', exists (
+                select from devart.approval_votes v
+                where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
         ) order by k.position, t.id)
     into v_rows
     from devart.tasks t join devart.task_templates k on k.id = t.template_id
+    cross join lateral devart_private.row_of_campaign(t) r
+    left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
     where t.workflow_run_id = v_run.id and k.assign is not null
       and t.required_capabilities = '{devart:assignment}';
     -- An assignment that failed before its goal ran, as in an empty repository, says nothing.

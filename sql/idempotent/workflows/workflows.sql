@@ -127,13 +127,27 @@ begin
 end
 $$;
 
+-- The newest version with this name in the current project, active or not.
+create or replace function devart_private.newest_workflow(p_name text)
+returns devart.workflows language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select w.* from devart.workflows w
+    where w.project_id = (select devart.current_project()) and w.name = p_name
+    order by w.version desc limit 1
+$$;
+
+drop function if exists devart.create_workflow(jsonb);
+
 -- Creates a workflow, or a new version of one. definition has name, version (null for the next
 -- one), description, variables_schema, timeout_seconds, budget_usd and templates
 -- (docs/guides/workflows.md). An identical definition returns the existing version. A version that
--- has not run yet is replaced.
+-- has not run yet is replaced. Without overwrite, no version is replaced, and a name that is taken
+-- is refused unless based_on is the id of its newest version.
 -- Errors: 22023 with a path such as templates.review.condition, 55000 this version has already run,
--- 42501.
-create or replace function devart.create_workflow(definition jsonb)
+-- 23505 it would overwrite, 42501.
+create or replace function devart.create_workflow(
+    definition jsonb, overwrite boolean default true, based_on uuid default null
+)
 returns devart.workflows language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -165,6 +179,16 @@ begin
     order by w.version desc limit 1;
     if v_workflow.definition - 'version' = create_workflow.definition - 'version' then
         return v_workflow;
+    end if;
+    if not create_workflow.overwrite then
+        perform devart_private.refuse_argument('name', case
+            when v_workflow.version = v_version
+                then format('The workflow "%s" already has a version %s.', v_name, v_version)
+            else format('The workflow "%s" exists, and this is not based on its newest version, '
+                '%s.', v_name, n.version) end, '23505')
+        from devart_private.newest_workflow(v_name) n
+        where n.id is not null
+          and (n.id is distinct from create_workflow.based_on or v_workflow.version = v_version);
     end if;
     if v_workflow.id is not null and v_version is not null then
         delete from devart.workflows w where w.id = v_workflow.id;

@@ -39,8 +39,21 @@ export function unreachable(): ApiError {
 
 /** What went wrong, in a sentence, whatever was thrown. */
 export function explain(error: unknown): string {
-  if (error instanceof ApiError) return error.detail;
+  if (error instanceof ApiError) return error.field ? withLabel(error.detail, error.field, inWords(error.field)) : error.detail;
   return error instanceof Error ? asSentence(error.message) : texts.failed;
+}
+
+/** An argument's name for users: `budget_usd` is "Budget". A path is left as it is written. */
+export function inWords(name: string): string {
+  if (!/^[a-z_]+$/.test(name)) return name;
+  const words = name.replace(/_(usd|id)$/, "").replaceAll("_", " ");
+  return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+/** A message that begins with an argument's name, with a label in its place. */
+export function withLabel(message: string, name: string, label: string): string {
+  const rest = message.slice(name.length);
+  return message.slice(0, name.length).toLowerCase() === name && /^[: ]/.test(rest) ? label + rest : message;
 }
 
 /** The API's details begin small and end open, as error messages do. */

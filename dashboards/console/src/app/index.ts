@@ -12,7 +12,8 @@ export {
   useFilters,
   value,
 } from "./filters";
-export { useKeys } from "@/lib/keys";
+export { useFallbackKeys, useKeys } from "@/lib/keys";
+export { useTypingGuard } from "@/lib/stray-text";
 export { EntityLink, PageLink } from "@/routing/links";
 export { Account, Actor } from "@/routing/actor";
 export { EntityName, findNamed, useNames } from "@/routing/names";

@@ -59,9 +59,10 @@ interface DetailsProps<T> {
 /** One thing, in the drawer and on its own page. */
 export function Details<T>({ query, fills = false, ...parts }: DetailsProps<T>) {
   const place = usePlace();
-  const { data } = query;
-  useTitle(place === "page" && data !== undefined ? parts.title(data) : undefined);
   const isGone = query.error instanceof ApiError && query.error.status === 404;
+  // The query keeps its last data after the thing is deleted.
+  const data = isGone ? undefined : query.data;
+  useTitle(place === "page" && data !== undefined ? parts.title(data) : undefined);
   return (
     <div className={cx("flex flex-col", place === "page" && "pt-2 [--ground:var(--canvas)]", place === "page" && (fills ? "min-h-full" : "mx-auto w-full max-w-5xl"))}>
       <header
@@ -78,7 +79,7 @@ export function Details<T>({ query, fills = false, ...parts }: DetailsProps<T>) 
           )}
           <div className="min-w-0 grow">
             {data === undefined ? (
-              <Skeleton width="50%" height={28} />
+              !isGone && <Skeleton width="50%" height={28} />
             ) : (
               <>
                 <h1 className="flex items-start gap-2 text-xl font-medium">

@@ -9,7 +9,7 @@ import { texts } from "@/texts/app";
 import { useAction } from "@/ui/actions";
 import { Button } from "@/ui/button";
 import { useConfirm } from "@/ui/confirm";
-import { FormDialog } from "@/ui/dialog";
+import { FormDialog } from "@/ui/form-dialog";
 import { Field } from "@/ui/field";
 import { useForm } from "@/ui/form";
 import { Textarea } from "@/ui/input";

@@ -1,4 +1,5 @@
 import { useEffect, useRef } from "react";
+import { isStrayText, noteKey, noteUnbound, stopTyping } from "./stray-text";
 
 export type Bindings = Record<string, (event: KeyboardEvent) => void>;
 
@@ -39,7 +40,9 @@ export function listenToKeys(): () => void {
     // A key that is held moves on, and does nothing else again: one press decides one thing.
     if (event.repeat && !/^(j|k|arrow|page)/.test(key)) return;
     const isBare = !key.startsWith("mod+") && key !== "escape";
-    if ((isBare && isTyping(event.target)) || isPressing(event) || isCovered()) return;
+    if ((isBare && isTyping(event.target)) || isCovered()) return;
+    if (isStrayText(event)) return event.preventDefault();
+    if (isPressing(event)) return;
     const isSecond = first !== null && event.timeStamp - first.at < SEQUENCE_MS;
     const sequence = isSecond ? `${first?.key ?? ""} ${key}` : null;
     first = null;
@@ -49,10 +52,16 @@ export function listenToKeys(): () => void {
       run(event);
     } else if (stack.some((it) => Object.keys(it.current).some((it) => it.startsWith(`${key} `)))) {
       first = { key, at: event.timeStamp };
+    } else {
+      noteUnbound(event);
     }
   };
-  document.addEventListener("keydown", listener);
-  return () => document.removeEventListener("keydown", listener);
+  const ending = new AbortController();
+  const { signal } = ending;
+  document.addEventListener("keydown", listener, { signal });
+  document.addEventListener("keydown", (event) => noteKey(event, isTyping(event.target)), { signal, capture: true });
+  document.addEventListener("pointerdown", stopTyping, { signal, capture: true });
+  return () => ending.abort();
 }
 
 function find(name: string): ((event: KeyboardEvent) => void) | undefined {

@@ -3,3 +3,4 @@ export { type Connection, type ConnectionState, useConnection } from "./connecti
 export { useFresh } from "./fresh";
 export { useLive } from "./live";
 export { fixedList, type List, type ListPath, patchRows, rowOf, type RowOf, useList, wholeList } from "./list";
+export { UNPUBLISHED_MS } from "./tables";

@@ -66,3 +66,6 @@ const followedFor: Record<Resource, readonly LiveTable[]> = {
 export function tablesFor(resource: Resource): readonly LiveTable[] {
   return followedFor[resource] ?? [];
 }
+
+/** How often the page of a thing whose table is not published asks whether it has changed or is gone. */
+export const UNPUBLISHED_MS = 10_000;

@@ -1,9 +1,11 @@
 import type { LucideIcon } from "lucide-react";
-import type { ComponentType } from "react";
+import type { ComponentType, ReactNode } from "react";
 import type { Need } from "@/api/roles";
 
 export interface DetailsProps {
   id: string;
+  /** For an embedded thing: what the page shows while there is none. */
+  children?: ReactNode;
 }
 
 interface DetailsDefinition {

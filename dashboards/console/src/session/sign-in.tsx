@@ -1,6 +1,6 @@
 import type { AuthError, Provider } from "@supabase/supabase-js";
 import { useState } from "react";
-import { auth } from "@/api/auth";
+import { askForReset, auth } from "@/api/auth";
 import { useSignInMethods } from "@/api/sign-in-methods";
 import { basePath, projectPath } from "@/lib/base-path";
 import { useSearch } from "@/routing/url";
@@ -147,7 +147,7 @@ function Recovery({ next, onBack }: { next: string; onBack: () => void }) {
     check: ({ email }) => ({ email: email ? undefined : texts.missing.email }),
     submit: async ({ email }) => {
       const redirectTo = landing(next, { set: "password" });
-      return orThrow(await auth().resetPasswordForEmail(email, { redirectTo }));
+      return orThrow(await askForReset(email, redirectTo));
     },
     touches: [],
     onDone: () => setSent(true),

@@ -69,6 +69,8 @@ export const texts = {
   median: "Median",
   p95: "p95",
   failed: "Failed",
+  withoutTask: "Spent without a task, such as by gateway keys",
+  beforeCorrections: "Before corrections",
   noTasks: "No task was charged in this period.",
 
   outliers: "Cost outliers",

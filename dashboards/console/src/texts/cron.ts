@@ -16,7 +16,7 @@ export function cronInWords(cron: string): string | null {
   const fields = text.split(/\s+/);
   const [minute = "", hour = "", day = "", month = "", weekday = ""] = fields;
   if (fields.length !== 5) return macros[text] ?? null;
-  if (month !== "*") return null;
+  if (month !== "*" || isOutside(minute, 0, 59) || isOutside(hour, 0, 23) || isOutside(day, 1, 31)) return null;
   if (day === "*" && weekday === "*") return ofEachDay(minute, hour);
   const at = timeOf(minute, hour);
   if (at === null) return null;
@@ -57,6 +57,10 @@ function namesOf(field: string): string | null {
     return weekdays.find((name) => name.toLowerCase().slice(0, 3) === part);
   });
   return names.every((name) => name !== undefined) ? names.join(" and ") : null;
+}
+
+function isOutside(field: string, least: number, most: number): boolean {
+  return isNumber(field) && (Number(field) < least || Number(field) > most);
 }
 
 function isNumber(field: string): boolean {

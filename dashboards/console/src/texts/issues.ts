@@ -9,6 +9,7 @@ export const texts = {
     queued: "Queued",
     working: "Working",
     needs_approval: "Needs approval",
+    needs_budget: "Needs budget",
     in_review: "In review",
     merged: "Merged",
     closed: "Closed",

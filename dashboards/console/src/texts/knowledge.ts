@@ -42,6 +42,12 @@ export const texts = {
   contentMissing: "Enter the document's text.",
   contentHint: "Plain text or Markdown. Headings are included in search results.",
   tooLong: "The text is over 1 MB. Split it into several documents.",
+  overwrite: { title: "Replace the existing document?", body: "To keep both, change the source.", action: "Replace document" },
+  overwriteFiles: (sources: string[]) => ({
+    title: sources.length === 1 ? "Replace the existing document?" : `Replace ${sources.length} existing documents?`,
+    body: `${sources.slice(0, 5).join(", ")}${sources.length > 5 ? " and others" : ""}: the stored text differs. To keep both, import into another collection.`,
+    action: sources.length === 1 ? "Replace document" : "Replace documents",
+  }),
   changedMeanwhile:
     "Another user changed this document after you opened it. Copy your text, then reopen the document.",
 

@@ -59,6 +59,11 @@ export const texts = {
   install: "Install",
   installedWorkflow: (name: string) => `${name} installed`,
   open: "Open",
+  overwrite: {
+    title: "Install over the edited workflow?",
+    body: "New runs will use the marketplace's version, without the edits.",
+    action: "Install anyway",
+  },
   installTitle: (name: string) => `Install ${name}`,
   installHint: "This registers the agent and creates its API key. You start the program yourself.",
   agentName: "Agent name",

@@ -81,6 +81,11 @@ export const texts = {
   addGroup: "Add group",
   group: "Group",
   groupHint: "Exactly as the provider sends it. Entra sends the group's object ID.",
+  changeGroup: (old: string, role: string) => ({
+    title: "Change the group's role?",
+    body: `Its role in this project is ${old}. The new role would be ${role}.`,
+    action: "Change role",
+  }),
   groupMissing: "Enter the group.",
   project: "Project",
   grants: (role: string, project: string) => `${role} in ${project}`,

@@ -40,6 +40,11 @@ export const texts = {
   name: "Name",
   nameExample: "small-refunds",
   nameInvalid: "Enter up to 64 letters, digits, hyphens or underscores.",
+  overwrite: {
+    title: "Replace the newer policy?",
+    body: "Another user saved this policy after you opened the editor. Your text would replace theirs.",
+    action: "Replace policy",
+  },
   nameTaken: "A policy with this name exists. Edit it, or choose another name.",
   definition: "Definition",
   editorHint: "A condition judges one call, so a model can split a refund to pass it. Only a total holds across calls.",

@@ -42,6 +42,7 @@ export const texts = {
   pending: "Pending",
   fromGroup: "From a group",
   roleOf: (email: string) => `Role of ${email}`,
+  changeRole: (role: string) => ({ title: "Change the member's role?", body: `The new role would be ${role}.`, action: "Change role" }),
   roleChanged: "Role changed",
   remove: (email: string) => `Remove ${email}`,
   removeMember: "Remove member",

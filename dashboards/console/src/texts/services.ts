@@ -98,7 +98,10 @@ export const texts = {
     week: "Weekly",
     month: "Monthly",
   },
-  periodNote: "Changing the period or time zone resets the amount spent to zero.",
+  replaceBudgetTitle: (customer: string) => `Replace the budget of ${customer}?`,
+  replaceBudgetBody: (limit: string, resets: boolean) =>
+    `Its limit is ${limit}.${resets ? " The new period or time zone resets the amount spent to $0." : ""}`,
+  replaceBudget: "Replace budget",
   timeZone: "Time zone",
   substitute: "Fallback service",
   substituteHint: "Used when this service is unavailable or over budget.",
@@ -163,7 +166,6 @@ export const texts = {
   memberBudgetIs: (limit: string) => `Default per member: ${limit}`,
   memberBudgetBody:
     "Applies to each member without a budget of their own, from their first call with a personal key. Agents that a member registered are not covered.",
-  memberPeriodNote: "Changing the period resets the amounts spent to zero.",
   setMemberBudget: "Set default",
   perPeriod: (money: string, period: string) => (period === "none" ? money : `${money} per ${period}`),
 

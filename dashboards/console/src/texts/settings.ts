@@ -6,6 +6,7 @@ export const texts = {
   accounts: "Service accounts",
 
   rules: {
+    overwrite: { title: "Replace the existing rule?", body: "This repository already has a rule for this event.", action: "Replace rule" },
     tab: "GitHub",
     title: "Rules for GitHub events",
     about:

@@ -48,6 +48,11 @@ export const texts = {
   pattern: "Pattern",
   patternHint: "SERVER/TOOL, in which * matches any text.",
   patternExample: "github/create_*",
+  overwriteRule: (pattern: string, action: string) => ({
+    title: "Replace the existing rule?",
+    body: `The rule for ${pattern} is “${action}”.`,
+    action: "Replace rule",
+  }),
   patternMissing: "Enter a pattern.",
   appliesTo: "Applies to",
   count: (tools: number) => (tools === 1 ? "1 tool" : `${tools} tools`),

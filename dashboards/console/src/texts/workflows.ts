@@ -19,6 +19,11 @@ export const texts = {
   inactive: "Inactive",
 
   create: "Create workflow",
+  overwrite: {
+    title: "Replace the existing workflow?",
+    body: "New runs and schedules use the newest version. To keep both, change the name.",
+    action: "Replace workflow",
+  },
   createTitle: "New workflow",
   createHint: "Paste YAML or JSON, in the same format as devart workflow apply.",
   definition: "Definition",

@@ -3,6 +3,7 @@ import { explain } from "@/api/problem";
 import { refetch, type Resource } from "@/api/queries";
 import { newKey } from "@/lib/key";
 import { patchRows } from "@/live/list";
+import { Declined } from "./overwrite";
 import { toast } from "./toast";
 
 interface ActionOptions<I, A> {
@@ -35,7 +36,9 @@ export function useAction<I = void, A = unknown>(options: ActionOptions<I, A>): 
       options.onDone?.(answer, input);
       await refetch(options.touches);
     },
-    onError: (error) => toast({ title: explain(error), kind: "failed" }),
+    onError: (error) => {
+      if (!(error instanceof Declined)) toast({ title: explain(error), kind: "failed" });
+    },
   });
   return {
     start: (input) => mutation.mutate(input),

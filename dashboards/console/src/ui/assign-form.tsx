@@ -10,7 +10,7 @@ import { texts } from "@/texts/assignments";
 import { bodyOf, gapsOf, noValues, repositoryIn } from "./assign";
 import { AssignProblems } from "./assign-problems";
 import { Button } from "./button";
-import { FormDialog } from "./dialog";
+import { FormDialog } from "./form-dialog";
 import { Field } from "./field";
 import { useForm } from "./form";
 import { Input, MoneyInput, Textarea } from "./input";

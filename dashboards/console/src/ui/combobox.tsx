@@ -181,9 +181,12 @@ function useOptions({ options, load, free }: Common, words: string, isOpen: bool
   });
   const wanted = words.trim().toLowerCase();
   const given = options?.filter(({ label }) => label.toLowerCase().includes(wanted));
-  const found = (given ?? loaded.data ?? []).slice(0, MOST_SHOWN);
-  const isNew = free && wanted !== "" && !found.some(({ value }) => value === words.trim());
-  return isNew ? [...found, { value: words.trim(), label: texts.add(words.trim()) }] : found;
+  const found = given ?? loaded.data ?? [];
+  // Enter takes the first one, so that is what was typed.
+  const typed = words.trim();
+  const exact = found.find(({ value, label }) => value === typed || label === typed);
+  const first = exact ?? (free && typed !== "" ? { value: typed, label: texts.add(typed) } : null);
+  return (first ? [first, ...found.filter((it) => it !== first)] : found).slice(0, MOST_SHOWN);
 }
 
 /** Remembers what was seen, so that a chosen one keeps its name when it is no longer in the list. */

@@ -4,7 +4,7 @@ import { Button } from "./button";
 import { Dialog } from "./dialog";
 import { Input, Textarea } from "./input";
 
-interface Question {
+export interface Question {
   /** Names the thing: "Delete “Nightly report”?" */
   title: string;
   /** What it costs, and what stays. */
@@ -38,7 +38,7 @@ function show(next: Asked | null): void {
   for (const watcher of watchers) watcher();
 }
 
-function confirm(question: Question): Promise<Confirmed> {
+export function confirm(question: Question): Promise<Confirmed> {
   asked?.resolve(null);
   return new Promise((resolve) => {
     lastId += 1;

@@ -1,11 +1,11 @@
 import { useState } from "react";
-import { api } from "@/api";
+import { api, apiQuery, useQuery } from "@/api";
 import { formatMoney } from "@/lib/format";
 import { texts } from "@/texts/costs";
 import { Button } from "./button";
 import { Callout } from "./callout";
 import { KeyValues } from "./card";
-import { FormDialog } from "./dialog";
+import { FormDialog } from "./form-dialog";
 import { Field } from "./field";
 import { useForm } from "./form";
 import { MoneyInput, Textarea } from "./input";
@@ -39,6 +39,8 @@ export function PresumedCharge({ entry }: { entry: Charge }) {
 
 /** Says what a charge really came to. */
 export function CorrectCharge({ entry, onClose }: { entry: Charge; onClose: () => void }) {
+  const earlier = useQuery({ ...apiQuery("/api/charges", { query: { corrects: entry.id, limit: Infinity } }), gcTime: 0 }).data?.items;
+  const charged = earlier?.reduce((sum, it) => sum + it.amount_usd, entry.amount_usd);
   const form = useForm({
     initial: { amount_usd: null as number | null, reason: "" },
     check: ({ amount_usd, reason }) => ({
@@ -68,7 +70,8 @@ export function CorrectCharge({ entry, onClose }: { entry: Charge; onClose: () =
         items={[
           !!entry.service && [texts.service, entry.service],
           [texts.time, <Time key="time" at={entry.created_at} />],
-          [texts.charged, <Money key="money" usd={entry.amount_usd} />],
+          [texts.charged, <Money key="money" usd={charged ?? null} />],
+          !!earlier?.length && [texts.beforeCorrections, <Money key="first" usd={entry.amount_usd} />],
         ]}
       />
       <Field form={form} name="amount_usd" label={texts.cameTo}>

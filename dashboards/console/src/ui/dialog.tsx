@@ -4,9 +4,7 @@ import { Dialog as Radix } from "radix-ui";
 import type { ReactNode } from "react";
 import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
-import type { Form } from "./form";
-import { Button, IconButton } from "./button";
-import { Callout } from "./callout";
+import { IconButton } from "./button";
 
 export interface DialogProps {
   open: boolean;
@@ -89,62 +87,4 @@ function focusFirstField(event: Event): void {
   event.preventDefault();
   // Without a field, no button should look chosen.
   (dialog.querySelector<HTMLElement>(fields) ?? dialog).focus();
-}
-
-interface FormDialogProps<V extends object> extends Omit<DialogProps, "footer"> {
-  form: Form<V>;
-  /** The verb on its button: "Create task". */
-  action: string;
-  kind?: "primary" | "stop";
-  /** Left of the buttons. */
-  aside?: ReactNode;
-}
-
-/** A dialog that is a form: Enter in a line, or Ctrl+Enter anywhere, submits it. */
-export function FormDialog<V extends object>(props: FormDialogProps<V>) {
-  const { form, action, kind = "primary", aside, children, ...dialog } = props;
-  const id = `form-${action.replace(/\W+/g, "-")}`;
-  return (
-    <Dialog
-      closedBy={form.isChanged ? "closerequest" : "any"}
-      {...dialog}
-      footer={
-        <>
-          {aside && <div className="mr-auto text-sm text-muted">{aside}</div>}
-          <Button onClick={() => dialog.onOpenChange(false)}>{texts.cancel}</Button>
-          <Button
-            kind={kind}
-            type="submit"
-            form={id}
-            isBusy={form.isBusy}
-            keys="mod+enter"
-          >
-            {action}
-          </Button>
-        </>
-      }
-    >
-      {/* Its inputs are what people use; the form only hears the keys that end it. */}
-      {/* eslint-disable-next-line jsx-a11y/no-noninteractive-element-interactions */}
-      <form
-        id={id}
-        noValidate
-        className="flex flex-col gap-4"
-        onSubmit={(event) => {
-          event.preventDefault();
-          // What is no JSON yet would be submitted as it was before.
-          const broken = event.currentTarget.querySelector<HTMLElement>("[data-broken]");
-          if (broken) broken.focus();
-          else void form.submit();
-        }}
-        onKeyDown={(event) => {
-          const isEnd = event.key === "Enter" && (event.metaKey || event.ctrlKey);
-          if (isEnd) event.currentTarget.requestSubmit();
-        }}
-      >
-        {form.error && <Callout tone="failed" title={form.error} />}
-        {children}
-      </form>
-    </Dialog>
-  );
 }

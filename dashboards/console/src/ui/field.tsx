@@ -1,4 +1,5 @@
 import { type ReactNode, useId } from "react";
+import { withLabel } from "@/api/problem";
 import { texts } from "@/texts/ui";
 import type { Bound, Form } from "./form";
 
@@ -17,7 +18,7 @@ export function Field<V extends object, K extends keyof V & string>(props: Field
   const id = useId();
   const { value, error } = form.field(name);
   return (
-    <Labelled id={id} label={label} hint={hint} error={error} optional={optional}>
+    <Labelled id={id} label={label} hint={hint} error={error && withLabel(error, name, label)} optional={optional}>
       {children({
         id,
         name,

@@ -4,7 +4,7 @@ import { api, useMe } from "@/api";
 import { useOpen } from "@/routing/open";
 import { texts } from "@/texts/calls";
 import { Button, type ButtonProps } from "./button";
-import { FormDialog } from "./dialog";
+import { FormDialog } from "./form-dialog";
 import { Field } from "./field";
 import { useForm } from "./form";
 import { Input } from "./input";

@@ -1,7 +1,9 @@
 import { useRef, useState } from "react";
-import { ApiError, explain } from "@/api/problem";
+import { ApiError, explain, inWords } from "@/api/problem";
 import { refetch, type Resource } from "@/api/queries";
 import { newKey } from "@/lib/key";
+import { texts } from "@/texts/ui";
+import { Declined } from "./overwrite";
 import { toast } from "./toast";
 
 interface FormOptions<V extends object, A> {
@@ -49,7 +51,7 @@ export function useForm<V extends object, A = unknown>(options: FormOptions<V, A
 
   async function submit(): Promise<void> {
     if (isBusy) return;
-    const found = withoutGaps(options.check?.(values) ?? {});
+    const found = { ...withoutGaps(options.check?.(values) ?? {}), ...unreadNumbers(values) };
     setErrors(found);
     if (Object.keys(found).length > 0) {
       focusFirst(found);
@@ -65,6 +67,7 @@ export function useForm<V extends object, A = unknown>(options: FormOptions<V, A
       options.onDone?.(answer);
       void refetch(options.touches);
     } catch (error) {
+      if (error instanceof Declined) return;
       const refused = errorsOf(error, Object.keys(values));
       // What was refused was not done. After silence, or a gateway's answer, nobody knows: the key stays, so
       // that trying again does it once.
@@ -103,7 +106,16 @@ export function errorsOf(error: unknown, names: readonly string[]): Errors {
   const field = error instanceof ApiError ? error.field : null;
   const root = field?.split(/[.[]/)[0];
   const name = names.find((it) => it === field) ?? names.find((it) => it === root) ?? "";
-  return { [name]: explain(error) };
+  // `Field` puts its label in the place of the name.
+  return { [name]: name === field && error instanceof ApiError ? error.detail : explain(error) };
+}
+
+/** NaN would be sent as null, which means no limit. A field that is folded away cannot show its error. */
+function unreadNumbers(values: object): Errors {
+  const names = Object.entries(values).flatMap(([name, value]) => (Number.isNaN(value) ? [name] : []));
+  return Object.fromEntries(
+    names.map((name) => (inputOf(name) ? [name, texts.notNumber] : ["", `${inWords(name)}: ${texts.notNumber}`])),
+  );
 }
 
 function withoutGaps(errors: Record<string, string | undefined>): Errors {
@@ -117,5 +129,9 @@ function without(errors: Errors, names: readonly string[]): Errors {
 
 function focusFirst(errors: Errors): void {
   const name = Object.keys(errors)[0];
-  if (name) document.querySelector<HTMLElement>(`[name="${CSS.escape(name)}"]`)?.focus();
+  if (name) inputOf(name)?.focus();
+}
+
+function inputOf(name: string): HTMLElement | undefined {
+  return [...document.getElementsByName(name)].at(-1);
 }

@@ -3,7 +3,7 @@ import { useNames } from "@/routing/names";
 import { texts } from "@/texts/settings";
 import { Select } from "./choice";
 import { Combobox } from "./combobox";
-import { FormDialog } from "./dialog";
+import { FormDialog } from "./form-dialog";
 import { Field } from "./field";
 import { useForm } from "./form";
 import { Input, MoneyInput, NumberInput, Textarea } from "./input";
@@ -105,7 +105,7 @@ export function GrantForm({ tool, field, onClose }: GrantFormProps) {
       </Field>
       <div className="grid gap-4 sm:auto-cols-fr sm:grid-flow-col">
         <Field form={form} name="max_uses" label={words.atMost}>
-          {(bind) => <NumberInput {...bind} min={1} after={words.times} />}
+          {(bind) => <NumberInput {...bind} after={words.times} />}
         </Field>
         {/* A tool call states no cost, so a grant with a cost limit would never cover it. */}
         {!tool && !field && (

@@ -1,5 +1,6 @@
-import type { ComponentProps } from "react";
+import { type ComponentProps, useState } from "react";
 import { cx } from "@/lib/cx";
+import { numberIn } from "@/lib/numbers";
 
 export const inputClass = cx(
   "w-full rounded border border-line-strong bg-surface px-2 text-sm text-ink transition-colors",
@@ -42,12 +43,9 @@ export function Textarea({ invalid, onChange, className, rows = 3, ...rest }: Te
   );
 }
 
-/** Without the browser's arrows. */
-export const plainNumber =
-  "tabular [appearance:textfield] [&::-webkit-inner-spin-button]:appearance-none";
-
 interface NumberInputProps
-  extends Omit<ComponentProps<"input">, "value" | "onChange" | "type" | "prefix"> {
+  extends Omit<ComponentProps<"input">, "value" | "onChange" | "type" | "prefix" | "min" | "max"> {
+  /** Null: empty. NaN: the text is no number, and `useForm` does not submit it. */
   value: number | null;
   onChange: (value: number | null) => void;
   invalid?: boolean;
@@ -56,26 +54,25 @@ interface NumberInputProps
   after?: string;
 }
 
+/** A text box, because a browser's number box drops what it cannot read and turns `12,50` into 1250. */
 export function NumberInput(props: NumberInputProps) {
   const { value, onChange, invalid, before, after, className, ...rest } = props;
+  const [typed, setTyped] = useState("");
+  const isTyped = Object.is(numberIn(typed, before), value);
   return (
     <span className={cx("relative flex items-center", className)}>
       {before && <span className="absolute left-2 text-sm text-muted">{before}</span>}
       <input
         inputMode="decimal"
-        step="any"
         autoComplete="off"
         {...rest}
-        type="number"
         aria-invalid={invalid || undefined}
-        value={value ?? ""}
-        onChange={({ target }) => onChange(target.value === "" ? null : target.valueAsNumber)}
-        className={cx(
-          inputClass,
-          plainNumber,
-          "h-8 pointer-coarse:h-10",
-          before && "pl-6",
-        )}
+        value={isTyped ? typed : String(value ?? "")}
+        onChange={({ target }) => {
+          setTyped(target.value);
+          onChange(numberIn(target.value, before));
+        }}
+        className={cx(inputClass, "tabular h-8 pointer-coarse:h-10", before && "pl-6")}
       />
       {after && <span className="absolute right-2 text-sm text-muted">{after}</span>}
     </span>
@@ -84,5 +81,5 @@ export function NumberInput(props: NumberInputProps) {
 
 /** Dollars. */
 export function MoneyInput(props: Omit<NumberInputProps, "before">) {
-  return <NumberInput min={0} before="$" {...props} />;
+  return <NumberInput before="$" {...props} />;
 }

@@ -6,6 +6,7 @@ const MARKS: Record<string, State> = {
   queued: "queued",
   working: "working",
   needs_approval: "person",
+  needs_budget: "person",
   in_review: "waiting",
   merged: "done",
   failed: "failed",
@@ -21,14 +22,15 @@ export function issueMark(state: string): { state: State; label: string } {
   return { state: MARKS[state] ?? "off", label: texts.states[state] ?? state };
 }
 
-type Assignment = Pick<Schemas["Assignment"], "status" | "state" | "outcome" | "needs_attention">;
+type Assignment = Pick<Schemas["Assignment"], "status" | "state" | "outcome" | "needs_attention"> & { waits_for_budget?: boolean };
 
 /** An assignment's own state. `state` is its conversation's, which can go on after it has ended. */
-export function assignmentState({ status, state, outcome, needs_attention }: Assignment): string {
+export function assignmentState({ status, state, outcome, needs_attention, waits_for_budget }: Assignment): string {
   if (outcome) return outcome;
   if (status === "FAILED") return "failed";
   if (["DONE", "SKIPPED", "CANCELLED"].includes(status)) return "cancelled";
   if (needs_attention) return "needs_attention";
+  if (waits_for_budget) return "needs_budget";
   if (status === "BLOCKED") return "waiting";
   return status === "AWAITING_APPROVAL" ? "needs_approval" : state;
 }

@@ -1,7 +1,7 @@
 import type { Resource } from "@/api/queries";
 import { formatMoney } from "@/lib/format";
 import { texts } from "@/texts/services";
-import { FormDialog } from "./dialog";
+import { FormDialog } from "./form-dialog";
 import { Field } from "./field";
 import { useForm } from "./form";
 import { MoneyInput } from "./input";
@@ -45,7 +45,7 @@ export function RaiseBudgetDialog(props: RaiseBudgetDialogProps) {
         label={texts.preview}
         spent={budget.spent_usd}
         held={budget.held_usd}
-        limit={Math.max(form.values.budget_usd ?? 0, now)}
+        limit={Math.max(form.values.budget_usd || 0, now)}
       />
     </FormDialog>
   );

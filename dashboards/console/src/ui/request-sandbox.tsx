@@ -4,7 +4,7 @@ import { texts } from "@/texts/sandboxes";
 import { useForm } from "./form";
 import { Select } from "./choice";
 import { Combobox } from "./combobox";
-import { FormDialog } from "./dialog";
+import { FormDialog } from "./form-dialog";
 import { Field } from "./field";
 import { findAgents } from "./find-agents";
 import { Input } from "./input";

@@ -1,10 +1,11 @@
-import { useId } from "react";
+import { useId, useState } from "react";
 import { ExactNumber, isObject, numberOf, writeJson } from "@/lib/json";
+import { plainNumber } from "@/lib/numbers";
 import { texts } from "@/texts/ui";
 import { Checkbox, Select } from "./choice";
 import { Combobox } from "./combobox";
 import { Labelled } from "./field";
-import { Input, plainNumber, Textarea } from "./input";
+import { Input, Textarea } from "./input";
 import { JsonInput } from "./json-input";
 
 /** As much of JSON Schema as inputs are made from. */
@@ -112,21 +113,7 @@ function SchemaInput({ schema, value, onChange, ...rest }: SchemaInputProps) {
     return <Checkbox {...rest} aria-label={rest.name} value={value === true} onChange={onChange} />;
   }
   if (kind === "integer" || kind === "number") {
-    return (
-      <Input
-        {...rest}
-        type="number"
-        inputMode="decimal"
-        step="any"
-        min={schema.minimum}
-        max={schema.maximum}
-        placeholder={placeholder}
-        // As a number where it is one: React then leaves alone what is half written, such as `1.0`.
-        value={value instanceof ExactNumber ? value.text : typeof value === "number" ? value : ""}
-        onChange={(next) => onChange(next === "" ? undefined : numberOf(next))}
-        className={plainNumber}
-      />
-    );
+    return <ExactNumberInput {...rest} placeholder={placeholder} value={value} onChange={onChange} />;
   }
   if (kind === "string") {
     const isLong = (schema.maxLength ?? 0) > 200 && schema.format === undefined;
@@ -151,6 +138,31 @@ function SchemaInput({ schema, value, onChange, ...rest }: SchemaInputProps) {
     <>
       <JsonInput {...rest} value={value ?? schema.default ?? null} onChange={onChange} />
       <span className="sr-only">{texts.fieldsAsJson}</span>
+    </>
+  );
+}
+
+/** Keeps every digit. Like a `JsonInput`, it keeps its last value while its text is broken. */
+function ExactNumberInput({ value, onChange, ...rest }: Omit<SchemaInputProps, "schema"> & { placeholder: string | undefined }) {
+  const given = value instanceof ExactNumber ? value.text : typeof value === "number" ? String(value) : "";
+  const [typed, setTyped] = useState({ text: given, given });
+  const text = typed.given === given ? typed.text : given;
+  const isBroken = text.trim() !== "" && plainNumber(text) === null;
+  function change(next: string): void {
+    const plain = plainNumber(next);
+    if (plain === null && next.trim() !== "") return setTyped({ text: next, given });
+    const number = plain === null ? undefined : numberOf(plain);
+    setTyped({ text: next, given: number instanceof ExactNumber ? number.text : String(number ?? "") });
+    onChange(number);
+  }
+  return (
+    <>
+      <Input {...rest} inputMode="decimal" className="tabular" invalid={isBroken} data-broken={isBroken || undefined} value={text} onChange={change} />
+      {isBroken && (
+        <p role="alert" className="text-xs text-failed">
+          {texts.notNumber}
+        </p>
+      )}
     </>
   );
 }

@@ -1,6 +1,6 @@
-import type { Schemas } from "@/api";
+import { type Schemas, useQuery } from "@/api";
 import type { Period } from "@/lib/periods";
-import { useList } from "@/live";
+import { useList, wholeList } from "@/live";
 import { texts } from "@/texts/costs";
 import { Button, Card, type Column, Count, ErrorState, Money, Skeleton, Table } from "@/ui";
 
@@ -9,6 +9,8 @@ type Costs = Schemas["KindCosts"];
 /** What tasks of each kind cost. */
 export function KindCosts({ period }: { period: Period }) {
   const kinds = useList("/api/analytics/task-costs", { query: period });
+  const usage = useQuery(wholeList("/api/analytics/service-usage", { query: { by: "kind", ...period } })).data;
+  const withoutTask = usage?.find(({ kind }) => !kind)?.spent_usd ?? 0;
   return (
     <Card flush title={texts.kinds}>
       {kinds.error ? (
@@ -28,6 +30,11 @@ export function KindCosts({ period }: { period: Period }) {
             {texts.showMore}
           </Button>
         </div>
+      )}
+      {withoutTask !== 0 && (
+        <p className="flex justify-between gap-4 border-t px-4 py-2 text-sm">
+          <span className="text-muted">{texts.withoutTask}</span> <Money usd={withoutTask} />
+        </p>
       )}
     </Card>
   );

@@ -106,7 +106,9 @@ function Queue({ campaign }: { campaign: Campaign }) {
         )}
         <DiffGroup
           key={group.key}
-          diffs={group.diffs.filter((it) => diffs.some((now) => now.approvalId === it.approvalId))}
+          diffs={group.diffs.filter((it) => !voted.has(it.approvalId))}
+          waiting={diffs}
+          show={(id) => setSearch({ item: id })}
           votes={votes}
           nothing={nothing}
         />

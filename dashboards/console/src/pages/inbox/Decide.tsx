@@ -4,6 +4,7 @@ import { useKeys } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { texts as proposals } from "@/texts/proposals";
+import { texts as ui } from "@/texts/ui";
 import { Badge, Button, Combobox, JsonInput, Keys, Labelled, MoneyInput, SchemaFields, Textarea } from "@/ui";
 import { variablesOf } from "@/ui/variables";
 import { type InboxItem, proposalOf } from "@/ui/waiting";
@@ -29,7 +30,12 @@ export interface DecideProps {
   isBusy: boolean;
   /** Why nothing can be approved yet. */
   blocked: string | null;
+  /** Why nothing can be decided any longer. */
+  frozen: string | false;
   review: Review;
+  /** The text of the open choice. */
+  note: string;
+  setNote: (text: string) => void;
   hasKeys: boolean;
   choose: (choice: Choice | null) => void;
   answer: (answer: Answer) => void;
@@ -37,7 +43,7 @@ export interface DecideProps {
 
 /** The decisions, each with its key; or what has to be said with one. */
 export function Decide(props: DecideProps) {
-  const { item, choices, open, isBusy, blocked, review, hasKeys, choose } = props;
+  const { item, choices, open, isBusy, blocked, frozen, review, hasKeys, choose } = props;
   if (open) return <Said key={open.wish} {...props} choice={open} />;
   // Where two answers are as likely, none is suggested.
   const primary = choices.some(({ wish }) => wish === "happened") ? null : item.question ? "answer" : "yes";
@@ -48,7 +54,7 @@ export function Decide(props: DecideProps) {
           key={choice.wish}
           kind={choice.wish === primary ? "primary" : "plain"}
           isBusy={isBusy && choice.wish === "yes"}
-          blocked={choice.objection ? sentence(choice.objection) : needsTask(choice) && blocked}
+          blocked={frozen || (choice.objection ? sentence(choice.objection) : needsTask(choice) && blocked)}
           onClick={() => choose(choice)}
           className="max-sm:grow"
         >
@@ -124,11 +130,15 @@ function Frame({ props, missing, send, action, children }: FrameProps) {
   const back = () => props.choose(null);
   useKeys({ escape: back });
   const ref = useRef<HTMLDivElement>(null);
-  useEffect(() => ref.current?.querySelector<HTMLElement>("textarea, input, [role=combobox]")?.focus(), []);
+  useEffect(() => {
+    const box = ref.current?.querySelector<HTMLElement>("textarea, input, [role=combobox]");
+    box?.focus();
+    if (box instanceof HTMLTextAreaElement) box.setSelectionRange(box.value.length, box.value.length);
+  }, []);
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
     event.preventDefault();
-    if (!missing && !props.isBusy) send();
+    if (!props.frozen && !missing && !props.isBusy) send();
   };
   return (
     // What is in it is used; the frame hears the keys that end it.
@@ -139,7 +149,7 @@ function Frame({ props, missing, send, action, children }: FrameProps) {
         <Button
           kind="primary"
           isBusy={props.isBusy}
-          blocked={missing}
+          blocked={props.frozen || missing}
           onClick={send}
           keys="mod+enter"
         >
@@ -154,9 +164,8 @@ function Frame({ props, missing, send, action, children }: FrameProps) {
 }
 
 function Reason(props: DecideProps & { choice: Choice }) {
-  const { choice, item, answer } = props;
+  const { choice, item, answer, note: comment, setNote } = props;
   const id = useId();
-  const [comment, setComment] = useState("");
   const isOptional = choice.asks === "maybe-reason";
   const question = isOptional
     ? texts.reasonCancel
@@ -173,7 +182,7 @@ function Reason(props: DecideProps & { choice: Choice }) {
       send={() => answer({ item, wish: choice.wish, comment: comment.trim() })}
     >
       <Labelled id={id} label={question} hint={isOptional ? undefined : hint} error={null}>
-        <Textarea id={id} maxLength={2000} value={comment} onChange={setComment} />
+        <Textarea id={id} maxLength={2000} value={comment} onChange={setNote} />
       </Labelled>
     </Frame>
   );
@@ -181,10 +190,9 @@ function Reason(props: DecideProps & { choice: Choice }) {
 
 /** A request for changes to a proposal, with the comments on its lines. */
 function Changes(props: DecideProps & { choice: Choice }) {
-  const { choice, item, review, answer } = props;
+  const { choice, item, review, answer, note, setNote } = props;
   const id = useId();
-  const [text, setText] = useState("");
-  const comment = review.noteWith(text);
+  const comment = review.noteWith(note);
   const tooLong = comment.length > LONGEST_NOTE && proposals.noteTooLong(comment.length, LONGEST_NOTE);
   const hasLines = review.comments.length > 0;
   return (
@@ -194,7 +202,7 @@ function Changes(props: DecideProps & { choice: Choice }) {
       send={() => answer({ item, wish: choice.wish, comment })}
     >
       <Labelled id={id} label={texts.reasonBack} optional={hasLines} hint={proposals.reviseHint} error={tooLong || null}>
-        <Textarea id={id} value={text} onChange={setText} />
+        <Textarea id={id} value={note} onChange={setNote} />
       </Labelled>
       <ul className="scroll-slim max-h-28 overflow-y-auto text-sm empty:hidden">
         {review.comments.map((it, at) => (
@@ -215,11 +223,11 @@ function Amount(props: DecideProps & { choice: Choice }) {
   return (
     <Frame
       props={props}
-      action={texts.approveAmount(usd ?? 0)}
-      missing={(usd === null || usd <= 0) && texts.amountMissing}
+      action={texts.approveAmount(usd || 0)}
+      missing={(!usd || usd < 0) && texts.amountMissing}
       send={() => usd !== null && answer({ item, wish: choice.wish, usd })}
     >
-      <Labelled id={id} label={texts.amountLabel} hint={hint} error={null}>
+      <Labelled id={id} label={texts.amountLabel} hint={hint} error={Number.isNaN(usd) ? ui.notNumber : null}>
         <MoneyInput id={id} value={usd} onChange={setUsd} onFocus={({ target }) => target.select()} className="w-40" />
       </Labelled>
     </Frame>

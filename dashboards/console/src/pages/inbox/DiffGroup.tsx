@@ -1,4 +1,4 @@
-import { type ReactNode, useEffect, useState } from "react";
+import type { ReactNode } from "react";
 import { useQueries } from "@/api";
 import { texts } from "@/texts/campaigns";
 import { Async, Callout } from "@/ui";
@@ -8,20 +8,23 @@ import type { Diff } from "./diff-queue";
 import { approvalQuery } from "./inbox";
 import { ItemPane } from "./ItemPane";
 import { PoliciesAsking } from "./PoliciesAsking";
-import { SETTLE_MS } from "./use-answers";
 import type { Shown, useVotes } from "./use-votes";
 
-type Member = Shown & LoadedProposal;
+type Member = Shown & LoadedProposal & Pick<Diff, "assignmentId">;
 
 interface DiffGroupProps {
+  /** As they were when the group opened. */
   diffs: readonly Diff[];
+  /** All that wait now. */
+  waiting: readonly Diff[];
+  show: (approvalId: string) => void;
   votes: ReturnType<typeof useVotes>;
   /** Shown when none of them waits any longer. */
   nothing: ReactNode;
 }
 
 /** Equal changes. Their decisions appear only once every one of them can be shown. */
-export function DiffGroup({ diffs, votes, nothing }: DiffGroupProps) {
+export function DiffGroup({ diffs, ...rest }: DiffGroupProps) {
   // Under the inbox's key, each would be fetched again with every change of a task.
   const items = useQueries({
     queries: diffs.map(({ approvalId: id }) => ({
@@ -35,10 +38,10 @@ export function DiffGroup({ diffs, votes, nothing }: DiffGroupProps) {
   });
   const missing = [...items, ...proposals].filter((it) => it.data === undefined);
   const failed = missing.filter((it) => it.isError);
-  const members = diffs.flatMap(({ approvalId, repository }, at) => {
+  const members = diffs.flatMap(({ approvalId, repository, assignmentId }, at) => {
     const [item, loaded] = [items[at]?.data, proposals[at]?.data];
     const isCurrent = item && loaded?.proposal.approval_id === approvalId && loaded.proposal.files;
-    return isCurrent ? [{ item, repository, ...loaded }] : [];
+    return isCurrent ? [{ item, repository, assignmentId, ...loaded }] : [];
   });
   // The first one's decisions are offered, so it is one that the user may approve.
   const first = members.find((it) => it.item.decisions.includes("approve")) ?? members[0];
@@ -51,33 +54,28 @@ export function DiffGroup({ diffs, votes, nothing }: DiffGroupProps) {
       </div>
     );
   }
-  if (!first) return nothing;
-  return (
-    <Pane
-      key={first.item.id}
-      first={first}
-      others={members.filter((it) => it !== first)}
-      votes={votes}
-    />
-  );
+  if (!first) return rest.nothing;
+  return <Pane key={first.item.id} first={first} equal={members.filter((it) => it !== first)} {...rest} />;
 }
 
-function Pane({
-  first,
-  others,
-  votes,
-}: { first: Member; others: Member[] } & Pick<DiffGroupProps, "votes">) {
+function Pane(props: { first: Member; equal: Member[] } & Omit<DiffGroupProps, "diffs">) {
+  const { first, equal, waiting, votes, show, nothing } = props;
+  const waits = ({ item }: Member) => waiting.some((it) => it.approvalId === item.id);
+  const others = equal.filter(waits);
+  const left = equal.filter((it) => !waits(it));
   const all = [first, ...others];
-  const [isSettled, setSettled] = useState(false);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(true), SETTLE_MS);
-    return () => clearTimeout(timer);
-  }, []);
-  const notice = others.length > 0 && (
-    <Callout tone="info" title={texts.sameChange(all.length)}>
-      <p>{all.map((it) => it.repository).join(", ")}</p>
-      <p className="text-muted">{texts.sameChangeBody}</p>
-    </Callout>
+  const next = waiting.find((it) => it.assignmentId === first.assignmentId);
+  const newer = next ? { id: next.approvalId, proposalId: next.proposalId } : null;
+  const notice = (
+    <>
+      {others.length > 0 && (
+        <Callout tone="info" title={texts.sameChange(all.length)}>
+          <p>{all.map((it) => it.repository).join(", ")}</p>
+          <p className="text-muted">{texts.sameChangeBody}</p>
+        </Callout>
+      )}
+      {left.length > 0 && <Callout tone="person" title={texts.leftGroup(left.map((it) => it.repository))} />}
+    </>
   );
   const below = others.length > 0 && (
     <section aria-label={texts.others} className="flex flex-col gap-3 px-3 pb-4 sm:px-6">
@@ -96,7 +94,9 @@ function Pane({
       item={first.item}
       isBusy={votes.isBusy}
       answer={(answer) => votes.vote(answer, all)}
-      group={{ count: all.length, notice, below, blocked: isSettled ? null : texts.justOpened }}
+      show={show}
+      outdated={!waits(first) && { newer, nothing }}
+      group={{ count: all.length, notice, below }}
     />
   );
 }

@@ -1,17 +1,14 @@
 import { Pencil } from "lucide-react";
 import { useState } from "react";
 import { api, changesOf, refetch, type Schemas } from "@/api";
-import { useCommands, useSearch, useSetSearch } from "@/app";
+import { useCommands } from "@/app";
 import { texts } from "@/texts/proposals";
 import { Button, Field, FormDialog, Input, Textarea, useForm } from "@/ui";
 
 /** Edits the texts of a proposal, and opens the approval that replaces the current one. */
-export function EditProposal({ proposal }: { proposal: Schemas["Proposal"] }) {
+export function EditProposal({ proposal, onEdited }: { proposal: Schemas["Proposal"]; onEdited: (approvalId: string) => void }) {
   const { id, digest, body, reply, commit_message } = proposal;
   const [isOpen, setOpen] = useState(false);
-  const setSearch = useSetSearch();
-  // The address names the open approval in the inbox, and among a campaign's diffs.
-  const isInAddress = useSearch().item !== undefined;
   const initial = { title: proposal.pull_request_title ?? proposal.title, body, reply: reply ?? "", commit_message: commit_message ?? "" };
   const form = useForm({
     initial,
@@ -21,7 +18,7 @@ export function EditProposal({ proposal }: { proposal: Schemas["Proposal"] }) {
       if (Object.keys(changes).length === 0) return;
       const edited = await api.patch("/api/proposals/{id}", { path: { id }, body: { digest, ...changes }, key });
       await refetch(["inbox", "assignments", "campaigns"]);
-      if (isInAddress) setSearch({ item: edited.approval_id ?? edited.task_id });
+      if (edited.approval_id) onEdited(edited.approval_id);
     },
     onDone: () => setOpen(false),
   });

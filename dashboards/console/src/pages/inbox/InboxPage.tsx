@@ -5,7 +5,7 @@ import { questionCommand } from "@/texts/ui";
 import { texts } from "@/texts/inbox";
 import { Async, Button, cx, EmptyState, idOf, Mark, News, Skeleton, useSteady } from "@/ui";
 import { useWidth } from "@/ui/use-width";
-import { type InboxItem, proposalOf } from "@/ui/waiting";
+import { proposalOf } from "@/ui/waiting";
 import { inboxQuery, type Waiting } from "./inbox";
 import { ItemList } from "./ItemList";
 import { ItemPane, PaneBar } from "./ItemPane";
@@ -13,6 +13,7 @@ import { isIn, linkedItem } from "./matters";
 import { byDay, nextOf } from "./order";
 import { Parts } from "./Parts";
 import { useAnswers } from "./use-answers";
+import { newerOf, useShown, versionOf } from "./versions";
 
 /** Where there is less, the list and what is open take turns. */
 const BOTH_WIDTH = 760;
@@ -55,7 +56,12 @@ function Inbox({ waiting, part, isFull, setFull }: InboxProps) {
   const days = useMemo(() => byDay(rows.flatMap(({ row, isGone }) => (isGone ? [] : [row]))), [rows]);
   const items = useMemo(() => days.flatMap((day) => day.items), [days]);
   const ids = items.map((item) => item.id);
-  const choose = (id: string | null) => setSearch({ item: id ?? undefined });
+  // The user has asked for the items that waited when the page opened, and for those that they moved to.
+  const [askedFor, setAskedFor] = useState(() => new Set([chosen, ...ids]));
+  const choose = (id: string | null) => {
+    setAskedFor(new Set([id]));
+    setSearch({ item: id ?? undefined });
+  };
   const answers = useAnswers((item, decided) => {
     if (item.id === chosen) choose(nextOf(ids, item.id, decided));
   });
@@ -71,8 +77,9 @@ function Inbox({ waiting, part, isFull, setFull }: InboxProps) {
   }, [opensFirst, first, setFull, setSearch]);
 
   const at = chosen === null ? -1 : ids.indexOf(chosen);
+  const { shown, isCurrent, release } = useShown(chosen, items[at]);
   // A link can name a request's subject instead, or an item that is only announced as new.
-  const linked = chosen !== null && at < 0 ? linkedItem(all, chosen)?.id : undefined;
+  const linked = chosen !== null && at < 0 && !shown ? linkedItem(all, chosen)?.id : undefined;
   useEffect(() => {
     if (linked === undefined) return;
     if (linked === chosen) show();
@@ -98,11 +105,17 @@ function Inbox({ waiting, part, isFull, setFull }: InboxProps) {
     isInSight && isNarrow && chosen !== null && { title: texts.backToList, keys: "escape", run: () => choose(null) },
   ]);
 
-  const isListShown = !(isNarrow || isFull) || chosen === null;
+  const isListShown = items.length > 0 && (!(isNarrow || isFull) || chosen === null);
+  const empty = <Nothing part={part} last={answers.last} />;
+  const nothing = items.length === 0 ? empty : <Gone next={() => move(1)} />;
+  const showNewer = (id: string) => {
+    if (id === chosen) release();
+    choose(id);
+  };
   return (
     <div ref={frame} className="flex min-h-0 grow">
-      {items.length === 0 ? (
-        <Nothing part={part} last={answers.last} />
+      {items.length === 0 && !shown ? (
+        empty
       ) : (
         <>
           {isListShown && (
@@ -128,10 +141,18 @@ function Inbox({ waiting, part, isFull, setFull }: InboxProps) {
                 back={isNarrow ? () => choose(null) : isFull ? () => setFull(false) : null}
                 fill={canFill && !isFull ? () => setFull(true) : null}
               />
-              {item ? (
-                <ItemPane key={keyOf(item)} item={item} isBusy={answers.isBusy} answer={answers.answer} />
+              {shown ? (
+                <ItemPane
+                  key={versionOf(shown)}
+                  item={shown}
+                  isBusy={answers.isBusy}
+                  answer={answers.answer}
+                  show={showNewer}
+                  outdated={!isCurrent && { newer: newerOf(all, shown), nothing }}
+                  isUnasked={proposalOf(shown) !== null && !askedFor.has(shown.id)}
+                />
               ) : (
-                chosen !== null && <Gone hasMore={items.length > 0} next={() => move(1)} />
+                chosen !== null && nothing
               )}
             </div>
           )}
@@ -139,11 +160,6 @@ function Inbox({ waiting, part, isFull, setFull }: InboxProps) {
       )}
     </div>
   );
-}
-
-/** Another question about the same thing is read again. */
-function keyOf({ id, since, approval }: InboxItem): string {
-  return [id, since, approval?.digest].join(" ");
 }
 
 function Nothing({ part, last }: { part: string | undefined; last: string | null }) {
@@ -163,16 +179,14 @@ function Nothing({ part, last }: { part: string | undefined; last: string | null
 }
 
 /** Somebody else was faster. What is open never turns into something else by itself. */
-function Gone({ hasMore, next }: { hasMore: boolean; next: () => void }) {
+function Gone({ next }: { next: () => void }) {
   return (
     <EmptyState
       title={texts.gone}
       action={
-        hasMore && (
-          <Button keys="j" onClick={next}>
-            {texts.next}
-          </Button>
-        )
+        <Button keys="j" onClick={next}>
+          {texts.next}
+        </Button>
       }
     >
       {texts.goneBody}

@@ -1,7 +1,7 @@
 import { ArrowDown, ChevronLeft, Maximize2 } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
-import { Account, useCommands, useOpen, usePlace } from "@/app";
+import { Account, useCommands, useFallbackKeys, useOpen, usePlace, useTypingGuard } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts as campaigns } from "@/texts/campaigns";
 import { texts } from "@/texts/inbox";
@@ -14,28 +14,48 @@ import { Decide } from "./Decide";
 import { isAboutTask, taskIdOf } from "./matters";
 import { NoApprovers } from "./NoApprovers";
 import { endsSoon } from "./order";
+import { Outdated } from "./Outdated";
 import { PoliciesAsking } from "./PoliciesAsking";
 import { ProposalAsked } from "./ProposalAsked";
 import { ReplayAsked } from "./ReplayAsked";
 import type { Answer } from "./send";
+import { useDraft } from "./use-draft";
 import { useReview } from "./use-review";
 import { useToolCall } from "./use-tool-call";
+import type { Newer } from "./versions";
 import { warningsOf } from "./warnings";
 
 interface ItemPaneProps {
   item: InboxItem;
   isBusy: boolean;
   answer: (answer: Answer, isOnePress?: boolean) => void;
+  /** Opens the request that has replaced this one. */
+  show: (id: string) => void;
+  /** It can no longer be decided. Without a newer version, `nothing` takes its place unless the user is writing. */
+  outdated: { newer: Newer | null; nothing: ReactNode } | false;
   /** On another page, which does the scrolling. It can appear there at any moment, so no single key decides. */
   isEmbedded?: boolean;
+  /** It opened by itself, so no single key decides. */
+  isUnasked?: boolean;
   /** Among a campaign's diffs: an answer covers `count` proposals, which `notice` and `below` show. */
-  group?: { count: number; notice: ReactNode; below: ReactNode; blocked: string | null };
+  group?: { count: number; notice: ReactNode; below: ReactNode };
 }
 
-/** One thing that waits: what somebody has to know about it, and what they can do. */
-export function ItemPane({ item, isBusy, answer: send, isEmbedded = false, group }: ItemPaneProps) {
+/** One version of a thing that waits: what somebody has to know about it, and what they can do. */
+export function ItemPane(props: ItemPaneProps) {
+  const { item, isBusy, show, outdated, isEmbedded = false, isUnasked = false, group } = props;
   const scroller = useRef<HTMLDivElement>(null);
-  const [open, setOpen] = useState<Choice | null>(null);
+  const draft = useDraft(item.id);
+  const { open, setOpen } = draft;
+  const [isInBox, setInBox] = useState(false);
+  const send = (given: Answer, isOnePress?: boolean) => {
+    const onSent = () => {
+      given.onSent?.();
+      draft.clear();
+      setInBox(false);
+    };
+    props.answer({ ...given, onSent }, isOnePress);
+  };
   const can = useCan();
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
   const hasFixedPayload = !!task && isAssignment(task);
@@ -48,7 +68,8 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false, group
   const answer = proposalId ? review.answer : send;
   const tool = toolOf(item);
   const call = useToolCall(proposalId ? undefined : tool?.callId);
-  const blocked = byTask ?? review.blocked ?? group?.blocked ?? (tool && !proposalId && !call.data ? texts.argumentsNotRead : null);
+  const frozen = outdated && (outdated.newer ? texts.changedBlocks : texts.noLongerWaits);
+  const blocked = byTask ?? review.blocked ?? (tool && !proposalId && !call.data ? texts.argumentsNotRead : null);
   const question = item.replay_question;
   const warnings = tool && !question && item.approval ? warningsOf(item.approval) : [];
   const noApprovers = item.lacks_approvers && <NoApprovers quorum={item.approval?.quorum ?? 1} />;
@@ -61,16 +82,24 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false, group
     if (choice?.asks === "nothing") answer({ item, wish: choice.wish }, true);
     else setOpen(choice);
   }
+  function showNewer({ id, proposalId: next }: Newer): void {
+    // Line comments belong to their proposal. For another one they become the note.
+    const back = next !== proposalId && review.comments.length > 0 && choices.find(({ wish }) => wish === "back");
+    draft.passTo(id, back ? { open: open ?? back, notes: { ...draft.notes, back: review.noteWith(draft.notes.back ?? "") } } : {});
+    show(id);
+  }
   const scroll = (by: number) =>
     scroller.current?.scrollBy({ top: by * scroller.current.clientHeight * 0.85 });
 
+  const hasKeys = !isEmbedded && !isUnasked;
   useCommands([
     ...choices.map((choice) => {
-      const isBlocked = !!choice.objection || (needsTask(choice) && blocked !== null);
+      const isBlocked = isBusy || !!frozen || !!choice.objection || (needsTask(choice) && blocked !== null);
       // What is half written is not overtaken by a key that sends at once.
       const isOn = !isBlocked && (open === null || choice.asks !== "nothing");
-      return isInSight && isOn && { title: choice.label, keys: isEmbedded ? undefined : choice.keys, run: () => choose(choice) };
+      return isInSight && isOn && { title: choice.label, keys: hasKeys ? choice.keys : undefined, run: () => choose(choice) };
     }),
+    outdated && outdated.newer && { title: texts.showNewer, run: () => outdated.newer && showNewer(outdated.newer) },
     !isEmbedded && task && { title: texts.openTask, keys: "o", run: () => drawer.open("task", task.id) },
     !isEmbedded && { title: texts.scrollDown, keys: "pagedown", run: () => scroll(1) },
     !isEmbedded && { title: texts.scrollUp, keys: "pageup", run: () => scroll(-1) },
@@ -92,11 +121,17 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false, group
   );
   const cost_usd = review.query.data?.proposal.cost_usd ?? item.cost_usd;
   const facts = item.approval && <Facts item={{ ...item, cost_usd }} approval={item.approval} task={task} />;
+  if (outdated && !outdated.newer && open === null && !isInBox) return outdated.nothing;
   return (
-    <article aria-label={itemTitle(item)} className="flex min-h-0 grow flex-col">
+    <article
+      aria-label={itemTitle(item)}
+      className="flex min-h-0 grow flex-col"
+      onFocusCapture={({ target }) => setInBox(target.closest("textarea, [role=dialog]") !== null)}
+      onBlurCapture={({ relatedTarget }) => setInBox(!!relatedTarget?.closest("textarea, [role=dialog]"))}
+    >
       <div ref={scroller} className={isEmbedded ? "-mb-112" : "scroll-slim min-h-0 grow overflow-y-auto"}>
         {proposalId ? (
-          <ProposalAsked item={item} query={review.query} notices={notices} facts={facts} isEmbedded={isEmbedded} />
+          <ProposalAsked item={item} query={review.query} notices={notices} facts={facts} isEmbedded={isEmbedded} onEdited={(id) => showNewer({ id, proposalId })} />
         ) : (
           <div className="flex max-w-3xl flex-col gap-6 px-4 py-5 sm:px-6">
             <Head item={item} />
@@ -116,6 +151,11 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false, group
       <footer className={cx("shrink-0 border-t py-3", isEmbedded ? "sticky bottom-0 mt-112 bg-[var(--ground,var(--surface))]" : "relative bg-surface px-4 sm:px-6")}>
         {!proposalId && <MoreBelow scroller={scroller} onPress={() => scroll(1)} />}
         <div className={cx((!proposalId || open !== null) && "max-w-3xl")}>
+          {outdated && (
+            <div className="mb-3 max-w-3xl">
+              <Outdated before={review.query.data?.proposal} newer={outdated.newer} show={showNewer} />
+            </div>
+          )}
           {!question && open === null && noApprovers}
           <Decide
             item={item}
@@ -124,8 +164,11 @@ export function ItemPane({ item, isBusy, answer: send, isEmbedded = false, group
             open={open}
             isBusy={isBusy}
             blocked={blocked}
+            frozen={frozen}
             review={review}
-            hasKeys={!isEmbedded}
+            note={(open && draft.notes[open.wish]) ?? ""}
+            setNote={draft.setNote}
+            hasKeys={hasKeys}
             choose={choose}
             answer={answer}
           />
@@ -264,8 +307,11 @@ interface PaneBarProps {
   children?: ReactNode;
 }
 
-/** Above what is open: where one is, and what one has just done. */
+/** Above what is open: where one is, and what one has just done. It guards the keys that decide. */
 export function PaneBar({ place, outcome, back, backLabel = texts.backToList, fill, children }: PaneBarProps) {
+  const isPaused = useTypingGuard();
+  // An early "a" is impatience and not the start of a text, so it does not pause the shortcuts.
+  useFallbackKeys({ a: () => undefined });
   return (
     <div className="flex h-10 shrink-0 items-center gap-3 border-b px-4 text-xs text-muted sm:px-6">
       {back && (
@@ -275,7 +321,7 @@ export function PaneBar({ place, outcome, back, backLabel = texts.backToList, fi
       )}
       <span className="tabular shrink-0 max-sm:hidden">{place}</span>
       <span role="status" className="ml-auto min-w-0 truncate">
-        {outcome && <Mark state="done" label={outcome} />}
+        {isPaused ? <Mark state="person" label={texts.keysPaused} /> : outcome && <Mark state="done" label={outcome} />}
       </span>
       {children}
       {fill && (

@@ -14,6 +14,8 @@ interface ProposalAskedProps {
   notices: ReactNode;
   facts: ReactNode;
   isEmbedded: boolean;
+  /** With the approval that the user's own edit has made. */
+  onEdited: (approvalId: string) => void;
 }
 
 const warning = (
@@ -26,7 +28,7 @@ const warning = (
 );
 
 /** A change to a repository that waits for approval. */
-export function ProposalAsked({ item, query, notices, facts, isEmbedded }: ProposalAskedProps) {
+export function ProposalAsked({ item, query, notices, facts, isEmbedded, onEdited }: ProposalAskedProps) {
   const quorum = item.approval?.quorum ?? 1;
   return (
     <div className={isEmbedded ? "pb-4" : "px-3 pt-2 pb-4 sm:px-6 sm:pt-4"}>
@@ -35,7 +37,7 @@ export function ProposalAsked({ item, query, notices, facts, isEmbedded }: Propo
           <Review
             proposal={proposal}
             request={{
-              edit: item.decisions.includes("approve") && <EditProposal proposal={proposal} />,
+              edit: item.decisions.includes("approve") && <EditProposal proposal={proposal} onEdited={onEdited} />,
               votes: quorum > 1 && <span>{inbox.voted(item.votes, quorum)}</span>,
               notices: (
                 <>

@@ -6,6 +6,7 @@ export interface Diff {
   proposalId: string;
   repository: string;
   sameChange: string | null;
+  assignmentId: string;
   /** Its row's place in the campaign. */
   at: number;
 }
@@ -17,8 +18,8 @@ export const MOST_IN_GROUP = 50;
 export function waitingDiffs(rows: readonly CampaignRow[], voted: ReadonlySet<string>): Diff[] {
   return rows.flatMap((row, at) => {
     const { approval_id: approvalId, proposal_id: proposalId, repository } = row;
-    if (!row.has_waiting_diff || !approvalId || !proposalId || voted.has(approvalId)) return [];
-    return [{ approvalId, proposalId, repository, sameChange: row.same_change, at }];
+    if (!row.has_waiting_diff || !approvalId || !proposalId || row.has_voted || voted.has(approvalId)) return [];
+    return [{ approvalId, proposalId, repository, sameChange: row.same_change, assignmentId: row.id, at }];
   });
 }
 

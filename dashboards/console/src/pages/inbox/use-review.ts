@@ -1,9 +1,11 @@
+import { useEffect, useState } from "react";
 import { texts } from "@/texts/proposals";
 import { useConfirm } from "@/ui";
 import { useLineComments } from "@/ui/line-comments";
 import { useProposal } from "@/ui/proposal";
 import { type InboxItem, proposalOf } from "@/ui/waiting";
 import type { Answer } from "./send";
+import { SETTLE_MS } from "./use-answers";
 
 export type Review = ReturnType<typeof useReview>;
 
@@ -14,6 +16,14 @@ export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: b
   const [comments, update] = useLineComments(id);
   const confirm = useConfirm();
   const { proposal, noteOf } = query.data ?? {};
+
+  const isLoaded = !!proposal?.files;
+  const [isSettled, setSettled] = useState(false);
+  useEffect(() => {
+    if (!isLoaded) return;
+    const timer = setTimeout(() => setSettled(true), SETTLE_MS);
+    return () => clearTimeout(timer);
+  }, [isLoaded]);
 
   /** Comments are deleted only once the API has accepted a decision that sends or knowingly discards them. */
   async function answer(given: Answer, isOnePress?: boolean): Promise<void> {
@@ -27,11 +37,12 @@ export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: b
   }
 
   const byVersion = proposal?.approval_id === item.id ? null : texts.replaced;
+  const byTime = isSettled ? null : texts.justOpened;
   return {
     query,
     comments,
     /** Why the user has not been shown what they would approve. */
-    blocked: id && (proposal?.files ? byVersion : texts.notLoaded),
+    blocked: id && (isLoaded ? (byVersion ?? byTime) : texts.notLoaded),
     noteWith: (text: string) => [text.trim(), noteOf?.(proposal?.files ?? [], comments)].filter(Boolean).join("\n\n"),
     answer: (given: Answer, isOnePress?: boolean) => void answer(given, isOnePress),
   };

@@ -3,7 +3,7 @@ import { api, changesOf, type Schemas, useCan, useQuery } from "@/api";
 import { wholeList } from "@/live";
 import { texts } from "@/texts/keys";
 import { texts as modelTexts } from "@/texts/models";
-import { Checkbox, Combobox, Field, FormDialog, Input, MoneyInput, NumberInput, Select, useForm } from "@/ui";
+import { Checkbox, Combobox, Field, FormDialog, Input, MoneyInput, NumberInput, Select, SpendingReset, useForm } from "@/ui";
 import type { Secret } from "./SecretDialog";
 
 type Key = Schemas["GatewayKey"];
@@ -92,6 +92,7 @@ export function KeyForm({ edited, storesAll, onIssued, onClose }: KeyFormProps) 
           {(bind) => <Select {...bind} options={modelTexts.periods} disabled={form.values.budget_usd === null} />}
         </Field>
       </div>
+      <SpendingReset before={typeof edited?.budget_usd === "number" && edited} now={form.values} />
       <Field form={form} name="models" label={texts.models} optional>
         {(bind) => <Combobox {...bind} many free options={models} placeholder={emptyMeans(edited?.models)} />}
       </Field>

@@ -2,6 +2,7 @@ import { Pencil, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { apiQuery, useQuery } from "@/api";
 import { Details, type DetailsProps, Section, useCommands, useOpen } from "@/app";
+import { UNPUBLISHED_MS } from "@/live";
 import { texts } from "@/texts/knowledge";
 import {
   Badge,
@@ -24,7 +25,7 @@ const ASKED_MS = 3_000;
 export default function DocumentDetails({ id }: DetailsProps) {
   const document = useQuery({
     ...apiQuery("/api/knowledge/{id}", { path: { id } }),
-    refetchInterval: ({ state }) => state.data?.status === "PENDING" && ASKED_MS,
+    refetchInterval: ({ state }) => (state.data?.status === "PENDING" ? ASKED_MS : UNPUBLISHED_MS),
   });
   return (
     <Details
@@ -51,19 +52,15 @@ function Actions({ document }: { document: DocumentText }) {
   const { remove, isBusy } = useRemoval();
   const edit = () => setEditing(true);
   const ask = () => void remove([document]).then((isSure) => isSure && current && close());
-  // Without a source another text would be another document.
-  const canEdit = !!document.source;
   useCommands([
-    canEdit && { title: texts.edit, keys: "e", needs: "supervisor", run: edit },
+    { title: texts.edit, keys: "e", needs: "supervisor", run: edit },
     { title: texts.remove, needs: "supervisor", run: ask },
   ]);
   return (
     <>
-      {canEdit && (
-        <Button size="sm" icon={Pencil} needs="supervisor" keys="e" onClick={edit}>
-          {texts.edit}
-        </Button>
-      )}
+      <Button size="sm" icon={Pencil} needs="supervisor" keys="e" onClick={edit}>
+        {texts.edit}
+      </Button>
       <Button size="sm" icon={Trash2} needs="supervisor" isBusy={isBusy} onClick={ask}>
         {texts.remove}
       </Button>

@@ -1,11 +1,11 @@
 import { useState } from "react";
 import { api, changesOf } from "@/api";
 import { texts } from "@/texts/knowledge";
-import { Checkbox, Field, FormDialog, Input, Textarea, useForm } from "@/ui";
+import { Checkbox, Field, FormDialog, Input, saveOrAsk, Textarea, useForm } from "@/ui";
 import { type DocumentText, MOST_BYTES } from "./document";
 
 interface DocumentFormProps {
-  /** Left out: a new one. One with a source is replaced. */
+  /** Left out: a new one. */
   document?: DocumentText;
   onClose: () => void;
 }
@@ -20,14 +20,14 @@ export function DocumentForm({ document, onClose }: DocumentFormProps) {
     }),
     submit: async (values, key) => {
       const wanted = bodyOf(values);
-      if (!document) return api.post("/api/knowledge", { body: wanted, key });
+      if (!document) return saveOrAsk((overwrite) => api.post("/api/knowledge", { body: { ...wanted, overwrite }, key }), texts.overwrite);
       // A document is replaced as a whole: what was not changed here goes as others have it by now.
       const now = await api.get("/api/knowledge/{id}", { path: { id: document.id } });
       if (![initial.content, wanted.content].includes(now.content) && wanted.content !== initial.content) {
         throw new Error(texts.changedMeanwhile);
       }
       const { title, content, source, trust, metadata } = now;
-      const body = { title, content, source, trust, metadata, ...changesOf(bodyOf(initial), wanted) };
+      const body = { title, content, source, trust, metadata, ...changesOf(bodyOf(initial), wanted), replaces: document.id };
       return api.post("/api/knowledge", { body, key });
     },
     touches: ["knowledge"],

@@ -3,7 +3,7 @@ import { useState } from "react";
 import { api, type Schemas } from "@/api";
 import { useCommands, useOpen } from "@/app";
 import { texts } from "@/texts/marketplace";
-import { Button, IconButton, Menu, toast, useAction, useConfirm } from "@/ui";
+import { Button, IconButton, Menu, saveOrAsk, toast, useAction, useConfirm } from "@/ui";
 import { InstallAgentForm } from "./InstallAgentForm";
 import { objectionTo, pathOf } from "./item";
 import { PublishForm } from "./PublishForm";
@@ -24,7 +24,7 @@ export function ItemActions({ item }: { item: Schemas["WholeItem"] }) {
   const path = { ...pathOf(item.name), version: item.version };
   const install = useAction({
     run: (_, key) =>
-      api.post("/api/marketplace/{owner}/{name}/{version}/install", { path, body: {}, key }),
+      saveOrAsk((overwrite) => api.post("/api/marketplace/{owner}/{name}/{version}/install", { path, body: { overwrite }, key }), texts.overwrite),
     touches: ["workflows", "marketplace"],
     onDone: ({ name, workflow_id }) => {
       const action = workflow_id

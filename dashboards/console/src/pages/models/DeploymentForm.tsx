@@ -40,7 +40,7 @@ export function DeploymentForm({ model, edited, onClose }: DeploymentFormProps) 
         {(bind) => <Input {...bind} disabled={edited !== undefined} />}
       </Field>
       <Field form={form} name="weight" label={texts.weight} hint={texts.weightHint}>
-        {(bind) => <NumberInput {...bind} min={1} />}
+        {(bind) => <NumberInput {...bind} />}
       </Field>
     </FormDialog>
   );

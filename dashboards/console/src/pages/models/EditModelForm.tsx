@@ -1,6 +1,6 @@
 import type { Schemas } from "@/api";
 import { texts } from "@/texts/models";
-import { Callout, Combobox, Field, FormDialog, Input, MoneyInput, NumberInput, Select, useForm } from "@/ui";
+import { Callout, Combobox, Field, FormDialog, Input, MoneyInput, NumberInput, Select, SpendingReset, useForm } from "@/ui";
 import { saveModel } from "./save-model";
 import { useProviderHint } from "./use-provider-hint";
 
@@ -73,13 +73,14 @@ export function EditModelForm({ model, names, onClose }: EditModelFormProps) {
           hint={texts.maxOutputHint}
           optional={model.max_output_tokens === null}
         >
-          {(bind) => <NumberInput {...bind} min={1} />}
+          {(bind) => <NumberInput {...bind} />}
         </Field>
         <Field form={form} name="fallback" label={texts.fallback} hint={texts.fallbackHint} optional>
           {(bind) => <Combobox {...bind} options={fallbacks} />}
         </Field>
       </div>
       {isMoved && !model.is_pattern && <Callout tone="info" title={texts.movedHint} />}
+      <SpendingReset before={model} now={form.values} />
     </FormDialog>
   );
 }

@@ -2,7 +2,7 @@ import { Trash2 } from "lucide-react";
 import { useState } from "react";
 import { api, apiQuery, type Role, type Schemas, useProjects, useQuery } from "@/api";
 import { texts } from "@/texts/people";
-import { Async, Button, Card, Field, FormDialog, IconButton, Input, Select, Skeleton, useAction, useConfirm, useForm } from "@/ui";
+import { askFirst, Async, Button, Card, Field, FormDialog, IconButton, Input, Select, Skeleton, useAction, useConfirm, useForm } from "@/ui";
 import { roleOptions } from "./roles";
 
 const PATH = "/api/group-roles";
@@ -49,7 +49,12 @@ function GroupForm({ onClose }: { onClose: () => void }) {
   const form = useForm({
     initial,
     check: ({ group_name }) => ({ group_name: group_name.trim() ? undefined : texts.groupMissing }),
-    submit: (values, key) => api.put(PATH, { body: { ...values, group_name: values.group_name.trim() }, key }),
+    submit: async (values, key) => {
+      const body = { ...values, group_name: values.group_name.trim() };
+      const old = (await api.get(PATH)).items.find((it) => it.group_name === body.group_name && it.project === body.project);
+      if (old?.role && old.role !== body.role) await askFirst(texts.changeGroup(old.role, body.role));
+      return api.put(PATH, { body, key });
+    },
     touches,
     onDone: onClose,
   });

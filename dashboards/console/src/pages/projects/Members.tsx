@@ -12,6 +12,7 @@ import {
   FormDialog,
   IconButton,
   Input,
+  saveOrAsk,
   Select,
   Skeleton,
   useAction,
@@ -31,7 +32,8 @@ export function Members({ name }: { name: string }) {
   const form = useForm({
     initial,
     check: checkEmail,
-    submit: ({ email, role }, key) => api.put(MEMBER, { path: { name, email: email.trim() }, body: { role }, key }),
+    submit: ({ email, role }, key) =>
+      saveOrAsk((overwrite) => api.put(MEMBER, { path: { name, email: email.trim() }, body: { role, overwrite }, key }), texts.changeRole(role)),
     touches,
     onDone: (member) => {
       setAdded(member);

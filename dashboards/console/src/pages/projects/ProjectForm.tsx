@@ -1,6 +1,6 @@
 import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/projects";
-import { Field, FormDialog, Input, MoneyInput, Select, toast, useConfirm, useForm } from "@/ui";
+import { Field, FormDialog, Input, MoneyInput, Select, SpendingReset, toast, useConfirm, useForm } from "@/ui";
 import { periods } from "./fields";
 
 interface ProjectFormProps {
@@ -49,6 +49,7 @@ export function ProjectForm({ project, budget, onClose }: ProjectFormProps) {
       <Field form={form} name="period" label={texts.period}>
         {(bind) => <Select {...bind} options={periods} />}
       </Field>
+      <SpendingReset before={budget} now={form.values} />
     </FormDialog>
   );
 }

@@ -51,7 +51,7 @@ export function RunActions({ run, campaign }: { run: Schemas["RunDetail"]; campa
   }
 
   const isOpen = isOpenRun(run.status);
-  const diffs = campaign?.assignments.filter((it) => it.has_waiting_diff) ?? [];
+  const diffs = campaign?.assignments.filter((it) => it.has_waiting_diff && !it.has_voted) ?? [];
   const review = () => setSearch({ item: diffs[0]?.approval_id ?? undefined, open: undefined }, { push: true });
   const actions = [
     isOnPage && diffs.length > 0 && {

@@ -154,10 +154,10 @@ export function ScheduleForm({ schedule, onClose, onDone }: ScheduleFormProps) {
         <summary className="rounded text-sm text-muted hover:text-ink">{texts.more}</summary>
         <div className="mt-3 flex flex-col gap-4">
           <Field form={form} name="catch_up_seconds" label={texts.catchUp}>
-            {(bind) => <NumberInput {...bind} min={0} after={texts.seconds} />}
+            {(bind) => <NumberInput {...bind} after={texts.seconds} />}
           </Field>
           <Field form={form} name="jitter_seconds" label={texts.jitter}>
-            {(bind) => <NumberInput {...bind} min={0} after={texts.seconds} />}
+            {(bind) => <NumberInput {...bind} after={texts.seconds} />}
           </Field>
           <Field
             form={form}
@@ -165,7 +165,7 @@ export function ScheduleForm({ schedule, onClose, onDone }: ScheduleFormProps) {
             label={texts.failures}
             hint={texts.failuresHint}
           >
-            {(bind) => <NumberInput {...bind} min={0} />}
+            {(bind) => <NumberInput {...bind} />}
           </Field>
         </div>
       </details>

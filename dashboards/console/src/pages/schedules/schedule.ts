@@ -1,10 +1,11 @@
 import { useEffect } from "react";
 import { apiQuery, refetch, type Schemas, useQuery } from "@/api";
+import { UNPUBLISHED_MS } from "@/live";
 
 export type Schedule = Schemas["Schedule"];
 
 export function useSchedule(id: string) {
-  return useQuery(apiQuery("/api/schedules/{id}", { path: { id } }));
+  return useQuery({ ...apiQuery("/api/schedules/{id}", { path: { id } }), refetchInterval: UNPUBLISHED_MS });
 }
 
 const LONGEST_WAIT_MS = 24 * 3_600_000;

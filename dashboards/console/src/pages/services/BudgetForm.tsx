@@ -2,13 +2,16 @@ import { useState } from "react";
 import { api, apiQuery, changesOf, type Schemas, useCan, useQuery } from "@/api";
 import { texts } from "@/texts/services";
 import {
+  askFirst,
   Combobox,
   Field,
+  formatMoney,
   FormDialog,
   Input,
   MoneyInput,
   type Option,
   Select,
+  SpendingReset,
   Switch,
   useForm,
 } from "@/ui";
@@ -104,7 +107,7 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
         <Field form={form} name="alert_thresholds" label={texts.thresholds} hint={texts.thresholdsHint}>
           {(bind) => <Input {...bind} inputMode="numeric" />}
         </Field>
-        <Field form={form} name="period" label={texts.period} hint={(budget ?? scope === "customer") && texts.periodNote}>
+        <Field form={form} name="period" label={texts.period}>
           {(bind) => <Select {...bind} options={periods} />}
         </Field>
         <Field form={form} name="time_zone" label={texts.timeZone}>
@@ -113,6 +116,7 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
           )}
         </Field>
       </div>
+      <SpendingReset before={budget && initial} now={form.values} />
       <Switch
         label={texts.hardLimit}
         value={form.values.hard_limit}
@@ -125,8 +129,13 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
 /** A customer who has spent something may already have a budget, from the project's default. */
 async function setCustomerBudget(customer: string, limits: ReturnType<typeof limitsOf>, key: string) {
   const [existing] = (await api.get("/api/budgets", { query: { customer } })).items;
-  if (existing) return api.put("/api/budgets/{id}", { path: { id: existing.id }, body: limits });
-  return api.post("/api/budgets", { body: { scope: "customer", customer, ...limits }, key });
+  if (!existing) return api.post("/api/budgets", { body: { scope: "customer", customer, ...limits }, key });
+  const resets = existing.period !== limits.period || existing.time_zone !== limits.time_zone;
+  if (resets || !existing.from_default) {
+    const body = texts.replaceBudgetBody(texts.perPeriod(formatMoney(existing.budget_usd), existing.period), resets);
+    await askFirst({ title: texts.replaceBudgetTitle(customer), body, action: texts.replaceBudget });
+  }
+  return api.put("/api/budgets/{id}", { path: { id: existing.id }, body: limits });
 }
 
 interface Values {

@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { type Answer, api, apiQuery, changesOf, useQuery } from "@/api";
 import { texts } from "@/texts/services";
-import { Button, Field, formatMoney, FormDialog, MoneyInput, NumberInput, Select, useForm } from "@/ui";
+import { Button, Field, formatMoney, FormDialog, MoneyInput, NumberInput, Select, SpendingReset, useForm } from "@/ui";
 import { periods } from "./ServiceForm";
 
 const { defaults: words } = texts;
@@ -41,16 +41,17 @@ function LimitsForm({ limits, onClose }: { limits: Answer<"/api/budgets/defaults
         <Field form={form} name="customer_budget_usd" label={words.customer} hint={words.customerHint}>
           {(bind) => <MoneyInput {...bind} autoFocus />}
         </Field>
-        <Field form={form} name="customer_budget_period" label={texts.period} hint={texts.memberPeriodNote}>
+        <Field form={form} name="customer_budget_period" label={texts.period}>
           {(bind) => <Select {...bind} options={periods} />}
         </Field>
         <Field form={form} name="task_budget_usd" label={words.task} hint={words.taskHint}>
           {(bind) => <MoneyInput {...bind} />}
         </Field>
         <Field form={form} name="task_call_limit" label={words.callLimit} hint={words.callLimitHint}>
-          {(bind) => <NumberInput min={1} {...bind} />}
+          {(bind) => <NumberInput {...bind} />}
         </Field>
       </div>
+      <SpendingReset before={initial.customer_budget_usd !== null && { period: initial.customer_budget_period }} now={{ period: form.values.customer_budget_period }} />
     </FormDialog>
   );
 }

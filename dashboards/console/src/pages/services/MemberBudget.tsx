@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { api, apiQuery, type Schemas, useQuery } from "@/api";
 import { texts } from "@/texts/services";
-import { Button, Field, formatMoney, FormDialog, MoneyInput, Select, useForm } from "@/ui";
+import { Button, Field, formatMoney, FormDialog, MoneyInput, Select, SpendingReset, useForm } from "@/ui";
 import { periods } from "./ServiceForm";
 
 /** The project's default budget per member. */
@@ -45,10 +45,11 @@ function MemberBudgetForm({ budget, onClose }: { budget: Schemas["MemberBudget"]
         <Field form={form} name="budget_usd" label={texts.limit} hint={texts.limitHint}>
           {(bind) => <MoneyInput {...bind} autoFocus />}
         </Field>
-        <Field form={form} name="period" label={texts.period} hint={texts.memberPeriodNote}>
+        <Field form={form} name="period" label={texts.period}>
           {(bind) => <Select {...bind} options={periods} />}
         </Field>
       </div>
+      <SpendingReset before={typeof budget.budget_usd === "number" && budget} now={form.values} />
     </FormDialog>
   );
 }

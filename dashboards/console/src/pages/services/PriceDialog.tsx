@@ -97,7 +97,7 @@ export function PriceDialog({ service, price, isCorrection = false, onClose }: P
       {hasAbove && (
         <div className="grid grid-cols-2 gap-3">
           <Field form={form} name="above_units" label={texts.aboveUnits} hint={texts.aboveHint}>
-            {(bind) => <NumberInput {...bind} min={0} />}
+            {(bind) => <NumberInput {...bind} />}
           </Field>
           <Field form={form} name="usd_per_unit_above" label={texts.abovePrice}>
             {(bind) => <MoneyInput {...bind} />}

@@ -8,6 +8,7 @@ import {
   Input,
   MoneyInput,
   Select,
+  SpendingReset,
   Switch,
   Textarea,
   useForm,
@@ -73,7 +74,7 @@ export function ServiceForm({ service, onClose }: ServiceFormProps) {
         <Field form={form} name="budget_usd" label={texts.limit} hint={texts.limitHint}>
           {(bind) => <MoneyInput {...bind} />}
         </Field>
-        <Field form={form} name="period" label={texts.period} hint={service && texts.periodNote}>
+        <Field form={form} name="period" label={texts.period}>
           {(bind) => <Select {...bind} options={periods} />}
         </Field>
         <Field form={form} name="time_zone" label={texts.timeZone}>
@@ -85,6 +86,7 @@ export function ServiceForm({ service, onClose }: ServiceFormProps) {
           {(bind) => <Input {...bind} inputMode="numeric" />}
         </Field>
       </div>
+      <SpendingReset before={service && initial} now={form.values} />
       <Field form={form} name="substitute_service_id" label={texts.substitute} hint={texts.substituteHint} optional>
         {(bind) => (
           <Combobox

@@ -2,7 +2,7 @@ import { useMemo } from "react";
 import { api } from "@/api";
 import { useNames } from "@/app";
 import { texts } from "@/texts/settings";
-import { Checkbox, Combobox, Field, FormDialog, Input, MoneyInput, Select, useForm } from "@/ui";
+import { askFirst, Checkbox, Combobox, Field, FormDialog, Input, MoneyInput, Select, useForm } from "@/ui";
 import { loadWorkflows } from "@/ui/workflow-input";
 import { bodyOf, gapsOf, isWork, type Rule, valuesOf, withEvent } from "./rule";
 
@@ -26,7 +26,13 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
   const form = useForm({
     initial: valuesOf(rule),
     check: gapsOf,
-    submit: (values, key) => api.post("/api/github/rules", { body: bodyOf(values), key }),
+    submit: async (values, key) => {
+      const body = bodyOf(values);
+      const others = rule ? [] : (await api.get("/api/github/rules", { query: { limit: Infinity } })).items;
+      const isTaken = others.some((it) => it.event === body.event && it.repository.toLowerCase() === body.repository.toLowerCase());
+      if (isTaken) await askFirst(words.overwrite);
+      return api.post("/api/github/rules", { body, key });
+    },
     touches: ["github"],
     done: words.saved,
     onDone: onClose,

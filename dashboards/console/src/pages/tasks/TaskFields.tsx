@@ -111,10 +111,10 @@ function Settings({ form, isNew }: { form: Form<TaskValues>; isNew: boolean }) {
         {(bind) => <MoneyInput {...bind} />}
       </Field>
       <Field form={form} name="max_retries" label={fields.retries}>
-        {(bind) => <NumberInput min={0} max={100} {...bind} />}
+        {(bind) => <NumberInput {...bind} />}
       </Field>
       <Field form={form} name="timeout_seconds" label={fields.timeout} optional>
-        {(bind) => <NumberInput min={1} after={fields.seconds} {...bind} />}
+        {(bind) => <NumberInput after={fields.seconds} {...bind} />}
       </Field>
       {isNew && (
         <>
@@ -122,7 +122,7 @@ function Settings({ form, isNew }: { form: Form<TaskValues>; isNew: boolean }) {
             {(bind) => <Input {...bind} />}
           </Field>
           <Field form={form} name="concurrency_limit" label={texts.concurrencyLimit} hint={fields.limitHint} optional>
-            {(bind) => <NumberInput min={1} max={10_000} {...bind} />}
+            {(bind) => <NumberInput {...bind} />}
           </Field>
         </>
       )}

@@ -3,7 +3,7 @@ import { useMemo, useState } from "react";
 import { api, ApiError, apiQuery, useQuery } from "@/api";
 import { useSetSearch } from "@/app";
 import { texts } from "@/texts/policies";
-import { Button, Field, FormDialog, Input, useForm } from "@/ui";
+import { askFirst, Button, Field, FormDialog, Input, useForm } from "@/ui";
 import { locate, type Mistake } from "@/ui/yaml";
 import { YamlInput } from "@/ui/yaml-input";
 import { type Draft, TOUCHED } from "./policy";
@@ -22,6 +22,7 @@ export default function PolicyForm({ onClose, ...draft }: Draft & { onClose: () 
   const setSearch = useSetSearch();
   const others = useQuery({ ...apiQuery("/api/policies"), staleTime: 0 }).data?.items ?? [];
   const [initial] = useState(() => writePolicy(draft));
+  const [editedAt] = useState(policy?.updated_at);
   const [refused, setRefused] = useState<{ text: string; mistake: Mistake } | null>(null);
 
   /** Shows an error of the API at the field that it names, if any. Returns whether it did. */
@@ -41,6 +42,8 @@ export default function PolicyForm({ onClose, ...draft }: Draft & { onClose: () 
     check: ({ name, text }) => ({ name: checkName(name), text: readPolicy(text).mistakes[0]?.message }),
     submit: async ({ name, text }, key) => {
       setRefused(null);
+      const stored = (await api.get("/api/policies")).items.find((it) => it.name === name);
+      if (stored && stored.updated_at !== editedAt) await askFirst(texts.overwrite);
       try {
         return await api.put("/api/policies/{name}", { path: { name }, body: definitionIn(text), key });
       } catch (error) {

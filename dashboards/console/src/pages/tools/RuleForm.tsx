@@ -1,6 +1,6 @@
 import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/tools";
-import { Field, FormDialog, Input, Select, useForm } from "@/ui";
+import { askFirst, Field, FormDialog, Input, Select, useForm } from "@/ui";
 
 export type NewRule = Schemas["NewToolRule"];
 
@@ -13,7 +13,13 @@ export function RuleForm({ initial, onClose }: { initial: NewRule; onClose: () =
   const form = useForm({
     initial,
     check: ({ pattern }) => ({ pattern: pattern.trim() === "" ? texts.patternMissing : undefined }),
-    submit: ({ pattern, action }, key) => api.put("/api/tool-rules", { body: { pattern: pattern.trim(), action }, key }),
+    submit: async ({ pattern, action }, key) => {
+      const body = { pattern: pattern.trim(), action };
+      const others = body.pattern === initial.pattern ? [] : (await api.get("/api/tools")).rules;
+      const old = others.find((it) => it.pattern === body.pattern && it.action !== action);
+      if (old) await askFirst(texts.overwriteRule(old.pattern, texts.actions[old.action]));
+      return api.put("/api/tool-rules", { body, key });
+    },
     touches: ["tools"],
     done: texts.ruleSet,
     onDone: onClose,

@@ -2,7 +2,7 @@ import { useMemo, useState } from "react";
 import { api, ApiError, type Schemas } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/workflows";
-import { FormDialog, useForm } from "@/ui";
+import { FormDialog, saveOrAsk, useForm } from "@/ui";
 import { locate, type Mistake } from "@/ui/yaml";
 import { YamlInput } from "@/ui/yaml-input";
 import { readDefinition, writeDefinition } from "./definition";
@@ -24,7 +24,8 @@ export function DefinitionForm({ workflow, onClose }: DefinitionFormProps) {
     submit: async ({ text }, key) => {
       const body = readDefinition(text).definition as Schemas["NewWorkflow"];
       try {
-        return await api.post("/api/workflows", { body, key });
+        const save = (overwrite: boolean) => api.post("/api/workflows", { query: { overwrite, based_on: workflow?.id }, body, key });
+        return await saveOrAsk(save, texts.overwrite);
       } catch (error) {
         if (error instanceof ApiError && error.field) setRefused(locate(text, error.field, error.detail));
         throw error;

@@ -82,11 +82,13 @@ pub async fn set_member(
     name: &str,
     email: &str,
     role: Option<AppRole>,
+    overwrite: bool,
 ) -> sqlx::Result<bool> {
-    sqlx::query_scalar("select devart.set_project_member($1, $2, $3::text::devart.app_role)")
+    sqlx::query_scalar("select devart.set_project_member($1, $2, $3::text::devart.app_role, $4)")
         .bind(name)
         .bind(email)
         .bind(role.map(AppRole::as_str))
+        .bind(overwrite)
         .fetch_one(db)
         .await
 }

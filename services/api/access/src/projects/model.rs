@@ -81,6 +81,8 @@ pub struct ProjectMembers {
 #[serde(deny_unknown_fields)]
 pub struct MemberRole {
     pub role: AppRole,
+    /// If false, a member with another role is refused with 409. Default: true.
+    pub overwrite: Option<bool>,
 }
 
 /// The result of adding a member.

@@ -134,8 +134,9 @@ async fn set_member(
     let place = issuer.and_then(|issuer| issuer.email_redirect(None));
     change
         .run(async |connection, body| {
+            let (role, overwrite) = (Some(body.role), body.overwrite.unwrap_or(true));
             let is_pending =
-                data::set_member(&mut *connection, &name, &email, Some(body.role)).await?;
+                data::set_member(&mut *connection, &name, &email, role, overwrite).await?;
             let invited_until = match is_pending {
                 true => data::invite(&mut *connection, &email).await?,
                 false => None,
@@ -171,7 +172,7 @@ async fn remove_member(
 ) -> ApiResult<Response> {
     change
         .run(async |db, _| {
-            data::set_member(db, &name, &email, None).await?;
+            data::set_member(db, &name, &email, None, true).await?;
             Ok(Reply::no_content())
         })
         .await

@@ -176,13 +176,43 @@ fn shape_error(path: &str, error: &serde_json::Error) -> ApiError {
     let message = error.to_string();
     let detail = without_position(&message);
     match field_of(path, detail) {
-        Some(field) => ApiError::invalid(field.clone(), format!("{field}: {detail}")),
+        Some(field) => match expectation(detail) {
+            Some(expected) => ApiError::invalid(&field, format!("{field} must be {expected}")),
+            None => ApiError::invalid(&field, format!("{field}: {detail}")),
+        },
         None => ApiError::new(
             StatusCode::UNPROCESSABLE_ENTITY,
             "invalid_argument",
             detail.to_owned(),
         ),
     }
+}
+
+/// What serde expected in place of a value, in JSON's terms instead of Rust's.
+fn expectation(detail: &str) -> Option<String> {
+    let is_wrong_type = detail.starts_with("invalid type: ");
+    if !is_wrong_type && !detail.starts_with("invalid value: ") {
+        return None;
+    }
+    let (_, expected) = detail.rsplit_once(", expected ")?;
+    let whole = |least: i128, most: i128| match is_wrong_type {
+        true => "a whole number".to_owned(),
+        false => format!("a whole number from {least} to {most}"),
+    };
+    Some(match expected {
+        "i16" => whole(i16::MIN.into(), i16::MAX.into()),
+        "i32" => whole(i32::MIN.into(), i32::MAX.into()),
+        "i64" => whole(i64::MIN.into(), i64::MAX.into()),
+        "u8" => whole(0, u8::MAX.into()),
+        "u16" => whole(0, u16::MAX.into()),
+        "u32" => whole(0, u32::MAX.into()),
+        "u64" | "usize" => whole(0, u64::MAX.into()),
+        "f32" | "f64" => "a number".to_owned(),
+        "a boolean" => "true or false".to_owned(),
+        "a sequence" => "an array".to_owned(),
+        _ if expected == "a map" || expected.starts_with("struct ") => "an object".to_owned(),
+        _ => expected.to_owned(),
+    })
 }
 
 fn not_json(error: &serde_json::Error) -> ApiError {

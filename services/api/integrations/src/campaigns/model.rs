@@ -64,6 +64,10 @@ pub struct CampaignAssignment {
     pub approval_id: Option<Uuid>,
     /// Whether `approval_id` is that of its proposal.
     pub has_waiting_diff: bool,
+    /// Whether `approval_id` is a request for more budget.
+    pub waits_for_budget: bool,
+    /// Whether the caller has voted on `approval_id`, which waits for other approvers.
+    pub has_voted: bool,
     /// Equal for waiting proposals that passed and have the same paths and changed lines.
     pub same_change: Option<String>,
 }

@@ -12,15 +12,26 @@ use super::model::{
     NewBudget,
 };
 
+/// A row is reset only by the first charge after its window has ended. These columns show the
+/// current window before that too. The colon is as in `devart.service_windows`.
 macro_rules! budget_columns {
     () => {
         "id, scope::text as scope, coalesce(user_id, scope_id) as scope_id,
          coalesce(customer, devart.name_of_budget(scope, coalesce(user_id, scope_id))) as name,
          (select p.name from devart.projects p where p.id = project_id and scope <> 'total')
              as project,
-         from_default, budget_usd, period::text as period, time_zone,
-         hard_limit, alert_thresholds, spent_usd, held_usd, window_start,
-         nullif(window_end, 'infinity') as window_end, created_at"
+         from_default, period::text as period, time_zone, hard_limit, alert_thresholds, created_at,
+         budget_usd - case when window_end <= now() then raised_usd else 0 end as budget_usd,
+         case when window_end <= now() then 0 else spent_usd end as spent_usd,
+         case when window_end <= now() then 0 else held_usd end as held_usd,
+         case when window_end <= now()
+             then date_trunc(period::text, now() at time zone (':' || time_zone))
+                 at time zone (':' || time_zone)
+             else window_start end as window_start,
+         case when window_end <= now()
+             then (date_trunc(period::text, now() at time zone (':' || time_zone))
+                 + ('1 ' || period)::interval) at time zone (':' || time_zone)
+             else nullif(window_end, 'infinity') end as window_end"
     };
 }
 

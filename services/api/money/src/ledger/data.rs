@@ -56,12 +56,15 @@ pub async fn list(
     if let Some(id) = filter.service_id {
         query.push(" and service_id = ").push_bind(id);
         // An export reads all rows anyway, and its pages exceed the function's row limit.
-        if filter.task_id.is_none() && limit != Limit::OF_FILE {
+        if filter.task_id.is_none() && filter.corrects.is_none() && limit != Limit::OF_FILE {
             through_index(&mut query, id, filter, limit);
         }
     }
     if let Some(id) = filter.task_id {
         query.push(" and task_id = ").push_bind(id);
+    }
+    if let Some(id) = filter.corrects {
+        query.push(" and corrects = ").push_bind(id);
     }
     if let Some(day) = filter.since {
         query

@@ -49,6 +49,8 @@ pub struct LedgerFilter {
     #[serde(skip)]
     pub service_id: Option<Uuid>,
     pub task_id: Option<Uuid>,
+    /// Only the corrections of this charge.
+    pub corrects: Option<Uuid>,
     /// The first day, in UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub since: Option<Day>,

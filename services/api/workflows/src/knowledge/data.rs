@@ -68,13 +68,15 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<KnowledgeText>
 /// Adds a document, or replaces it.
 pub async fn add(db: &mut PgConnection, document: &NewKnowledge) -> sqlx::Result<KnowledgeText> {
     let id = sqlx::query_scalar(
-        "select id from devart.add_knowledge($1, $2, $3, $4, $5::text::devart.task_trust)",
+        "select id from devart.add_knowledge($1, $2, $3, $4, $5::text::devart.task_trust, $6, $7)",
     )
     .bind(&document.title)
     .bind(&document.content)
     .bind(document.metadata.argument())
     .bind(&document.source)
     .bind(document.trust.as_str())
+    .bind(document.overwrite.unwrap_or(true))
+    .bind(document.replaces)
     .fetch_one(&mut *db)
     .await?;
     get(db, id).await

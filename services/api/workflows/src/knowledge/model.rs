@@ -62,6 +62,10 @@ pub struct NewKnowledge {
     pub source: Option<String>,
     #[serde(default)]
     pub trust: Trust,
+    /// If false, a source that has other content is refused with 409. Default: true.
+    pub overwrite: Option<bool>,
+    /// The id of the document to replace, which keeps its source.
+    pub replaces: Option<Uuid>,
 }
 
 /// Which documents to list, newest first.

@@ -45,7 +45,7 @@ const PUBLISH: &str = "
 const SET_STATUS: &str = "
     select version from devart.set_item_status($1, $2, $3::text::devart.item_status, $4)";
 const INSTALL: &str = "
-    select devart.install_item($1, $2, $3, coalesce($4::jsonb, '{}'))";
+    select devart.install_item($1, $2, $3, coalesce($4::jsonb, '{}'), $5)";
 
 /// A search result and its sort key.
 #[derive(FromRow)]
@@ -167,6 +167,7 @@ pub async fn install(
         .bind(&it.version)
         .bind(&how.agent_name)
         .bind(configuration)
+        .bind(how.overwrite.unwrap_or(true))
         .fetch_one(db)
         .await?;
     Ok(installed)

@@ -122,6 +122,9 @@ pub struct Installation {
     /// Values that match the agent's `configuration_schema`. They are not stored.
     #[schema(value_type = Option<Value>)]
     pub configuration: Option<SmallJson>,
+    /// If false, a workflow that was edited since its installation is refused with 409. Default:
+    /// true.
+    pub overwrite: Option<bool>,
 }
 
 /// The installed item.

@@ -4,7 +4,7 @@ use devart_api_base::data::page::{Limit, Listed, Order, Page, page};
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::model::{NewWorkflow, Template, Workflow, WorkflowFilter};
+use super::model::{NewWorkflow, Template, Workflow, WorkflowFilter, WorkflowOverwrite};
 
 macro_rules! workflow_columns {
     () => {
@@ -27,7 +27,7 @@ const GET: &str = concat!(
 const CREATE: &str = concat!(
     "select ",
     workflow_columns!(),
-    " from devart.create_workflow($1)"
+    " from devart.create_workflow($1, $2, $3)"
 );
 const ACTIVATE: &str = concat!(
     "select ",
@@ -92,9 +92,15 @@ pub async fn templates(
 }
 
 /// Creates a workflow, or a new version of one.
-pub async fn create(db: &mut PgConnection, workflow: &NewWorkflow) -> sqlx::Result<Workflow> {
+pub async fn create(
+    db: &mut PgConnection,
+    workflow: &NewWorkflow,
+    how: &WorkflowOverwrite,
+) -> sqlx::Result<Workflow> {
     sqlx::query_as(CREATE)
         .bind(workflow.0.argument())
+        .bind(how.overwrite.unwrap_or(true))
+        .bind(how.based_on)
         .fetch_one(db)
         .await
 }

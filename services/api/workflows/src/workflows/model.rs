@@ -109,6 +109,18 @@ pub struct WorkflowFilter {
     pub cursor: Option<Uuid>,
 }
 
+/// What a new version may take the place of.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct WorkflowOverwrite {
+    /// If false, a name that is taken is refused with 409, unless `based_on` is its newest version.
+    /// Default: true.
+    pub overwrite: Option<bool>,
+    /// The id of the version that was edited.
+    pub based_on: Option<Uuid>,
+}
+
 /// Whether a version can be started.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

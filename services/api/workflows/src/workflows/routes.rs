@@ -18,6 +18,7 @@ use utoipa_axum::router::OpenApiRouter;
 use super::data;
 use super::model::{
     NewWorkflow, Template, TemplateQuery, Workflow, WorkflowActivation, WorkflowFilter,
+    WorkflowOverwrite,
 };
 use crate::runs;
 use crate::runs::model::{NewRun, Run};
@@ -48,12 +49,16 @@ async fn list(
 /// an error, such as `templates.review.condition`. An unchanged definition returns the existing
 /// version. A version that has run is never modified.
 #[utoipa::path(
-    post, path = "/api/workflows", tag = "workflows", request_body = NewWorkflow,
+    post, path = "/api/workflows", tag = "workflows", params(WorkflowOverwrite),
+    request_body = NewWorkflow,
     responses((status = 201, body = Workflow), Problems),
 )]
-async fn create(change: Change<NewWorkflow>) -> ApiResult<Response> {
+async fn create(
+    UrlQuery(how): UrlQuery<WorkflowOverwrite>,
+    change: Change<NewWorkflow>,
+) -> ApiResult<Response> {
     change
-        .run(async |db, workflow| Reply::created(&data::create(db, &workflow).await?))
+        .run(async |db, workflow| Reply::created(&data::create(db, &workflow, &how).await?))
         .await
 }
 

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import { api, apiQuery, type Schemas, useCan, useQuery } from "@/api";
-import { useCommands } from "@/app";
+import { PageLink, useCommands } from "@/app";
 import { wholeList } from "@/live";
 import { texts } from "@/texts/campaigns";
 import { texts as services } from "@/texts/services";
@@ -77,7 +77,8 @@ function Total({ label, children }: { label: string; children: ReactNode }) {
 function Spent({ budget, waits }: { budget: Schemas["Budget"]; waits: number }) {
   const [isRaising, setRaising] = useState(false);
   const open = () => setRaising(true);
-  const mayRaise = useCan()("admin");
+  const can = useCan();
+  const mayRaise = can("admin");
   useCommands([{ title: services.raise, keys: "b", needs: "admin", run: open }]);
   const action = (
     <Button size="sm" needs="admin" keys="b" onClick={open}>
@@ -87,12 +88,17 @@ function Spent({ budget, waits }: { budget: Schemas["Budget"]; waits: number }) 
   const words = [
     waits > 0 && texts.budgetWaits(waits),
     texts.raiseOnce,
-    !mayRaise && texts.onlyAdmins,
+    !mayRaise && waits > 0 && texts.byRequest,
   ];
   return (
     <>
       <Callout tone="failed" title={texts.budgetSpent} action={action}>
-        {words.filter(Boolean).join(" ")}
+        {words.filter(Boolean).join(" ")}{" "}
+        {!mayRaise && can("supervisor") && waits > 0 && (
+          <PageLink to="/inbox" search={{ part: "money" }}>
+            {texts.openRequests}
+          </PageLink>
+        )}
       </Callout>
       {isRaising && (
         <RaiseBudgetDialog

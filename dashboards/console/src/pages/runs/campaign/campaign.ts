@@ -1,4 +1,6 @@
 import type { Schemas } from "@/api";
+import { errorParts } from "@/lib/error-parts";
+import { texts } from "@/texts/campaigns";
 import type { State } from "@/ui";
 import type { CampaignRow } from "@/ui/campaign";
 import { assignmentState, issueMark } from "@/ui/issue-state";
@@ -50,4 +52,16 @@ export function waitsFor(
 ): number {
   const refuser = (detail: unknown) => (detail as { scope_id?: string } | null)?.scope_id;
   return pending.filter((it) => it.subject === "budget" && refuser(it.detail) === budgetId).length;
+}
+
+const LAST_LINES = 8;
+
+/** Why a row has failed or waits: one line that ends with the output's last, and more for its tooltip. */
+export function causeOf(row: CampaignRow): { line: string; whole: string } {
+  const asks = row.approval_id !== null && !row.has_waiting_diff && !row.waits_for_budget;
+  const note = row.has_voted ? texts.hasVoted : asks ? texts.asksOther : "";
+  const { summary, detail } = errorParts(row.error ?? row.needs_attention ?? note);
+  const last = detail.split(/\r?\n/).filter((it) => it.trim() !== "" && it !== summary).slice(-LAST_LINES);
+  const isTraceback = detail.endsWith(summary);
+  return { line: [summary, isTraceback ? "" : last.at(-1)?.trim()].filter(Boolean).join(": "), whole: [summary, ...last].join("\n") };
 }

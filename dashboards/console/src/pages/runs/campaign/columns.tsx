@@ -1,10 +1,10 @@
-import { errorParts } from "@/lib/error-parts";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/campaigns";
 import { type Column, Mark, Money, safeUrl } from "@/ui";
 import type { CampaignRow } from "@/ui/campaign";
 import { assignmentState, issueMark } from "@/ui/issue-state";
 import { EditsTests, GoalVerdict, Size, Verdict } from "@/ui/proposal-marks";
+import { causeOf } from "./campaign";
 
 /** `hasKeys`: a repository can have an assignment of each of several templates. */
 export function columnsOf(hasKeys: boolean, hasGoals: boolean, editsTests: boolean): Column<CampaignRow>[] {
@@ -96,15 +96,13 @@ export function columnsOf(hasKeys: boolean, hasGoals: boolean, editsTests: boole
 
 /** The state, and the cause of a failure or of a skipped assignment. */
 function State({ row }: { row: CampaignRow }) {
-  const asks = row.approval_id !== null && !row.has_waiting_diff;
-  const text = row.error ?? row.needs_attention ?? (asks && texts.asksOther);
-  const cause = text && spelledOut(errorParts(text).summary);
+  const { line, whole } = causeOf(row);
   return (
     <>
       <Mark {...issueMark(assignmentState(row))} className="shrink-0" />
-      {cause && (
-        <span title={cause} className="ml-2 truncate text-muted">
-          {cause}
+      {line && (
+        <span title={spelledOut(whole)} className="ml-2 truncate text-muted">
+          {spelledOut(line)}
         </span>
       )}
     </>

@@ -69,7 +69,7 @@ export default function AssignmentDetails({ id }: DetailsProps) {
             {turn && (
               <div ref={change} className="scroll-mt-[calc(var(--header)+8px)]">
                 <Section title={texts.change}>
-                  <Change turn={turn} />
+                  <Change id={id} turn={turn} />
                 </Section>
               </div>
             )}
@@ -176,9 +176,12 @@ function Facts({ assignment }: { assignment: Assignment }) {
 }
 
 /** A diff that waits is shown as in the inbox, with its decisions. */
-function Change({ turn: { proposal_id, proposal_state, approval_id } }: { turn: Turn }) {
-  if (useReadsCode() && proposal_state === "pending" && approval_id) {
-    return <Embedded kind="approval" id={approval_id} skeleton={<Skeleton height={240} />} />;
-  }
-  return proposal_id && <Proposal key={proposal_id} id={proposal_id} state={proposal_state ?? undefined} />;
+function Change({ id, turn: { proposal_id, proposal_state } }: { id: string; turn: Turn }) {
+  const last = proposal_id && <Proposal key={proposal_id} id={proposal_id} state={proposal_state ?? undefined} />;
+  if (!useReadsCode()) return last;
+  return (
+    <Embedded kind="approval" id={id} skeleton={<Skeleton height={240} />}>
+      {last}
+    </Embedded>
+  );
 }
