@@ -11513,9 +11513,14 @@ commit;
 begin;
 -- Members of projects, and billing users.
 
+drop function if exists devart.set_project_member(text, text, devart.app_role);
+
 -- A null role removes the member. Returns whether the membership is pending, because no confirmed
--- account has the address yet. Errors: 22023, 42501, P0002, 55000 the caller's own membership.
-create or replace function devart.set_project_member(project text, email text, role devart.app_role)
+-- account has the address yet. Errors: 22023, 42501, P0002, 55000 the caller's own membership,
+-- 23505 the member has another role and overwrite is false.
+create or replace function devart.set_project_member(
+    project text, email text, role devart.app_role, overwrite boolean default true
+)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -11533,6 +11538,13 @@ begin
             'email', 'You cannot change your own role. Ask another admin.', '55000');
     end if;
     perform devart_private.lock_user(v_user_id);
+    if not overwrite then
+        perform devart_private.refuse_argument(
+            'email', format('The project already has the member %s, as %s.', m.email, m.role),
+            '23505')
+        from devart.list_project_members(project) m
+        where lower(m.email) = lower(email) and m.role <> role;
+    end if;
     if role is not null and v_user_id is not null then
         perform devart_private.put_member(v_project_id, v_user_id, role);
         return false;
@@ -32788,13 +32800,27 @@ begin
 end
 $$;
 
+-- The newest version with this name in the current project, active or not.
+create or replace function devart_private.newest_workflow(p_name text)
+returns devart.workflows language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select w.* from devart.workflows w
+    where w.project_id = (select devart.current_project()) and w.name = p_name
+    order by w.version desc limit 1
+$$;
+
+drop function if exists devart.create_workflow(jsonb);
+
 -- Creates a workflow, or a new version of one. definition has name, version (null for the next
 -- one), description, variables_schema, timeout_seconds, budget_usd and templates
 -- (docs/guides/workflows.md). An identical definition returns the existing version. A version that
--- has not run yet is replaced.
+-- has not run yet is replaced. Without overwrite, no version is replaced, and a name that is taken
+-- is refused unless based_on is the id of its newest version.
 -- Errors: 22023 with a path such as templates.review.condition, 55000 this version has already run,
--- 42501.
-create or replace function devart.create_workflow(definition jsonb)
+-- 23505 it would overwrite, 42501.
+create or replace function devart.create_workflow(
+    definition jsonb, overwrite boolean default true, based_on uuid default null
+)
 returns devart.workflows language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -32826,6 +32852,16 @@ begin
     order by w.version desc limit 1;
     if v_workflow.definition - 'version' = create_workflow.definition - 'version' then
         return v_workflow;
+    end if;
+    if not create_workflow.overwrite then
+        perform devart_private.refuse_argument('name', case
+            when v_workflow.version = v_version
+                then format('The workflow "%s" already has a version %s.', v_name, v_version)
+            else format('The workflow "%s" exists, and this is not based on its newest version, '
+                '%s.', v_name, n.version) end, '23505')
+        from devart_private.newest_workflow(v_name) n
+        where n.id is not null
+          and (n.id is distinct from create_workflow.based_on or v_workflow.version = v_version);
     end if;
     if v_workflow.id is not null and v_version is not null then
         delete from devart.workflows w where w.id = v_workflow.id;
@@ -50515,6 +50551,8 @@ begin
 end
 $$;
 
+drop function if exists devart.add_knowledge(text, text, jsonb, text, devart.task_trust);
+
 -- Adds a document and returns its row. It replaces a document with the same source, or without a
 -- source one with the same title and content, and keeps that id. Keyword search finds it
 -- immediately, and vector search once it is embedded in the background (status PENDING, then
@@ -50524,11 +50562,15 @@ $$;
 -- - metadata: an object that searches can filter on.
 -- - source: its identifier, such as a path or URL.
 -- - trust: external for untrusted input, which agents see only while running an external task.
+-- - overwrite: false refuses to replace a document that has other content.
+-- - replaces: the id of the document to replace, which keeps its source.
 --
--- Errors: 42501 not a supervisor or a supervisor's service account, 22023 an argument is invalid.
+-- Errors: 42501 not a supervisor or a supervisor's service account, 22023 an argument is invalid,
+-- 23505 it would overwrite, P0002 no document has the id in replaces.
 create or replace function devart.add_knowledge(
     title text, content text, metadata jsonb default '{}', source text default null,
-    trust devart.task_trust default 'internal'
+    trust devart.task_trust default 'internal', overwrite boolean default true,
+    replaces uuid default null
 )
 returns devart.knowledge_base language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -50547,8 +50589,22 @@ begin
     perform devart_private.check_document(
         add_knowledge.title, add_knowledge.content, add_knowledge.metadata, add_knowledge.source,
         add_knowledge.trust);
-    v_before := devart_private.document_like(
-        add_knowledge.source, add_knowledge.title, v_digest);
+    if add_knowledge.replaces is null then
+        v_before := devart_private.document_like(
+            add_knowledge.source, add_knowledge.title, v_digest);
+    else
+        select k.* into v_before from devart.knowledge_base k
+        where k.id = add_knowledge.replaces and k.project_id = v_project_id and k.chunk_of is null
+        for no key update;
+        if not found then
+            perform devart_private.refuse_argument(
+                'replaces', format('No document has the id %s.', add_knowledge.replaces), 'P0002');
+        end if;
+    end if;
+    if not add_knowledge.overwrite and v_before.content_sha256 <> v_digest then
+        perform devart_private.refuse_argument('source', format(
+            'The document "%s" has this source, and other content.', v_before.title), '23505');
+    end if;
     if v_before.status <> 'FAILED'
        and (v_before.title, v_before.content_sha256, v_before.metadata::jsonb, v_before.trust)
            = (add_knowledge.title, v_digest, add_knowledge.metadata, add_knowledge.trust) then
@@ -52145,15 +52201,21 @@ begin
 end
 $$;
 
+drop function if exists devart_private.install_workflow(devart.marketplace_items);
+
 -- Creates a workflow under the item's name, as its newest version, and activates it. Each item
 -- version gets its own workflow version, even if the manifest is the same, so that their statistics
 -- stay separate.
-create or replace function devart_private.install_workflow(p_item devart.marketplace_items)
+create or replace function devart_private.install_workflow(
+    p_item devart.marketplace_items, p_overwrite boolean
+)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_definition jsonb := p_item.manifest - 'version' || jsonb_build_object('name', p_item.name);
-    v_workflow devart.workflows := devart.create_workflow(v_definition);
+    v_workflow devart.workflows := devart.create_workflow(v_definition, p_overwrite, (
+        select n.id from devart_private.newest_workflow(p_item.name) n
+        where n.item_id is not null));
 begin
     if v_workflow.item_id <> p_item.id then
         v_workflow := devart.create_workflow(
@@ -52191,18 +52253,20 @@ begin
 end
 $$;
 
+drop function if exists devart.install_item(text, text, text, jsonb);
+
 -- Installs a marketplace item. A null version selects the one in the view devart.marketplace. A
 -- workflow is created as owner/name and can be started. For an agent, the result has the API key,
 -- which is shown only once, and the configuration with its defaults. agent_name overrides the
--- item's name.
+-- item's name. Without overwrite, a workflow whose newest version was not installed is kept.
 --
 -- Returns item_id, name, version, type, status and status_reason, plus either workflow_id and
 -- workflow_version, or agent_id, agent_name, key_id, api_key and configuration.
 -- Errors: P0002 nothing to install, 55000 it is yanked or not approved, 22023 configuration.<path>
--- or a missing dependency, 23505 the agent's name is taken, 42501.
+-- or a missing dependency, 23505 the agent's name is taken or it would overwrite, 42501.
 create or replace function devart.install_item(
     name text, version text default null, agent_name text default null,
-    configuration jsonb default '{}'
+    configuration jsonb default '{}', overwrite boolean default true
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -52218,7 +52282,7 @@ begin
         elsif install_item.configuration <> '{}' then
             perform devart_private.refuse_argument('configuration', 'applies only to agents');
         end if;
-        v_installed := devart_private.install_workflow(v_item);
+        v_installed := devart_private.install_workflow(v_item, install_item.overwrite);
     else
         v_installed := devart_private.install_agent(
             v_item, install_item.agent_name, install_item.configuration);
@@ -62085,6 +62149,16 @@ $$;
 
 drop function if exists devart_private.text_of_proposal;
 
+-- The default title of an assignment's change. The assignment's own title quotes its prompt.
+create or replace function devart_private.title_of_files(p_files jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        'Change ' || (jsonb_path_query_first(p_files, '$.size() ? (@ > 1)') #>> '{}') || ' files',
+        left(regexp_replace('Change ' || (p_files #>> '{0,path}'), '[[:cntrl:]]', ' ', 'g'), 200),
+        'Change')
+$$;
+
 -- Completes the texts that an agent gave, from the proposal that it revises or with defaults.
 create or replace function devart_private.with_all_texts(
     p_new devart_private.proposals, p_replaces_body boolean
@@ -62098,26 +62172,24 @@ declare
         p_new.body, '');
     v_old record;
 begin
-    select p.tree, p.title, p.body, p.commit_message, p.pull_request_title, p.created_at,
+    select p.tree, p.title, p.body, p.commit_message, p.pull_request_title, p.created_at, p.files,
         case when not p.opens_pull_request or p.reply <> p.body then p.reply end as reply
     into v_old
     from devart_private.proposals p
     where p.id = (select devart_private.revised_proposal(p_new.task_id));
-    select coalesce(p_new.title, v_old.title, case
-        -- An assignment's title quotes its prompt.
-        when i.pull_number is null and i.number is null then coalesce(
-            'Change ' || (jsonb_path_query_first(p_new.files, '$.size() ? (@ > 1)') #>> '{}')
-                || ' files',
-            left(regexp_replace('Change ' || (p_new.files #>> '{0,path}'), '[[:cntrl:]]', ' ', 'g'),
-                200), 'Change')
+    -- The old message would override a new title.
+    p_new.commit_message := coalesce(p_new.commit_message,
+        case when coalesce(p_new.title, v_old.title) = v_old.title then v_old.commit_message end);
+    -- A default title describes the old files, so it is made again.
+    select coalesce(
+        p_new.title, nullif(v_old.title, devart_private.title_of_files(v_old.files)), case
+        when i.pull_number is null and i.number is null
+            then devart_private.title_of_files(p_new.files)
         when i.pull_number is null then left(i.title, 200)
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
     into p_new.title
     from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
     where u.task_id = p_new.task_id;
-    -- The old message would override a new title.
-    p_new.commit_message := coalesce(
-        p_new.commit_message, case when p_new.title = v_old.title then v_old.commit_message end);
     p_new.pull_request_title := coalesce(p_new.pull_request_title, v_old.pull_request_title);
     p_new.reply := left(
         coalesce(devart_private.reply_in(to_jsonb(p_new.reply)), p_new.reply, v_comment), 20000);
@@ -64647,6 +64719,18 @@ begin
 end
 $$;
 
+-- Why an assignment ended: the cause, and the end of its turn's output if the caller may read it.
+create or replace function devart_private.error_in_campaign(p_error text, p_turn_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when char_length(e) <= 1000 then e
+        else concat(left(split_part(e, e'\n', 1), 300), e'\n…', right(e, 690)) end
+    from coalesce((
+        select (devart_private.whole_turn(t)).last_error from devart.tasks t
+        where t.id = p_turn_id and strpos(p_error, devart_private.withheld_mark()) > 0
+          and not devart.is_withheld(t.id)), p_error) e
+$$;
+
 create or replace function devart_private.row_of_campaign(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -64669,7 +64753,7 @@ begin
             v_issue.pull_state, v_turn.status, v_turn.state, p_task),
         'outcome', p_task.result -> 'outcome',
         'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
-            then left(p_task.last_error, 1000) end,
+            then devart_private.error_in_campaign(p_task.last_error, v_turn.id) end,
         'needs_attention', case when v_step ->> 'step' = 'needs_attention'
             then v_step -> 'detail' end,
         -- Retention can delete the turn of a finished assignment.
@@ -64710,11 +64794,17 @@ begin
     end if;
     select jsonb_object_agg(c.task_id, c.total_usd) into v_costs
     from devart.run_costs(v_run.id) c where c.parent_task_id is null and c.total_usd <> 0;
-    select jsonb_agg(devart_private.row_of_campaign(t) || jsonb_build_object(
-            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0')
+    select jsonb_agg(r || jsonb_build_object(
+            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0'),
+            'waits_for_budget', a.subject is not distinct from 'budget',
+            'has_voted', exists (
+                select from devart.approval_votes v
+                where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
         ) order by k.position, t.id)
     into v_rows
     from devart.tasks t join devart.task_templates k on k.id = t.template_id
+    cross join lateral devart_private.row_of_campaign(t) r
+    left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
     where t.workflow_run_id = v_run.id and k.assign is not null
       and t.required_capabilities = '{devart:assignment}';
     -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
@@ -75478,7 +75568,8 @@ grant select on devart.projects to authenticated, devart_agent;
 grant execute on function devart.my_projects() to authenticated, devart_agent;
 grant execute on function
     devart.create_project(text), devart.update_project(text, jsonb),
-    devart.set_project_member(text, text, devart.app_role), devart.list_project_members(text),
+    devart.set_project_member(text, text, devart.app_role, boolean),
+    devart.list_project_members(text),
     devart.set_billing_user(text, boolean), devart.billing_users()
     to authenticated;
 
@@ -75592,7 +75683,7 @@ grant execute on function
     devart.has_telegram_link(),
     devart.create_slack_link_code(), devart.unlink_slack(), devart.slack_status(),
     devart.set_slack_channel(text),
-    devart.create_workflow(jsonb), devart.set_workflow_activation(uuid, boolean),
+    devart.create_workflow(jsonb, boolean, uuid), devart.set_workflow_activation(uuid, boolean),
     devart.trigger_workflow, devart.check_workflow_completion(uuid),
     devart.cancel_run(uuid, text), devart.retry_run(uuid),
     devart.fork_run(uuid, text, jsonb, text, text[]),
@@ -75605,13 +75696,14 @@ grant execute on function
     devart.settings(), devart.reset_setting(text),
     devart.publish_item(text, text, devart.item_type, jsonb, text, text[], text),
     devart.set_item_status(text, text, devart.item_status, text),
-    devart.install_item(text, text, text, jsonb), devart.item_figures(text, text),
+    devart.install_item(text, text, text, jsonb, boolean), devart.item_figures(text, text),
     devart.search_marketplace(text, text, devart.item_type, boolean, text, int),
     devart.agent_card(text, text, text),
     devart.usage_by(text[], date, date), devart.costs_by_kind(date, date), devart.task_costs(uuid),
     devart.task_presumed_cost(uuid), devart.flag_costly_tasks(), devart.unflag_task(uuid, text),
     devart.acknowledge_failure(uuid),
-    devart.add_knowledge(text, text, jsonb, text, devart.task_trust), devart.delete_knowledge(uuid),
+    devart.add_knowledge(text, text, jsonb, text, devart.task_trust, boolean, uuid),
+    devart.delete_knowledge(uuid),
     devart.overview(), devart.health(), devart.webhook_deliveries(uuid, int),
     devart.task_messages(uuid),
     devart.task_counts(devart.task_priority, uuid, uuid, boolean, devart.task_trust),

@@ -47,6 +47,19 @@ async fn a_task_with_a_bad_field_is_refused_by_name_and_not_written() -> Result<
         answer.problem(answer.status);
         assert!(answer.text.contains(field), "{field}: {}", answer.text);
     }
+    for (field, value, expected) in [
+        ("max_retries", json!(1.5), "a whole number"),
+        (
+            "max_retries",
+            json!(1_u64 << 40),
+            "a whole number from -2147483648 to 2147483647",
+        ),
+        ("required_capabilities", json!("a"), "an array"),
+    ] {
+        let answer = http.post("/api/tasks", json!({"title": "t", field: value}));
+        let detail = &answer.await?.expect(422)["detail"];
+        assert_eq!(detail, &json!(format!("{field} must be {expected}")));
+    }
     let malformed = http
         .request(reqwest::Method::POST, "/api/tasks")
         .header("content-type", "application/json")

@@ -14,6 +14,7 @@ mod fleet;
 mod github;
 mod hostile_requests;
 mod outages;
+mod overwrites;
 mod pages;
 pub mod permissions;
 mod readiness;

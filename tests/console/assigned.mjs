@@ -28,15 +28,15 @@ export function allowAssignments(project = "default", repositories = "acme/shop"
   }
 
   /** Proposes a change that passes the tests of ENVIRONMENT. `goal` is the run of the assignment's goal. */
-  function propose({ task, held }, { line = "return round(sum(items), 2)", body = "The total is now rounded **once**.", goal } = {}) {
+  function propose({ task, held }, { line = "return round(sum(items), 2)", body = "The total is now rounded **once**.", goal, paths = ["cart.py"] } = {}) {
     const patch = patchOf(line);
-    const file = { path: "cart.py", mode: "100644", blob };
+    const files = paths.map((path) => ({ path, mode: "100644", blob }));
     const commands = [{ stage: "verify", name: "tests", command: "pytest -q", exit_code: 0, seconds: 2, output: "31 passed" }];
     run(`select devart.upload_file('proposal.blobs', '', null, ${held});
-      select devart.propose_change(${held}, '${parent}', '${tree}', ${json([file])}, 'Round totals to cents',
+      select devart.propose_change(${held}, '${parent}', '${tree}', ${json(files)}, 'Round totals to cents',
         '${body}', ${json({ tree, commands: goal ? [...commands, goal] : commands })});
       select devart_private.store_proposal_diff(id,
-        ${json([{ ...file, old_mode: file.mode, status: "modified", additions: 1, deletions: 1, patch }])})
+        ${json(files.map((file) => ({ ...file, old_mode: file.mode, status: "modified", additions: 1, deletions: 1, patch })))})
       from devart_private.proposals where task_id = '${task}'`);
   }
 

@@ -19,7 +19,7 @@ test("a service whose budget is spent is red until somebody raises it", async ()
 
   await card.getByRole("button", { name: "Raise budget" }).click();
   const form = page.getByRole("dialog", { name: "Raise the budget of model" });
-  await form.getByRole("spinbutton", { name: "New limit" }).fill("5");
+  await form.getByRole("textbox", { name: "New limit" }).fill("5");
   await form.getByRole("button", { name: "Raise budget" }).click();
   await card.getByText("$4.00 left").waitFor();
   await until("it is not red any more", async () => !(await isRed(card)));

@@ -76,7 +76,7 @@ test("a total budget is set, and shown with the models", async () => {
   await page.getByRole("link", { name: "All budgets" }).click();
   await page.getByRole("button", { name: "Add budget" }).first().click();
   const form = page.getByRole("dialog", { name: "Add budget" });
-  await form.getByRole("spinbutton", { name: "Limit" }).fill("100");
+  await form.getByRole("textbox", { name: "Limit" }).fill("100");
   await form.getByRole("button", { name: "Add budget" }).click();
   await page.getByRole("row", { name: "All spending" }).getByText("$100.00").waitFor();
   await page.getByRole("navigation").getByRole("link", { name: "Models" }).click();

@@ -86,7 +86,7 @@ export async function mainPath(project, email, password) {
     await page.goto(inProject(project, "/services"));
     await budgetIn(page).getByRole("button", { name: "Raise budget" }).click();
     const form = page.getByRole("dialog", { name: "Raise the budget of word-model" });
-    await form.getByRole("spinbutton", { name: "New limit" }).fill("5");
+    await form.getByRole("textbox", { name: "New limit" }).fill("5");
     await form.getByRole("button", { name: "Raise budget" }).click();
     await budgetIn(watcher).getByText("$4.25 left").waitFor();
     await until("it is not red any more", async () => !(await isRed(budgetIn(watcher))));

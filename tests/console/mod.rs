@@ -50,6 +50,7 @@ files! {
     a_run_is_watched_to_its_end: "workflows.test.mjs"
     a_spent_budget_is_red_until_it_is_raised: "budgets.test.mjs"
     concurrent_edits_do_not_overwrite_each_other: "edits.test.mjs"
+    forms_ask_first_and_pages_say_what_is_true: "forms.test.mjs"
     agents_are_registered_and_work_with_their_key: "agents.test.mjs"
     #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
     a_sandbox_is_watched_while_it_works: "sandboxes.test.mjs"
@@ -89,6 +90,7 @@ macro_rules! long_files {
 long_files! {
     a_prompt_is_assigned_approved_and_continued: "assignments.test.mjs"
     a_campaigns_diffs_are_reviewed_by_keyboard: "campaigns.test.mjs"
+    nobody_approves_what_a_second_user_has_changed: "two_approvers.test.mjs"
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
     an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"

@@ -546,7 +546,7 @@ test("an approver changes the amount of a budget request", NIGHTLY, async () => 
 
   await page.goto("/inbox");
   await decide("Change amount");
-  const amount = page.getByRole("spinbutton", { name: "Amount to approve" });
+  const amount = page.getByRole("textbox", { name: "Amount to approve" });
   const requested = sql(`select detail ->> 'needed_usd' from devart.approvals where subject_id = '${task}'`);
   assert.equal(Number(await amount.inputValue()), Number(requested));
   await inspect(page, "inbox-budget-amount");

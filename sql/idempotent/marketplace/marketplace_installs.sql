@@ -42,7 +42,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_definition jsonb := p_item.manifest - 'version' || jsonb_build_object('name', p_item.name);
     v_workflow devart.workflows := devart.create_workflow(v_definition, p_overwrite, (
-        select n.id from devart_private.newest_workflow(p_item.name) n
+        select n.id from devart_private.newest_version_of(p_item.name) n
         where n.item_id is not null));
 begin
     if v_workflow.item_id <> p_item.id then

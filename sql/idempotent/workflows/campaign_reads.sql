@@ -49,14 +49,18 @@ $$;
 
 -- Why an assignment ended: the cause, and the end of its turn's output if the caller may read it.
 create or replace function devart_private.error_in_campaign(p_error text, p_turn_id uuid)
-returns text language sql stable
+returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when char_length(e) <= 1000 then e
-        else concat(left(split_part(e, e'\n', 1), 300), e'\n…', right(e, 690)) end
-    from coalesce((
+declare
+    v_error constant text := coalesce((
         select (devart_private.whole_turn(t)).last_error from devart.tasks t
         where t.id = p_turn_id and strpos(p_error, devart_private.withheld_mark()) > 0
-          and not devart.is_withheld(t.id)), p_error) e
+          and not devart.is_withheld(t.id)), p_error);
+begin
+    return case when char_length(v_error) > 1000
+        then concat(left(split_part(v_error, e'\n', 1), 300), e'\n...', right(v_error, 690))
+        else v_error end;
+end
 $$;
 
 create or replace function devart_private.row_of_campaign(p_task devart.tasks)

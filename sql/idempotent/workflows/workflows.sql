@@ -128,7 +128,7 @@ end
 $$;
 
 -- The newest version with this name in the current project, active or not.
-create or replace function devart_private.newest_workflow(p_name text)
+create or replace function devart_private.newest_version_of(p_name text)
 returns devart.workflows language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select w.* from devart.workflows w
@@ -186,7 +186,7 @@ begin
                 then format('The workflow "%s" already has a version %s.', v_name, v_version)
             else format('The workflow "%s" exists, and this is not based on its newest version, '
                 '%s.', v_name, n.version) end, '23505')
-        from devart_private.newest_workflow(v_name) n
+        from devart_private.newest_version_of(v_name) n
         where n.id is not null
           and (n.id is distinct from create_workflow.based_on or v_workflow.version = v_version);
     end if;

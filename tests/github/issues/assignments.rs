@@ -143,6 +143,21 @@ fn summary(assignment: &Value) -> String {
 }
 
 #[tokio::test]
+async fn a_default_title_follows_the_files_of_a_revision() -> Result<()> {
+    let mut it = Issues::assignable("").await?;
+    let id = it.assign("").await?;
+    let title = "devart.proposal($1) -> 'title'";
+    let turn = it.turn(id).await?;
+    let files = json!([{"path": "a"}, {"path": "b"}]);
+    let first = it.propose_files(turn, files).await?;
+    assert_eq!(it.read(title, first).await?, "Change 2 files");
+    it.decide(first, "revise").await?;
+    let second = it.change(id).await?;
+    assert_eq!(it.read(title, second).await?, "Change a");
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_assignment_lasts_through_a_revision_and_a_review_until_its_merge() -> Result<()> {
     let mut it = Issues::assignable(", branch_prefix => 'bots/', base => 'develop'").await?;
     let id = it.assign("").await?;

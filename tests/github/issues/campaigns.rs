@@ -455,6 +455,7 @@ async fn a_run_gets_its_budget_and_one_increase_lets_all_of_it_continue() -> Res
     ];
     assert_eq!(costs.map(Value::as_f64), [Some(0.8); 2]);
     assert_eq!(campaign["budget_requests"], 3);
+    assert_eq!(campaign["assignments"][0]["waits_for_budget"], true);
     let raise = format!(
         "select devart.update_budget(id, '{{\"budget_usd\": 5}}') from devart.budgets
          where scope_id = '{run}'"

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { address } from "@/api/client";
-import { ApiError, asSentence } from "@/api/problem";
+import { ApiError, asSentence, explain } from "@/api/problem";
 import { queryClient } from "@/api/queries";
 import { isAtLeast } from "@/api/roles";
 import { missing, newIn } from "@/live/list";
@@ -35,6 +35,10 @@ describe("a refusal", () => {
   it("stands above the form when no field has that name", () => {
     expect(Object.keys(errorsOf(refusal("run_at"), ["title"]))).toEqual([""]);
     expect(Object.keys(errorsOf(refusal(), ["title"]))).toEqual([""]);
+  });
+
+  it("names its argument in words", () => {
+    expect(explain(new ApiError(422, { detail: "task_budget_usd must be positive", field: "task_budget_usd" }))).toBe("Task budget must be positive.");
   });
 
   it("reads as a sentence, and leaves names as they are", () => {

@@ -21,3 +21,7 @@ test.each(["*/7 * * * *", "0 0 13 * fri", "0 0 1 1 *", "nonsense", "", "0 8-17 *
     expect(cronInWords(cron)).toBeNull();
   },
 );
+
+test.each(["61 25 * * *", "60 * * * *", "0 24 * * mon", "0 0 32 * *", "0 0 0 * *"])("%s is no time", (cron) => {
+  expect(cronInWords(cron)).toBeNull();
+});

@@ -25,7 +25,11 @@ export default function InboxPage() {
   const items = inbox.data?.items ?? [];
   // A proposal fills the page after a link or a click, but not when it opens by itself.
   const [wantsFull, setFull] = useState(item !== undefined);
-  const isFull = wantsFull && items.some((it) => it.id === item && isIn(part, it) && proposalOf(it));
+  const isProposal = items.some((it) => it.id === item && isIn(part, it) && proposalOf(it));
+  // The page keeps its layout when the proposal leaves the list.
+  const [lastProposal, setLastProposal] = useState<string | null>(null);
+  if (isProposal && item && lastProposal !== item) setLastProposal(item);
+  const isFull = wantsFull && (isProposal || lastProposal === item);
   return (
     <Page title={texts.title} bare={isFull}>
       {!isFull && <Parts items={items} />}

@@ -95,7 +95,7 @@ function Spent({ budget, waits }: { budget: Schemas["Budget"]; waits: number }) 
       <Callout tone="failed" title={texts.budgetSpent} action={action}>
         {words.filter(Boolean).join(" ")}{" "}
         {!mayRaise && can("supervisor") && waits > 0 && (
-          <PageLink to="/inbox" search={{ part: "money" }}>
+          <PageLink to="/inbox" search={{ part: "money" }} className="rounded underline">
             {texts.openRequests}
           </PageLink>
         )}

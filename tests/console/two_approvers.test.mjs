@@ -1,0 +1,169 @@
+// One user decides while a second one changes the proposal.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startCampaign } from "./campaign.mjs";
+import { inspect } from "./inspection.mjs";
+import { ask, isLive, NIGHTLY, signedIn, sql, startRealtime, until } from "./surroundings.mjs";
+
+const NAMES = ["a", "b", "c", "d"];
+await startRealtime();
+const campaign = await startCampaign([...NAMES, "late", "broken", "spender"]);
+const turns = campaign.claimAll();
+for (const name of NAMES) campaign.propose(turns[name], { line: `return cents("${name}")` });
+
+const page = await signedIn("supervisor", campaign.path);
+const other = await signedIn("supervisor", "/agents");
+const main = page.getByRole("main");
+const press = (key) => page.keyboard.press(key);
+const button = (name, options) => main.getByRole("button", { name, ...options });
+const of = (name, column) => sql(`select ${column} from devart_private.proposals where task_id = '${turns[name].task}'`);
+const pathOf = (name) => `/assignments/${sql(`select parent_task_id from devart.tasks where id = '${turns[name].task}'`)}`;
+const votes = () => Number(sql("select count(*) from devart.approval_votes"));
+const changed = main.getByRole("status").filter({ hasText: "This has changed since you opened it" });
+const paused = main.getByText("Shortcuts are paused");
+
+async function isShown(name) {
+  await main.getByRole("article").getByText(`cents("${name}")`).waitFor();
+  await button("Approve and publish", { disabled: false }).waitFor();
+}
+
+async function edit(name, changes) {
+  const { status, body } = await ask(other, "PATCH", `/api/proposals/${of(name, "id")}`, { digest: of(name, "digest"), ...changes });
+  assert.equal(status, 200, body.detail);
+}
+
+async function look(name) {
+  if (NIGHTLY.skip) return;
+  for (const [width, height] of [[390, 844], [1440, 900]]) {
+    await page.setViewportSize({ width, height });
+    await inspect(page, `two-approvers-${name}-${width}`);
+  }
+}
+
+for (const [place, name, path] of [["the inbox", "a", "/inbox"], ["a campaign's review", "b", campaign.path]]) {
+  test(`a rejection in ${place} keeps its text and its focus while the proposal is edited`, async () => {
+    await page.goto(`${path}?item=${of(name, "approval_id")}`);
+    await isLive(page);
+    await isShown(name);
+    const before = votes();
+    await press("r");
+    const box = main.locator("textarea:focus");
+    await box.waitFor();
+    await page.keyboard.type("Not ");
+    await edit(name, { title: `Round ${name} twice` });
+    await changed.getByText(`Round ${name} twice`).waitFor();
+    await page.keyboard.type("a safe and neat change");
+    await press("Control+Enter");
+    assert.equal(await box.inputValue(), "Not a safe and neat change");
+    await look(`typing-${name}`);
+
+    await button("Open the new version").click();
+    await main.getByRole("heading", { name: `Round ${name} twice` }).waitFor();
+    assert.equal(votes(), before);
+    await box.press("Control+Enter");
+    await until("it is rejected", () => of(name, "state") === "rejected");
+    assert.match(of(name, "error"), /Not a safe and neat change/);
+    assert.equal(votes(), before + 1);
+  });
+}
+
+test("a note that is typed while a diff loads decides nothing", async () => {
+  let finishLoading;
+  const loading = new Promise((resolve) => (finishLoading = resolve));
+  await page.route(`**/api/proposals/${of("d", "id")}`, (route) => loading.then(() => route.continue()));
+  await page.goto(`${campaign.path}?item=${of("c", "approval_id")}`);
+  await isShown("c");
+  const before = votes();
+  await press("j");
+  await main.getByRole("article").waitFor({ state: "detached" });
+  await page.keyboard.type("arneeds ");
+  await edit("c", { body: "Edited while the other one loads." });
+  finishLoading();
+  await isShown("d");
+  await page.keyboard.type("a\nkeep a spare");
+  await paused.waitFor();
+  await look("paused");
+  await press("Control+Enter");
+  assert.equal(await main.locator("textarea").count(), 0);
+  await press("q");
+  await paused.waitFor();
+  await press("Escape");
+  assert.equal(votes(), before);
+  await press("a");
+  await until("the key approves again", () => of("d", "state") === "publishing");
+});
+
+test("an assignment's page approves only the version that the user has opened", async () => {
+  await page.goto(pathOf("c"));
+  await isLive(page);
+  await isShown("c");
+  const before = votes();
+  await edit("c", { body: "It also drops the tax." });
+  await changed.getByText("It also drops the tax.").waitFor();
+  await button("Approve and publish", { disabled: true }).click({ force: true });
+  await button("Open the new version").click();
+  await changed.waitFor({ state: "detached" });
+  await isShown("c");
+
+  const message = await ask(other, "POST", `/api${pathOf("c")}/messages`, { message: "Deploy it too." });
+  assert.ok(message.status < 300, message.body.detail);
+  turns.c = campaign.work.claim();
+  campaign.work.propose(turns.c, { line: 'return cents("c")', paths: ["cart.py", "deploy.py"] });
+  await changed.getByText("deploy.py").waitFor();
+  await button("Approve and publish", { disabled: true }).click({ force: true });
+  await look("new-turn");
+  await button("Open the new version").click();
+  await main.getByRole("region", { name: "Diff", exact: true }).getByText("deploy.py").first().waitFor();
+  await button("Approve and publish", { disabled: false }).waitFor();
+  assert.equal(votes(), before);
+});
+
+test("a message takes the user's line comments with it", async () => {
+  await button("Comment on line 8").first().click();
+  await page.keyboard.type("Use Decimal.");
+  await main.getByText("It includes your 1 comment.").waitFor();
+  await page.getByLabel("Message to the agent").fill("One more thing.");
+  await button("Send message").click();
+  await main.getByRole("list", { name: "Conversation" }).getByText("Use Decimal.").waitFor();
+  await main.getByText("It includes your").waitFor({ state: "detached" });
+});
+
+test("a diff that opens by itself is not approved by a key", NIGHTLY, async () => {
+  await page.goto("/inbox");
+  await main.getByText("Your inbox is empty").waitFor();
+  sql(`select devart.set_policy('two', '{"tools": ["publish_change"], "require": "false", "else": "ask", "quorum": 2}')`);
+  campaign.propose(turns.late, { line: 'return cents("late")' });
+  await isShown("late");
+  const before = votes();
+  await press("a");
+  await press("q");
+  await paused.waitFor();
+  await press("Escape");
+  assert.equal(votes(), before);
+  await press("j");
+  await button("Approve and publish").locator("kbd").waitFor();
+  await press("a");
+  await until("the vote counts", () => votes() === before + 1);
+});
+
+test("a campaign's page tells a vote, a wait for money and a failure as they are", NIGHTLY, async () => {
+  sql("update devart.projects set prompt_role = 'supervisor'");
+  campaign.fail(turns.broken, "the command exited with 1\ncompiling\nerror: no module named tax");
+  const service = sql("insert into devart.service_registry (name) values ('model') returning id");
+  campaign.work.run(`select devart.dispatch_task('${service}', 101, null, '${turns.spender.task}', '${turns.spender.lease}')`);
+  await Promise.all([page, other].map((it) => it.goto(campaign.path)));
+  const row = (name) => main.getByRole("row", { name: `shops/${name} ` });
+  await row("late").getByText("You have voted").waitFor();
+  await row("spender").getByText("Needs budget").waitFor();
+  await row("broken").getByText("the command exited with 1: error: no module named tax").waitFor();
+  const viewer = await signedIn("viewer", campaign.path);
+  await viewer.getByText("the command exited with 1: [Withheld").waitFor();
+  await viewer.close();
+  await other.getByRole("button", { name: "Review 1 diff" }).waitFor();
+  assert.equal(await button(/^Review/).count(), 0);
+  await main.getByText("A supervisor can raise it").waitFor();
+  await look("campaign");
+  await main.getByRole("link", { name: "Open budget requests" }).click();
+  await button("Change amount").waitFor();
+});
