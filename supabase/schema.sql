@@ -32801,7 +32801,7 @@ end
 $$;
 
 -- The newest version with this name in the current project, active or not.
-create or replace function devart_private.newest_workflow(p_name text)
+create or replace function devart_private.newest_version_of(p_name text)
 returns devart.workflows language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select w.* from devart.workflows w
@@ -32859,7 +32859,7 @@ begin
                 then format('The workflow "%s" already has a version %s.', v_name, v_version)
             else format('The workflow "%s" exists, and this is not based on its newest version, '
                 '%s.', v_name, n.version) end, '23505')
-        from devart_private.newest_workflow(v_name) n
+        from devart_private.newest_version_of(v_name) n
         where n.id is not null
           and (n.id is distinct from create_workflow.based_on or v_workflow.version = v_version);
     end if;
@@ -52214,7 +52214,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_definition jsonb := p_item.manifest - 'version' || jsonb_build_object('name', p_item.name);
     v_workflow devart.workflows := devart.create_workflow(v_definition, p_overwrite, (
-        select n.id from devart_private.newest_workflow(p_item.name) n
+        select n.id from devart_private.newest_version_of(p_item.name) n
         where n.item_id is not null));
 begin
     if v_workflow.item_id <> p_item.id then
@@ -64721,14 +64721,18 @@ $$;
 
 -- Why an assignment ended: the cause, and the end of its turn's output if the caller may read it.
 create or replace function devart_private.error_in_campaign(p_error text, p_turn_id uuid)
-returns text language sql stable
+returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when char_length(e) <= 1000 then e
-        else concat(left(split_part(e, e'\n', 1), 300), e'\n…', right(e, 690)) end
-    from coalesce((
+declare
+    v_error constant text := coalesce((
         select (devart_private.whole_turn(t)).last_error from devart.tasks t
         where t.id = p_turn_id and strpos(p_error, devart_private.withheld_mark()) > 0
-          and not devart.is_withheld(t.id)), p_error) e
+          and not devart.is_withheld(t.id)), p_error);
+begin
+    return case when char_length(v_error) > 1000
+        then concat(left(split_part(v_error, e'\n', 1), 300), e'\n...', right(v_error, 690))
+        else v_error end;
+end
 $$;
 
 create or replace function devart_private.row_of_campaign(p_task devart.tasks)

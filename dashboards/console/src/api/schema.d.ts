@@ -1781,6 +1781,8 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
+                    /** @description Only the corrections of this charge. */
+                    corrects?: string;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
@@ -2034,6 +2036,8 @@ export interface paths {
                 query?: {
                     /** @description Begin with a byte order mark, which Excel needs to read the file as UTF-8. */
                     bom?: boolean;
+                    /** @description Only the corrections of this charge. */
+                    corrects?: string;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
@@ -11224,7 +11228,15 @@ export interface paths {
         /** Create a workflow */
         post: {
             parameters: {
-                query?: never;
+                query?: {
+                    /** @description The id of the version that was edited. */
+                    based_on?: string;
+                    /**
+                     * @description If false, a name that is taken is refused with 409, unless `based_on` is its newest version.
+                     *     Default: true.
+                     */
+                    overwrite?: boolean;
+                };
                 header?: never;
                 path?: never;
                 cookie?: never;
@@ -13268,6 +13280,8 @@ export interface components {
             files: number | null;
             /** @description `met`, `failed` or `not_run`, for its last proposal or else on the base. Null without a goal. */
             goal: string | null;
+            /** @description Whether the caller has voted on `approval_id`, which waits for other approvers. */
+            has_voted: boolean;
             /** @description Whether `approval_id` is that of its proposal. */
             has_waiting_diff: boolean;
             /** Format: uuid */
@@ -13292,6 +13306,8 @@ export interface components {
             turn_id: string | null;
             /** @description `passed`, `failed` or `not_verified`, for its last proposal. */
             verification: string | null;
+            /** @description Whether `approval_id` is a request for more budget. */
+            waits_for_budget: boolean;
         };
         /** @description Why a task is cancelled. */
         Cancellation: {
@@ -14429,6 +14445,11 @@ export interface components {
             agent_name?: string | null;
             /** @description Values that match the agent's `configuration_schema`. They are not stored. */
             configuration?: unknown;
+            /**
+             * @description If false, a workflow that was edited since its installation is refused with 409. Default:
+             *     true.
+             */
+            overwrite?: boolean | null;
         };
         /** @description The installed item. */
         Installed: {
@@ -14819,6 +14840,8 @@ export interface components {
         };
         /** @description The role to give a member. */
         MemberRole: {
+            /** @description If false, a member with another role is refused with 409. Default: true. */
+            overwrite?: boolean | null;
             role: components["schemas"]["AppRole"];
         };
         /** @description A service that the gateway can call. Prices are US dollars per million tokens. */
@@ -15373,6 +15396,13 @@ export interface components {
             content: string;
             /** @description An object that searches can filter on, at most 16 KiB. */
             metadata?: Record<string, never>;
+            /** @description If false, a source that has other content is refused with 409. Default: true. */
+            overwrite?: boolean | null;
+            /**
+             * Format: uuid
+             * @description The id of the document to replace, which keeps its source.
+             */
+            replaces?: string | null;
             /** @description Identifies the document. Adding one with the same source replaces it. */
             source?: string | null;
             /** @description 1 to 500 characters. */
