@@ -60,7 +60,8 @@ test("a workflow's editor asks before it discards its text or replaces another w
   assert.equal(newest(), "1");
   await submit("Create workflow");
   await button("Replace workflow").click();
-  await button("Edit as new version").click();
+  await page.getByRole("complementary").getByRole("button", { name: /^More/ }).click();
+  await page.getByRole("menuitem", { name: "Edit as new version" }).click();
   await editor.fill(JSON.stringify(workflow("greet", "Third")));
   await post("/api/workflows", workflow("greet", "By another user"));
   await submit("Save new version");

@@ -422,7 +422,8 @@ test("an answer that would approve the user's own call is disabled, and says why
   assert.equal(await again.getAttribute("aria-disabled"), "true");
   await page.getByText(`You cannot answer “Run this one too”. ${await again.getAttribute("aria-description")}`).waitFor();
   await inspect(page, "inbox-own-repeat");
-  for (const key of ["Shift+A", "u", "Shift+C"]) await page.keyboard.press(key);
+  // A letter that is no shortcut here pauses the others until Escape.
+  for (const key of ["Shift+A", "Escape", "u", "Escape", "Shift+C"]) await page.keyboard.press(key);
   await page.getByText("Task stopped:").waitFor();
 });
 
