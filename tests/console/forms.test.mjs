@@ -93,6 +93,30 @@ test("installing over an edit and adding a member again ask first", async () => 
   await until("the role is changed", () => sql(role) === "viewer");
 });
 
+test("a policy's editor and the forms for rules ask before they replace one", async () => {
+  const setPolicy = (limit) => sql(`select devart.set_policy('small', '{"tools": ["publish_change"], "require": "args.added_lines < ${limit}", "else": "ask"}')`);
+  const decline = (name) => dialog(name).getByRole("button", { name: "Cancel" }).click();
+  setPolicy(10);
+  await page.goto("/tools?tab=policies&policy=small");
+  await page.getByRole("button", { name: /^Edit/ }).first().click();
+  await page.getByRole("textbox", { name: "Definition" }).pressSequentially("# Mine\n");
+  await page.keyboard.press("Escape");
+  await button("Keep editing").click();
+  setPolicy(20);
+  await submit("Save policy");
+  await decline("Replace the newer policy?");
+  assert.match(sql("select definition from devart.policies"), /< 20/);
+
+  await post("/api/github/rules", { repository: "acme/shop", workflow: "greet" });
+  await page.goto("/settings?tab=github");
+  await button("Add rule").first().click();
+  await page.getByLabel("Repository").fill("acme/shop");
+  await page.getByRole("dialog").locator("[name=workflow]").click();
+  await page.getByRole("option", { name: "greet" }).click();
+  await submit("Add rule");
+  await decline("Replace the existing rule?");
+});
+
 test("an import asks before it replaces a document, and one without a source is edited", async () => {
   await post("/api/knowledge", { title: "Shop", content: "The shop.", source: "uploads/README.md" });
   const content = (where) => sql(`select content from devart.knowledge_base where ${where}`);

@@ -129,6 +129,21 @@ test("a message takes the user's line comments with it", async () => {
   await main.getByText("It includes your").waitFor({ state: "detached" });
 });
 
+test("a note stays when a second user decides first", NIGHTLY, async () => {
+  const task = sql("select id from devart.create_task('Send the invoices', needs_approval => true)");
+  await page.goto(`/inbox?item=${task}`);
+  await isLive(page);
+  await button("Reject").click();
+  await page.keyboard.type("Not ");
+  const approval = sql(`select id from devart.approvals where subject_id = '${task}'`);
+  await ask(other, "POST", `/api/approvals/${approval}/decision`, { decision: "reject", comment: "No." });
+  await main.getByText("This no longer waits for you").waitFor();
+  await page.keyboard.type("at all");
+  assert.equal(await main.locator("textarea:focus").inputValue(), "Not at all");
+  await press("Escape");
+  await main.getByText("Your inbox is empty").waitFor();
+});
+
 test("a diff that opens by itself is not approved by a key", NIGHTLY, async () => {
   await page.goto("/inbox");
   await main.getByText("Your inbox is empty").waitFor();

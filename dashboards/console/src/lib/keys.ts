@@ -41,7 +41,10 @@ export function listenToKeys(): () => void {
     if (event.repeat && !/^(j|k|arrow|page)/.test(key)) return;
     const isBare = !key.startsWith("mod+") && key !== "escape";
     if ((isBare && isTyping(event.target)) || isCovered()) return;
-    if (isStrayText(event)) return event.preventDefault();
+    if (isStrayText(event)) {
+      event.preventDefault();
+      return;
+    }
     if (isPressing(event)) return;
     const isSecond = first !== null && event.timeStamp - first.at < SEQUENCE_MS;
     const sequence = isSecond ? `${first?.key ?? ""} ${key}` : null;

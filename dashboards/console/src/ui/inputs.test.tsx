@@ -11,7 +11,7 @@ import { MoneyInput } from "./input";
 import { SchemaFields } from "./schema-fields";
 
 function Budget({ submit }: { submit: (values: object) => Promise<void> }) {
-  const form = useForm({ initial: { budget_usd: 5 as number | null }, submit: (values) => submit(values), touches: [] });
+  const form = useForm<{ budget_usd: number | null }>({ initial: { budget_usd: 5 }, submit: (values) => submit(values), touches: [] });
   return (
     <>
       <Field form={form} name="budget_usd" label="Budget">

@@ -150,7 +150,10 @@ function ExactNumberInput({ value, onChange, ...rest }: Omit<SchemaInputProps, "
   const isBroken = text.trim() !== "" && plainNumber(text) === null;
   function change(next: string): void {
     const plain = plainNumber(next);
-    if (plain === null && next.trim() !== "") return setTyped({ text: next, given });
+    if (plain === null && next.trim() !== "") {
+      setTyped({ text: next, given });
+      return;
+    }
     const number = plain === null ? undefined : numberOf(plain);
     setTyped({ text: next, given: number instanceof ExactNumber ? number.text : String(number ?? "") });
     onChange(number);

@@ -79,6 +79,8 @@ export function ItemPane(props: ItemPaneProps) {
   const isInSight = drawer.current === null || (isEmbedded && place === "drawer");
 
   function choose(choice: Choice | null): void {
+    // A box that is removed reports no blur.
+    if (choice === null) setInBox(false);
     if (choice?.asks === "nothing") answer({ item, wish: choice.wish }, true);
     else setOpen(choice);
   }

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { Schemas } from "@/api";
+import { type Schemas, writeJson } from "@/api";
 import { texts } from "@/texts/proposals";
 import { type InboxItem, proposalOf } from "@/ui/waiting";
 
@@ -44,7 +44,7 @@ export function changesBetween(before: Proposal, after: Proposal): [label: strin
       [texts.reply, it.reply === it.body ? null : it.reply],
       [texts.commitMessage, it.commit_message],
     ] as const;
-  const filesOf = (it: Proposal) => new Map(it.files?.map((file) => [file.path, JSON.stringify(file)]));
+  const filesOf = (it: Proposal) => new Map(it.files?.map((file) => [file.path, writeJson(file)]));
   const [old, now] = [filesOf(before), filesOf(after)];
   const paths = [
     [texts.filesAdded, [...now.keys()].filter((path) => !old.has(path))],
