@@ -68,7 +68,7 @@ for (const [place, name, path] of [["the inbox", "a", "/inbox"], ["a campaign's 
   });
 }
 
-test("a note that is typed while a diff loads decides nothing", async () => {
+test("a note that is typed while a diff loads is kept, and decides nothing", async () => {
   let finishLoading;
   const loading = new Promise((resolve) => (finishLoading = resolve));
   await page.route(`**/api/proposals/${of("d", "id")}`, (route) => loading.then(() => route.continue()));
@@ -78,10 +78,15 @@ test("a note that is typed while a diff loads decides nothing", async () => {
   await press("j");
   await main.getByRole("article").waitFor({ state: "detached" });
   await page.keyboard.type("arneeds ");
+  await press("Control+Enter");
+  await look("early-note");
   await edit("c", { body: "Edited while the other one loads." });
   finishLoading();
   await isShown("d");
   await page.keyboard.type("a\nkeep a spare");
+  assert.equal(await main.locator("textarea:focus").inputValue(), "needs a\nkeep a spare");
+  await press("Escape");
+  await page.keyboard.type("not a\nreal box");
   await paused.waitFor();
   await look("paused");
   await press("Control+Enter");
@@ -181,4 +186,7 @@ test("a campaign's page tells a vote, a wait for money and a failure as they are
   await look("campaign");
   await main.getByRole("link", { name: "Open budget requests" }).click();
   await button("Change amount").waitFor();
+  await other.goto(pathOf("spender"));
+  await other.getByRole("list", { name: "Conversation" }).getByText("Needs budget").waitFor();
+  await other.getByRole("main").locator("header").getByText("Needs budget").first().waitFor();
 });

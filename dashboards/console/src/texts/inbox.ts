@@ -263,6 +263,7 @@ export const texts = {
   showNewer: "Open the new version",
   noLongerWaits: "This no longer waits for you",
   noLongerWaitsBody: "It was decided or withdrawn meanwhile. Your text was not sent.",
+  sendOnceLoaded: "You can send it once the diff has loaded.",
   keysPaused: "Shortcuts are paused. Press Esc.",
   gone: "This item is not in your inbox",
   goneBody: "It was handled or resolved, you snoozed it, it belongs to another project, or 1,000 older items come first.",

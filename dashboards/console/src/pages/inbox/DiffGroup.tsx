@@ -1,13 +1,15 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { useQueries } from "@/api";
 import { texts } from "@/texts/campaigns";
 import { Async, Callout } from "@/ui";
 import { type LoadedProposal, proposalQuery } from "@/ui/proposal";
 import { policiesOf } from "@/ui/waiting";
 import type { Diff } from "./diff-queue";
+import { EarlyNote } from "./EarlyNote";
 import { approvalQuery } from "./inbox";
 import { ItemPane } from "./ItemPane";
 import { PoliciesAsking } from "./PoliciesAsking";
+import type { Begun } from "./use-draft";
 import type { Shown, useVotes } from "./use-votes";
 
 type Member = Shown & LoadedProposal & Pick<Diff, "assignmentId">;
@@ -25,6 +27,7 @@ interface DiffGroupProps {
 
 /** Equal changes. Their decisions appear only once every one of them can be shown. */
 export function DiffGroup({ diffs, ...rest }: DiffGroupProps) {
+  const [begun, setBegun] = useState<Begun | null>(null);
   // Under the inbox's key, each would be fetched again with every change of a task.
   const items = useQueries({
     queries: diffs.map(({ approvalId: id }) => ({
@@ -49,17 +52,20 @@ export function DiffGroup({ diffs, ...rest }: DiffGroupProps) {
     const refetch = () => failed.map((it) => it.refetch());
     const query = { data: undefined, error: failed[0]?.error, isError: failed.length > 0, refetch };
     return (
-      <div className="p-4 sm:px-6">
-        <Async query={query}>{() => null}</Async>
-      </div>
+      <>
+        <div className="p-4 sm:px-6">
+          <Async query={query}>{() => null}</Async>
+        </div>
+        <EarlyNote note={begun} onChange={setBegun} />
+      </>
     );
   }
   if (!first) return rest.nothing;
-  return <Pane key={first.item.id} first={first} equal={members.filter((it) => it !== first)} {...rest} />;
+  return <Pane key={first.item.id} first={first} equal={members.filter((it) => it !== first)} begun={begun} {...rest} />;
 }
 
-function Pane(props: { first: Member; equal: Member[] } & Omit<DiffGroupProps, "diffs">) {
-  const { first, equal, waiting, votes, show, nothing } = props;
+function Pane(props: { first: Member; equal: Member[]; begun: Begun | null } & Omit<DiffGroupProps, "diffs">) {
+  const { first, equal, begun, waiting, votes, show, nothing } = props;
   const waits = ({ item }: Member) => waiting.some((it) => it.approvalId === item.id);
   const others = equal.filter(waits);
   const left = equal.filter((it) => !waits(it));
@@ -96,7 +102,7 @@ function Pane(props: { first: Member; equal: Member[] } & Omit<DiffGroupProps, "
       answer={(answer) => votes.vote(answer, all)}
       show={show}
       outdated={!waits(first) && { newer, nothing }}
-      group={{ count: all.length, notice, below }}
+      group={{ count: all.length, notice, below, begun }}
     />
   );
 }

@@ -19,7 +19,7 @@ import { PoliciesAsking } from "./PoliciesAsking";
 import { ProposalAsked } from "./ProposalAsked";
 import { ReplayAsked } from "./ReplayAsked";
 import type { Answer } from "./send";
-import { useDraft } from "./use-draft";
+import { type Begun, useDraft } from "./use-draft";
 import { useReview } from "./use-review";
 import { useToolCall } from "./use-tool-call";
 import type { Newer } from "./versions";
@@ -38,15 +38,24 @@ interface ItemPaneProps {
   /** It opened by itself, so no single key decides. */
   isUnasked?: boolean;
   /** Among a campaign's diffs: an answer covers `count` proposals, which `notice` and `below` show. */
-  group?: { count: number; notice: ReactNode; below: ReactNode };
+  group?: { count: number; notice: ReactNode; below: ReactNode; begun: Begun | null };
 }
 
 /** One version of a thing that waits: what somebody has to know about it, and what they can do. */
 export function ItemPane(props: ItemPaneProps) {
   const { item, isBusy, show, outdated, isEmbedded = false, isUnasked = false, group } = props;
   const scroller = useRef<HTMLDivElement>(null);
-  const draft = useDraft(item.id);
-  const { open, setOpen } = draft;
+  const can = useCan();
+  const { task, isLoading, blocked: byTask } = useTaskOf(item);
+  const hasFixedPayload = !!task && isAssignment(task);
+  const maySnooze = !isEmbedded && !group;
+  const choices = choicesOf(item, can("supervisor"))
+    .filter(({ wish, asks }) => (maySnooze || !wish.endsWith("snooze")) && !(hasFixedPayload && asks === "payload"))
+    .map((it) => (group && group.count > 1 ? { ...it, label: campaigns.forEach(it.label, group.count) } : it));
+  const draft = useDraft(item.id, choices, group?.begun);
+  const { setOpen } = draft;
+  // Its label counts the group as it is now, which a second user can have made smaller.
+  const open = choices.find(({ wish }) => wish === draft.open?.wish) ?? draft.open;
   const [isInBox, setInBox] = useState(false);
   const send = (given: Answer, isOnePress?: boolean) => {
     const onSent = () => {
@@ -56,13 +65,6 @@ export function ItemPane(props: ItemPaneProps) {
     };
     props.answer({ ...given, onSent }, isOnePress);
   };
-  const can = useCan();
-  const { task, isLoading, blocked: byTask } = useTaskOf(item);
-  const hasFixedPayload = !!task && isAssignment(task);
-  const maySnooze = !isEmbedded && !group;
-  const choices = choicesOf(item, can("supervisor"))
-    .filter(({ wish, asks }) => (maySnooze || !wish.endsWith("snooze")) && !(hasFixedPayload && asks === "payload"))
-    .map((it) => (group && group.count > 1 ? { ...it, label: campaigns.forEach(it.label, group.count) } : it));
   const proposalId = proposalOf(item);
   const review = useReview(item, send);
   const answer = proposalId ? review.answer : send;

@@ -35,7 +35,7 @@ export interface Choice {
   objection?: string | null;
 }
 
-const keys: Record<Wish, string> = {
+export const keys: Record<Wish, string> = {
   yes: "a",
   amount: "m",
   no: "r",

@@ -17,6 +17,7 @@ import { useTaskActions } from "../use-task-actions";
 import { type Assignment, canRetry, currentTurn, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
 import { MessageBox } from "./MessageBox";
 import { Turns } from "./Turns";
+import { useWaitsForBudget } from "./use-waits-for-budget";
 
 /** Charges and the state of a pull request change no task, so realtime does not report them. */
 const POLL_MS = 5_000;
@@ -27,15 +28,16 @@ export default function AssignmentDetails({ id }: DetailsProps) {
     ...apiQuery("/api/assignments/{id}", { path: { id } }),
     refetchInterval: ({ state }) => state.data !== undefined && isActive(state.data) && POLL_MS,
   });
+  const waitsForBudget = useWaitsForBudget(query.data && currentTurn(query.data));
   const change = useRef<HTMLDivElement>(null);
   return (
     <Details<Assignment>
       query={query}
       title={({ title }) => title}
-      mark={(it) => <Mark state={markOf(it).state} title={markOf(it).label} />}
+      mark={(it) => <Mark state={markOf(it, waitsForBudget).state} title={markOf(it, waitsForBudget).label} />}
       subtitle={(it) => (
         <>
-          <span>{markOf(it).label}</span>
+          <span>{markOf(it, waitsForBudget).label}</span>
           <ShortId id={it.id} />
           <Time at={it.created_at} />
           <EntityLink kind="task" id={it.id} className="text-accent-ink">

@@ -5,12 +5,14 @@ import { texts as issues } from "@/texts/issues";
 import { texts as proposals } from "@/texts/proposals";
 import { texts as tasks } from "@/texts/tasks";
 import { Badge, cx, ErrorText, Mark, Money, Tabs, taskMark, taskWord, Time } from "@/ui";
+import { issueMark } from "@/ui/issue-state";
 import { LongText } from "@/ui/message-list";
 import { Activity } from "../Activity";
 import { Logs } from "../Logs";
 import { isFinished } from "../task";
 import { WhyNotDone } from "../WhyNotDone";
 import { type Assignment, currentTurn, type Turn } from "./assignment";
+import { useWaitsForBudget } from "./use-waits-for-budget";
 
 const card = "flex min-w-0 flex-col gap-2 rounded border p-3";
 
@@ -47,10 +49,11 @@ export function Turns({ assignment }: { assignment: Assignment }) {
 
 function Head({ turn, cause, shownId }: { turn: Turn; cause: string; shownId: string }) {
   const { status, proposal_state: proposal, assignment_id: owner } = turn;
+  const waitsForBudget = useWaitsForBudget(turn);
   const word = (proposal && proposal !== "withdrawn" && status !== "FAILED" && proposals.states[proposal]) || taskWord(status);
   return (
     <div className="flex flex-wrap items-center gap-x-3 gap-y-1 text-xs text-muted">
-      <Mark state={taskMark(status)} label={word} />
+      <Mark state={taskMark(status)} label={waitsForBudget ? issueMark("needs_budget").label : word} />
       <span className="min-w-0 truncate">{[cause, turn.sender].filter(Boolean).join(" · ")}</span>
       {owner && owner !== shownId && <Badge>{owner < shownId ? texts.earlier : texts.later}</Badge>}
       <Time at={turn.created_at} className="mr-auto" />

@@ -7,8 +7,8 @@ import { isFinished, obstacles } from "../task";
 export type Assignment = Schemas["Assignment"];
 export type Turn = Assignment["turns"][number];
 
-export function markOf(assignment: Assignment): { state: State; label: string } {
-  return issueMark(assignmentState(assignment));
+export function markOf(assignment: Assignment, waitsForBudget = false): { state: State; label: string } {
+  return issueMark(assignmentState({ ...assignment, waits_for_budget: waitsForBudget }));
 }
 
 /** Whether a retry would start it again. A run skips a declined assignment instead of cancelling it. */
