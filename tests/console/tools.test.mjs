@@ -422,7 +422,8 @@ test("an answer that would approve the user's own call is disabled, and says why
   assert.equal(await again.getAttribute("aria-disabled"), "true");
   await page.getByText(`You cannot answer “Run this one too”. ${await again.getAttribute("aria-description")}`).waitFor();
   await inspect(page, "inbox-own-repeat");
-  for (const key of ["Shift+A", "u", "Shift+C"]) await page.keyboard.press(key);
+  // A letter that is no shortcut here pauses the others until Escape.
+  for (const key of ["Shift+A", "Escape", "u", "Escape", "Shift+C"]) await page.keyboard.press(key);
   await page.getByText("Task stopped:").waitFor();
 });
 
@@ -546,7 +547,7 @@ test("an approver changes the amount of a budget request", NIGHTLY, async () => 
 
   await page.goto("/inbox");
   await decide("Change amount");
-  const amount = page.getByRole("spinbutton", { name: "Amount to approve" });
+  const amount = page.getByRole("textbox", { name: "Amount to approve" });
   const requested = sql(`select detail ->> 'needed_usd' from devart.approvals where subject_id = '${task}'`);
   assert.equal(Number(await amount.inputValue()), Number(requested));
   await inspect(page, "inbox-budget-amount");

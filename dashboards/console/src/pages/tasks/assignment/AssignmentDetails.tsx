@@ -17,6 +17,7 @@ import { useTaskActions } from "../use-task-actions";
 import { type Assignment, canRetry, currentTurn, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
 import { MessageBox } from "./MessageBox";
 import { Turns } from "./Turns";
+import { useWaitsForBudget } from "./use-waits-for-budget";
 
 /** Charges and the state of a pull request change no task, so realtime does not report them. */
 const POLL_MS = 5_000;
@@ -27,15 +28,16 @@ export default function AssignmentDetails({ id }: DetailsProps) {
     ...apiQuery("/api/assignments/{id}", { path: { id } }),
     refetchInterval: ({ state }) => state.data !== undefined && isActive(state.data) && POLL_MS,
   });
+  const waitsForBudget = useWaitsForBudget(query.data && currentTurn(query.data));
   const change = useRef<HTMLDivElement>(null);
   return (
     <Details<Assignment>
       query={query}
       title={({ title }) => title}
-      mark={(it) => <Mark state={markOf(it).state} title={markOf(it).label} />}
+      mark={(it) => <Mark state={markOf(it, waitsForBudget).state} title={markOf(it, waitsForBudget).label} />}
       subtitle={(it) => (
         <>
-          <span>{markOf(it).label}</span>
+          <span>{markOf(it, waitsForBudget).label}</span>
           <ShortId id={it.id} />
           <Time at={it.created_at} />
           <EntityLink kind="task" id={it.id} className="text-accent-ink">
@@ -69,7 +71,7 @@ export default function AssignmentDetails({ id }: DetailsProps) {
             {turn && (
               <div ref={change} className="scroll-mt-[calc(var(--header)+8px)]">
                 <Section title={texts.change}>
-                  <Change turn={turn} />
+                  <Change id={id} turn={turn} />
                 </Section>
               </div>
             )}
@@ -176,9 +178,12 @@ function Facts({ assignment }: { assignment: Assignment }) {
 }
 
 /** A diff that waits is shown as in the inbox, with its decisions. */
-function Change({ turn: { proposal_id, proposal_state, approval_id } }: { turn: Turn }) {
-  if (useReadsCode() && proposal_state === "pending" && approval_id) {
-    return <Embedded kind="approval" id={approval_id} skeleton={<Skeleton height={240} />} />;
-  }
-  return proposal_id && <Proposal key={proposal_id} id={proposal_id} state={proposal_state ?? undefined} />;
+function Change({ id, turn: { proposal_id, proposal_state } }: { id: string; turn: Turn }) {
+  const last = proposal_id && <Proposal key={proposal_id} id={proposal_id} state={proposal_state ?? undefined} />;
+  if (!useReadsCode()) return last;
+  return (
+    <Embedded kind="approval" id={id} skeleton={<Skeleton height={240} />}>
+      {last}
+    </Embedded>
+  );
 }
