@@ -8513,6 +8513,63 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1230_replay_rules.sql', 'ff33a1f8d3605117e24cd7f55ecb25072b85f57fbcd9760d258f2b273695e56d');
 commit;
 
+-- ---- sql/incremental/1260_followed_pull_requests.sql ----
+
+begin;
+-- Pull requests that are reopened or archived, and goals that are checked again on a newer base.
+
+set local role devart_owner;
+
+alter table devart_private.issues
+    -- When devart learned that the pull request is closed without a merge.
+    add column pull_closed_at timestamptz,
+    -- Whether the repository of the open pull request is archived.
+    add column is_archived boolean not null default false;
+update devart_private.issues set pull_closed_at = coalesce(pull_updated_at, now())
+where pull_state = 'closed';
+create index issues_closed_pulls_idx on devart_private.issues (pull_closed_at)
+    where number is null and pull_state = 'closed';
+
+alter table devart_private.issue_turns
+    -- The base's head when the bridge last read it, and the attempt for which it did.
+    add column base_head text,
+    add column base_read_attempt int,
+    -- The last commit of the base on which this turn has run the goal.
+    add column goal_commit text;
+update devart_private.issue_turns u
+set base_read_attempt = t.attempt, base_head = u.base_commit,
+    goal_commit = case when u.goal_on_base is not null then u.commit_id end
+from devart.tasks t where t.id = u.task_id and u.goal_lease_digest is not null;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1260_followed_pull_requests.sql', '0ab7a727c984e971369e00d795c284c16b0bceb7bdc0fc6caa731ebfa4c1cb71');
+commit;
+
+-- ---- sql/incremental/1261_repository_facts.sql ----
+
+begin;
+-- What patterns leave out, and whether the list of repositories is fresh and complete.
+
+set local role devart_owner;
+
+alter table devart_private.github_repositories
+    add column is_fork boolean not null default false,
+    -- The bridge cannot write to it, or its pull requests are turned off.
+    add column is_read_only boolean not null default false;
+
+alter table devart_private.github_bridge
+    -- When the bridge began to read its last list. Null if it does not list on request.
+    add column listing_began_at timestamptz,
+    -- Whether GitHub left an organization out, because the token lacks its SSO authorization.
+    add column needs_sso boolean not null default false;
+
+-- The name as GitHub spelled it.
+alter table devart_private.former_repository_names add column spelling text;
+create index former_repository_names_id_idx
+    on devart_private.former_repository_names (repository_id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1261_repository_facts.sql', '3ea259633821999f37bd153d76a826fcaa6720f37cd87e888d6326838d9834a2');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -32813,7 +32870,7 @@ begin
     v_templates := devart_private.check_workflow(create_workflow.definition);
     perform devart_private.require_known_exceptions(
         format('templates.%s.assign.repositories.except', t ->> 'key'),
-        t #> '{assign,repositories}')
+        t #> '{assign,repositories}', devart_private.project_of_viewer())
     from jsonb_array_elements(v_templates) t where t #> '{assign,repositories,except}' <> '[]';
     v_name := create_workflow.definition ->> 'name';
     v_version := (create_workflow.definition ->> 'version')::int;
@@ -33622,12 +33679,16 @@ begin
     select r.* into v_run from devart.workflow_runs r
     where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED');
     if not found then
+        perform devart_private.note_late_merge(p_run_id, p_template_id) where p_went_well;
         return;
     end if;
     select t.* into v_template from devart.task_templates t where t.id = p_template_id;
     if v_run.reason is not null and not v_template.compensates then
         -- The run has failed and is only waiting for its compensation.
         return;
+    end if;
+    if v_template.assign is not null and p_went_well then
+        perform devart_private.note_late_merge(p_run_id, p_template_id);
     end if;
     if p_item_index is not null and v_template.max_parallel is null then
         -- The transaction that ended the node cancels its remaining tasks. It must not wait for a
@@ -35216,6 +35277,18 @@ begin
 end
 $$;
 
+-- Whether an assignment continues on its own: after a reply, a retry or a reopened pull request.
+-- Its run does not wait for it, so only a cancellation of the run ends it.
+create or replace function devart_private.outlasts_run(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select r.status <> 'CANCELLED' and not exists (
+        select from devart.run_nodes n
+        where n.run_id = r.id and n.template_id = p_task.template_id
+          and n.status in ('BLOCKED', 'IN_PROGRESS'))
+    from devart.workflow_runs r where r.id = p_task.workflow_run_id
+$$;
+
 -- Cancels up to 1000 tasks of an ended run or template. It skips locked ones, whose holders may be
 -- waiting for the caller. If the run was cancelled or failed, it then cancels their descendants.
 -- reached is the cursor for the next call, or null if there are no more.
@@ -35233,6 +35306,8 @@ declare
           and t.status <> all (devart_private.finished_statuses())
           and (t.template_id = p_work.template_id
                or p_work.template_id = '00000000-0000-0000-0000-000000000000')
+          and (t.required_capabilities <> '{devart:assignment}'
+               or devart_private.outlasts_run(t) is not true)
         order by t.id limit 1000 for no key update skip locked);
     v_left int := 1000 - cardinality(v_locked);
     v_below uuid[];
@@ -35404,6 +35479,8 @@ declare
             where t.workflow_run_id = p_work.run_id
               and (v_is_whole_run or t.template_id = p_work.template_id)
               and t.status <> all (devart_private.finished_statuses())
+              and (t.required_capabilities <> '{devart:assignment}'
+                   or devart_private.outlasts_run(t) is not true)
         ) or devart_private.open_below(p_work, 1) <> '{}' then interval '1 second' end;
 begin
     if v_again is null then
@@ -59969,11 +60046,33 @@ commit;
 begin;
 -- The repositories that the bridge can reach, over which campaigns fan out.
 
--- For the bridge: replaces the list. Each element is {id, name, default_branch, topics,
--- is_archived, installation_id}. The rows of failed_installations, which could not be listed, stay.
+-- Whether the bridge has yet to read a list that begins after p_since. If so, it is asked for one.
+create or replace function devart_private.awaits_repositories(p_since timestamptz)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not exists (select from devart_private.github_bridge b where b.listing_began_at < p_since)
+    then
+        return false;
+    elsif exists (
+        select from devart_private.outbox o
+        where o.topic = 'github.repositories' and o.key = 'list' and o.buried_at is null
+    ) then
+        return true;
+    end if;
+    return devart_private.put_message('github.repositories', 'list', '{}') is not null;
+end
+$$;
+
+drop function if exists devart_private.report_repositories(jsonb, bigint[]);
+
+-- For the bridge: replaces the list, which took these seconds to read. Each element is {id, name,
+-- default_branch, topics, is_archived, is_fork, is_read_only, installation_id}. The rows of
+-- failed_installations, which could not be listed, stay.
 -- Errors: 22023 not an array, 55000 the bridge has not called report_github_bridge.
 create or replace function devart_private.report_repositories(
-    repositories jsonb, failed_installations bigint[] default '{}'
+    repositories jsonb, failed_installations bigint[] default '{}', seconds float8 default null,
+    needs_sso boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -59982,7 +60081,10 @@ begin
         perform devart_private.refuse_argument('repositories', 'must be an array');
     end if;
     -- The lock on this row serializes reports.
-    update devart_private.github_bridge b set repositories_listed_at = now() where b.is_only;
+    update devart_private.github_bridge b
+    set repositories_listed_at = now(), listing_began_at = now() - make_interval(secs => seconds),
+        needs_sso = report_repositories.needs_sso is true
+    where b.is_only;
     if not found then
         raise exception 'the GitHub bridge has not reported its credential yet'
             using errcode = '55000';
@@ -59991,14 +60093,14 @@ begin
         -- Two installations can list a repository during its transfer.
         select distinct on (l.id) l.id, l.name, l.default_branch,
             coalesce(l.topics, '{}') as topics, l.is_archived is true as is_archived,
-            l.installation_id
+            l.installation_id, l.is_fork is true as is_fork, l.is_read_only is true as is_read_only
         from jsonb_to_recordset(repositories) l (
             id bigint, name text, default_branch text, topics text[], is_archived boolean,
-            installation_id bigint)
+            installation_id bigint, is_fork boolean, is_read_only boolean)
         order by l.id, l.installation_id
     ), remembered as (
-        insert into devart_private.former_repository_names (name, repository_id)
-        select lower(r.name), r.id from devart_private.github_repositories r
+        insert into devart_private.former_repository_names (name, spelling, repository_id)
+        select lower(r.name), r.name, r.id from devart_private.github_repositories r
         where not exists (select from listed l where l.id = r.id and lower(l.name) = lower(r.name))
         on conflict (name, repository_id) do update set ended_at = now()
     ), removed as (
@@ -60007,14 +60109,25 @@ begin
           and (r.installation_id = any (failed_installations)) is not true
     )
     insert into devart_private.github_repositories as r (
-        id, name, default_branch, topics, is_archived, installation_id)
+        id, name, default_branch, topics, is_archived, installation_id, is_fork, is_read_only)
     select l.* from listed l
     except
-    select k.id, k.name, k.default_branch, k.topics, k.is_archived, k.installation_id
+    select k.id, k.name, k.default_branch, k.topics, k.is_archived, k.installation_id, k.is_fork,
+        k.is_read_only
     from devart_private.github_repositories k
     on conflict (id) do update
     set name = excluded.name, default_branch = excluded.default_branch, topics = excluded.topics,
-        is_archived = excluded.is_archived, installation_id = excluded.installation_id;
+        is_archived = excluded.is_archived, installation_id = excluded.installation_id,
+        is_fork = excluded.is_fork, is_read_only = excluded.is_read_only;
+    -- An old name stops redirecting when it is reused. A locked row is left to the next list.
+    update devart_private.issues i set name = g.name
+    from devart_private.github_repositories g
+    where g.id::text = i.repository and i.id = any (array(
+        select o.id from devart_private.former_repository_names f
+        join devart_private.github_repositories r on r.id = f.repository_id
+        join devart_private.issues o on o.repository = r.id::text
+        where lower(o.name) = f.name and lower(r.name) <> f.name
+        for no key update of o skip locked));
 end
 $$;
 reset role;
@@ -60549,7 +60662,8 @@ set search_path = pg_catalog, pg_temp as $$
         format('The pull request was %s.', p_state))
     where p_state <> 'open';
     update devart_private.issues i
-    set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at)
+    set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at), pull_etag = null,
+        pull_closed_at = case when p_state = 'closed' then coalesce(i.pull_closed_at, now()) end
     where i.id = p_issue_id;
 $$;
 
@@ -61172,20 +61286,48 @@ set search_path = pg_catalog, pg_temp as $$
     where a.payload ->> 'goal' is not null
 $$;
 
--- The goal as a turn's checkout has it, or null. A dry run never gets beyond the base.
+-- Whether a turn has a goal, and its work could still be not needed, since none of it is on GitHub.
+create or replace function devart_private.may_be_unneeded(p_turn devart_private.issue_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_turn.subject is not null and p_turn.is_on_branch is not true and i.pull_number is null
+        and devart_private.goal_of_issue(i.id) is not null and not exists (
+            select from devart_private.issue_turns u
+            join devart_private.proposals p on p.task_id = u.task_id
+            where u.issue_id = i.id and p.commit_id is not null)
+    from devart_private.issues i where i.id = p_turn.issue_id
+$$;
+
+-- Whether the bridge must read the base for this attempt. It may have been fixed since the last.
+create or replace function devart_private.awaits_base(p_turn devart_private.issue_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_turn.commit_id is null or exists (
+        select from devart.tasks t
+        where t.id = p_turn.task_id and p_turn.base_read_attempt < t.attempt
+          and devart_private.may_be_unneeded(p_turn))
+$$;
+
+-- The goal as a turn's checkout has it, or null. A dry run never gets beyond the base. A turn with
+-- earlier work has recheck_commit instead of checks_base, if the goal has not run on that head.
 create or replace function devart_private.goal_of_turn(p_turn devart_private.issue_turns)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'command', g -> 'goal', 'variables', coalesce(nullif(g -> 'variables', 'null'), '{}'),
-        'is_required', i.pull_number is null,
-        'checks_base', g @> '{"dry_run": true}'
+        'is_required', i.pull_number is null, 'checks_base', c.checks_base,
+        'recheck_commit', case when not c.checks_base and devart_private.may_be_unneeded(p_turn)
+            and not exists (
+                select from devart_private.issue_turns u
+                where u.issue_id = i.id and u.goal_commit = p_turn.base_head)
+            then p_turn.base_head end)
+    from devart_private.issues i, devart_private.goal_of_issue(i.id) g, lateral (
+        select g @> '{"dry_run": true}'
             or p_turn.subject is not null and p_turn.goal_on_base is distinct from 'failed'
                 and p_turn.continues is null and i.pull_number is null and not exists (
                     select from devart_private.issue_turns u
                     join devart_private.proposals p on p.task_id = u.task_id
-                    where u.issue_id = i.id))
-    from devart_private.issues i, devart_private.goal_of_issue(i.id) g
+                    where u.issue_id = i.id)) c (checks_base)
     where i.id = p_turn.issue_id and g is not null
 $$;
 
@@ -61221,6 +61363,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_turn devart_private.issue_turns;
     v_goal jsonb;
+    v_recheck text;
     v_outcome jsonb;
     v_message text;
     v_ends boolean := true;
@@ -61232,7 +61375,9 @@ begin
     end if;
     select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
     v_goal := devart_private.goal_of_turn(v_turn);
-    if v_turn.commit_id is null or (v_goal @> '{"checks_base": true}') is not true then
+    v_recheck := v_goal ->> 'recheck_commit';
+    if v_turn.commit_id is null
+       or v_recheck is null and (v_goal @> '{"checks_base": true}') is not true then
         perform devart_private.refuse_argument(
             'task_id', 'The task''s checkout has no goal to check on the base.', '55000');
     end if;
@@ -61240,7 +61385,13 @@ begin
     perform devart_private.check_proposed_json('run', run, devart_private.schema_of_run());
     v_outcome := devart_private.judge_goal(
         jsonb_build_object('command', v_goal -> 'command', 'run', run));
-    update devart_private.issue_turns u set goal_on_base = nullif(v_outcome ->> 'status', 'broken')
+    -- The turn's work is paid for, and its own verification judges the goal.
+    if v_recheck is not null and v_outcome ->> 'status' = 'broken' then
+        v_outcome := '{"status": "failed"}';
+    end if;
+    update devart_private.issue_turns u
+    set goal_on_base = nullif(v_outcome ->> 'status', 'broken'), goal_commit = case
+        when v_outcome ->> 'status' = 'failed' then coalesce(v_recheck, u.commit_id) end
     where u.task_id = task_id;
     if v_outcome ->> 'status' = 'broken' then
         v_message := format('The goal is broken: %s.', left(v_outcome ->> 'cause', 1000));
@@ -61441,6 +61592,7 @@ declare
     v_patch jsonb;
     v_goal jsonb;
     v_declined text;
+    v_awaits_bridge boolean;
 begin
     perform devart_private.lock_lease(task_id, lease_token);
     select t.* into v_task from devart.tasks t where t.id = task_id;
@@ -61463,7 +61615,8 @@ begin
         end if;
     end if;
     v_issue := devart_private.issue_of_task(task_id);
-    if v_turn.commit_id is null and not exists (
+    v_awaits_bridge := devart_private.awaits_base(v_turn);
+    if v_awaits_bridge and not exists (
         select from devart_private.outbox o
         where o.topic = 'github.checkout'
           and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
@@ -61482,7 +61635,8 @@ begin
     into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || jsonb_build_object(
-        'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
+        'commit', case when not v_awaits_bridge then v_turn.commit_id end,
+        'branch', v_issue.branch, 'issue_number', v_issue.number,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
@@ -61502,10 +61656,13 @@ drop function if exists devart_private.set_turn_commit(
 drop function if exists devart_private.set_turn_commit(
     uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
 
--- Stores the id and the current name that GitHub has for an assignment's repository, since a name
--- can redirect. Returns why the turn must not use that repository, or null.
+drop function if exists
+    devart_private.identify_repository(devart_private.issue_turns, bigint, text);
+
+-- Stores the id and the current name that GitHub has for a turn's repository, since a name can
+-- redirect or be reused. Returns why the turn must not use that repository, or null.
 create or replace function devart_private.identify_repository(
-    p_turn devart_private.issue_turns, p_id bigint, p_name text
+    p_turn devart_private.issue_turns, p_id bigint, p_name text, p_needs_rule boolean default true
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -61514,28 +61671,32 @@ declare
     v_old_name constant text := v_issue.name;
     v_rule devart.github_rules;
 begin
-    if v_issue.number is not null then
-        return null;
-    end if;
     v_issue.name := devart_private.github_full_name(p_name);
     v_rule := devart_private.rule_of_issue(v_issue);
     if p_id is null or v_issue.name is null then
-        return 'The GitHub bridge did not identify the repository. Upgrade devart-github.';
+        -- An issue's webhook has identified it.
+        return case when v_issue.number is null
+            then 'The GitHub bridge did not identify the repository. Upgrade devart-github.' end;
     elsif strpos(v_issue.repository, '/') = 0 and v_issue.repository <> p_id::text then
         return format('%s is no longer the repository in which this work began.', v_old_name);
-    elsif v_rule.id is null or p_turn.kind = 'prompt' and not v_rule.assignable then
+    elsif p_needs_rule and (v_rule.id is null or p_turn.kind = 'prompt' and not v_rule.assignable)
+    then
         return concat(
             case when lower(v_old_name) <> lower(p_name)
                 then format('%s is now %s. ', v_old_name, p_name) end,
-            'No work rule of this project allows assignments in ', p_name, '.');
+            'No work rule of this project ',
+            case when v_issue.number is null then 'allows assignments in ' else 'covers ' end,
+            p_name, '.');
     end if;
-    update devart_private.issues i set repository = p_id, name = p_name where i.id = v_issue.id;
+    update devart_private.issues i set repository = p_id, name = p_name
+    where i.id = v_issue.id and i.number is null;
     return null;
 end
 $$;
 
 -- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
--- diff that approvers see is relative to it.
+-- diff that approvers see is relative to it. Once an agent may have worked on that commit, a later
+-- call only stores the base's head.
 create or replace function devart_private.set_turn_commit(
     task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
     is_closed boolean, base_commit text default null, environment jsonb default null,
@@ -61553,13 +61714,18 @@ declare
 begin
     perform devart_private.lock_task_trees(array[task_id]);
     select u.* into v_turn from devart_private.issue_turns u
-    where u.task_id = task_id and u.commit_id is null;
+    where u.task_id = task_id and devart_private.awaits_base(u);
     if not found then
         return;
     elsif commit_id is not null and problem is null then
         problem := devart_private.identify_repository(v_turn, repository_id, repository_name);
     end if;
     v_given := (devart_private.assignment_of_issue(v_turn.issue_id)).payload -> 'environment';
+    -- A response that comes after its attempt serves the next one.
+    update devart_private.issue_turns u
+    set base_head = base_commit, base_read_attempt = t.attempt + (t.status <> 'IN_PROGRESS')::int
+    from devart.tasks t
+    where u.task_id = task_id and t.id = task_id and commit_id is not null and problem is null;
     if is_closed then
         perform devart_private.cancel_turns(
             array[task_id], 'The issue or its pull request is closed.');
@@ -61568,7 +61734,8 @@ begin
     elsif v_turn.checked_commit <> commit_id then
         perform devart_private.cancel_turns(
             array[task_id], 'The commit whose checks failed is no longer the head.');
-    else
+    elsif v_turn.commit_id is null
+          or devart_private.goal_of_turn(v_turn) @> '{"checks_base": true}' then
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
             base_commit = base_commit, environment = coalesce(environment, v_given),
@@ -62745,7 +62912,10 @@ begin
             'issue_number', i.number, 'commit', p.commit_id, 'commit_message', p.commit_message,
             'pull_request_title', p.pull_request_title, 'merge_commit', p.merge_commit,
             'verification', devart_private.public_verification(p.id),
-            'goal', v #> '{goal,status}',
+            'goal', v #> '{goal,status}', 'rival_branches', array(
+                select distinct r.branch
+                from devart.tasks t, devart_private.rival_proposals(t.parent_task_id) r
+                where t.id = p.task_id and i.pull_number is null),
             'is_ready', (devart_private.rule_of_issue(i)).ready is true
                 and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false',
             'reviewer', (
@@ -62790,6 +62960,46 @@ begin
 end
 $$;
 
+-- Takes the id and the current name of the repository that the bridge has reached. Returns why the
+-- proposal must not go there, or null. One that is withdrawn only reads, and needs no rule.
+create or replace function devart_private.confirm_repository(
+    id uuid, repository_id bigint, repository_name text
+)
+returns text language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.identify_repository(
+        u, confirm_repository.repository_id, confirm_repository.repository_name,
+        p.state <> 'withdrawn')
+    from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
+    where p.id = confirm_repository.id
+$$;
+
+-- The bridge has found this pull request from the proposal's branch, or from a rival's.
+create or replace function devart_private.record_pull(
+    id uuid, branch text, pull_number int, pull_url text, state text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_issue devart_private.issues;
+begin
+    select i.* into v_issue
+    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) own
+    join devart_private.issues i on i.repository = own.repository and i.project_id = own.project_id
+    where p.id = id and i.branch = branch and state in ('open', 'closed', 'merged');
+    perform devart_private.lock_task_trees(
+        array(select u.task_id from devart_private.open_turns(v_issue.id) u));
+    update devart_private.issues i set pull_number = pull_number, pull_url = pull_url
+    where i.id = v_issue.id and coalesce(i.pull_number, pull_number) = pull_number
+    returning i.* into v_issue;
+    if found and (v_issue.pull_state is null or state <> 'open' and v_issue.pull_state <> 'merged')
+    then
+        perform devart_private.set_pull_state(v_issue.id, state, null);
+    end if;
+end
+$$;
+
 -- Called right before the ref is moved. Returns the first commit that was made for the proposal, or
 -- null if the ref must not be moved. Errors: 55000 the work is stopped.
 create or replace function devart_private.keep_proposal_commit(id uuid, commit_id text)
@@ -62798,8 +63008,15 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_kept record;
+    v_why_taken text;
 begin
     if devart_private.lock_proposal(id) is distinct from 'publishing' then
+        return null;
+    end if;
+    select devart_private.why_key_was_taken(p.task_id) into v_why_taken
+    from devart_private.proposals p where p.id = id;
+    if v_why_taken is not null then
+        perform devart_private.end_proposal(id, 'withdrawn', v_why_taken, null);
         return null;
     end if;
     update devart_private.proposals p set commit_id = coalesce(p.commit_id, commit_id)
@@ -63013,6 +63230,64 @@ commit;
 begin;
 -- The key of a run's assignment, which keeps runs from proposing the same change twice.
 
+-- The digest of the work that a template assigns. Its prompt counts only if it has placeholders.
+create or replace function devart_private.work_of_template(
+    p_template devart.task_templates, p_prompt text
+)
+returns bytea language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select sha256(convert_to(jsonb_build_array(w.project_id, w.name, p_template.key,
+        case when p_template.assign -> 'has_variable_prompt' = 'true' then p_prompt end
+    )::text, 'UTF8'))
+    from devart.workflows w where w.id = p_template.workflow_id
+$$;
+
+-- The work of an assignment as other runs have rendered it, when its repository had another name.
+-- A prompt can have the name with or without the owner.
+create or replace function devart_private.work_under_other_names(p_task_id uuid, p_repository text)
+returns setof bytea language sql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select distinct devart_private.work_of_template(k, regexp_replace(t.description,
+        '(?<![\w-])' || replace(n.own, '.', '\.') || '(?![\w-])', n.other, 'g'))
+    from devart.tasks t join devart.task_templates k on k.id = t.template_id, lateral (
+            select coalesce(f.spelling, f.name) from devart_private.former_repository_names f
+            where f.repository_id = p_repository::bigint
+            union
+            select o.payload ->> 'repository' from devart_private.issues i
+            join devart_private.assignments a on a.issue_id = i.id
+            join devart.tasks o on o.id = a.task_id where i.repository = p_repository
+        ) m (name), coalesce(t.payload ->> 'repository') w (name), lateral (values
+            (w.name, m.name), (split_part(w.name, '/', 2), split_part(m.name, '/', 2))
+        ) n (own, other)
+    where t.id = p_task_id and k.assign -> 'has_variable_prompt' = 'true' and n.own <> n.other
+$$;
+
+-- Of the keys that an assignment could have, one that is taken, or else one that is in use.
+create or replace function devart_private.choose_key(
+    p_assignment devart_private.assignments, p_repository text, p_base text
+)
+returns bytea language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_place constant bytea := convert_to(concat(p_repository, ' ', p_base), 'UTF8');
+    v_keys constant bytea[] := sha256(p_assignment.work || v_place) || array(
+        select sha256(w || v_place)
+        from devart_private.work_under_other_names(p_assignment.task_id, p_repository) w);
+begin
+    if cardinality(v_keys) = 1 then
+        return v_keys[1];
+    end if;
+    foreach p_assignment.key in array v_keys loop
+        if (devart_private.taken_key(p_assignment)).kind is not null then
+            return p_assignment.key;
+        end if;
+    end loop;
+    return coalesce(
+        (select a.key from devart_private.assignments a where a.key = any (v_keys)
+         order by a.task_id desc limit 1), v_keys[1]);
+end
+$$;
+
 -- Gives these assignments of runs their repository's id, their rule's base and their key, if the
 -- bridge lists the repository and a rule allows it. Each key is computed once. It is the same
 -- whether or not the default branch is named as the base.
@@ -63031,13 +63306,13 @@ set search_path = pg_catalog, pg_temp as $$
         returning a.task_id, i.repository, nullif(i.base, g.default_branch) as base
     )
     update devart_private.assignments a
-    set key = sha256(a.work || convert_to(concat(d.repository, ' ', d.base), 'UTF8'))
+    set key = devart_private.choose_key(a, d.repository, d.base)
     from identified d where a.task_id = d.task_id
 $$;
 
--- The core's TakenKey for an assignment that has not started, and the reason for users. An older
--- assignment holds the key even while it waits for its place, so a later run cannot exceed
--- max_parallel.
+-- The core's TakenKey, and the reason for users. An older assignment holds the key even while it
+-- waits for its place, so a later run cannot exceed max_parallel. One that has started yields only
+-- to a pull request.
 create or replace function devart_private.taken_key(
     p_assignment devart_private.assignments, out kind text, out reason text
 )
@@ -63050,12 +63325,51 @@ set max_parallel_workers_per_gather = 0 as $$
     from devart_private.assignments o join devart.tasks t on t.id = o.task_id
     join devart_private.issues i on i.id = o.issue_id
     where o.key = p_assignment.key and o.issue_id <> p_assignment.issue_id
-      and (i.pull_state = 'open' or t.status <> all (devart_private.finished_statuses())
+      and (i.pull_state = 'open' or not p_assignment.is_started
+          and t.status <> all (devart_private.finished_statuses())
           and (o.is_started or o.task_id < p_assignment.task_id))
     union all
     select 'declined', d.reason || ' To propose it again, retry this assignment.'
     from devart_private.declined_keys d where d.key = p_assignment.key
     limit 1
+$$;
+
+-- Why a turn must not open a pull request, or null. Its key was free when its assignment started.
+create or replace function devart_private.why_key_was_taken(p_task_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (devart_private.taken_key(a)).reason from devart.tasks t
+    join devart_private.assignments a on a.task_id = t.parent_task_id
+    join devart_private.issues i on i.id = a.issue_id
+    where t.id = p_task_id and a.key is not null and i.pull_number is null
+$$;
+
+-- The proposals of other assignments with this one's key whose commits may be on GitHub, with a
+-- pull request that devart does not know.
+create or replace function devart_private.rival_proposals(p_task_id uuid)
+returns table (id uuid, branch text) language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select p.id, i.branch from devart_private.assignments a
+    join devart_private.assignments o on o.key = a.key and o.issue_id <> a.issue_id
+    join devart_private.issues i on i.id = o.issue_id
+    join devart_private.issue_turns u on u.issue_id = i.id
+    join devart_private.proposals p on p.task_id = u.task_id
+    where a.task_id = p_task_id and i.pull_number is null and p.commit_id is not null
+$$;
+
+-- Whether an assignment must wait with its start, because the bridge has yet to say whether a
+-- cancelled one has opened its pull request.
+create or replace function devart_private.is_key_in_doubt(p_task_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.assignments a, devart_private.rival_proposals(a.task_id) r
+        where a.task_id = p_task_id and not a.is_started
+          and (devart_private.taken_key(a)).kind is null and exists (
+              select from devart_private.outbox o
+              where o.topic = 'github.publish' and o.buried_at is null
+                and o.payload ->> 'id' = r.id::text))
 $$;
 
 -- Serializes the decisions about a project's keys. False if another transaction makes one.
@@ -63090,7 +63404,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if new.pull_state = 'closed' then
         perform devart_private.decline_key(
-            a.key, format('Pull request #%s for this work was closed.', new.pull_number))
+            a.key, concat('Pull request', ' #' || new.pull_number, ' for this work was closed.'))
         from devart_private.assignments a where a.issue_id = new.id;
     else
         delete from devart_private.declined_keys d using devart_private.assignments a
@@ -63179,13 +63493,19 @@ set search_path = pg_catalog, pg_temp as $$
                     select from devart.tasks c join devart_private.issue_turns u on u.task_id = c.id
                     where c.parent_task_id = p_task.id) then 'retried'
                 else 'new' end
+            -- A reopened pull request starts no turns in a run that a user has cancelled.
+            when p_task.result ->> 'outcome' = 'declined' then case
+                when i.pull_state = 'open' and exists (
+                    select from devart.workflow_runs r
+                    where r.id = p_task.workflow_run_id and r.status = 'CANCELLED') then 'done'
+                else 'declined' end
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
             when p_task.status = 'SKIPPED' then 'done' else 'held' end,
         'goal', case when p_task.payload ? 'dry_run' then 'dry_run'
             when p_task.payload ? 'goal' then 'required' end,
-        'taken_key', case when not a.is_started and a.key is not null
-            then (devart_private.taken_key(a)).kind end,
-        'pull_request', case when i.pull_state = 'open' and i.is_pull_missing then 'missing'
+        'taken_key', case when a.key is not null then (devart_private.taken_key(a)).kind end,
+        'pull_request', case when i.pull_state = 'open' and i.is_archived then 'archived'
+            when i.pull_state = 'open' and i.is_pull_missing then 'missing'
             else i.pull_state end,
         'has_open_turn', exists (select from devart_private.open_turns(i.id)),
         'last_turn', (
@@ -63332,6 +63652,10 @@ begin
             'select to_jsonb((devart.retry_task(($1 ->> 0)::uuid)).id)',
             jsonb_build_array(v_turn.id));
     when 'reopen' then perform devart_private.reopen_assignment(p_task.id);
+    when 'resume' then
+        update devart.tasks t set status = 'TODO', finished_at = null, last_error = null
+        where t.id = p_task.id returning t.* into p_task;
+        perform devart_private.advance_assignment(p_task);
     when 'follow', 'announce_cancellation' then
         perform devart_private.report_assignment(v_issue, p_task.status = 'CANCELLED');
     when 'end' then
@@ -63339,6 +63663,7 @@ begin
             when v_step ->> 'detail' not in ('declined', 'already_open') then null
             when v_why_taken is not null then v_why_taken
             when v_issue.pull_state = 'closed' then 'The pull request was closed.'
+            when v_issue.is_archived then 'The repository was archived.'
             else v_turn.last_error end);
     when 'miss_goal' then
         perform devart_private.end_assignment(
@@ -63376,6 +63701,7 @@ begin
         continue when not devart_private.try_lock_key(v_id);
         perform devart_private.identify_assignments(array[v_id]) from devart_private.assignments a
         where a.task_id = v_id and a.work is not null and a.key is null;
+        continue when devart_private.is_key_in_doubt(v_id);
         -- A change that commits after this statement leaves its row for the next round.
         delete from devart_private.changed_assignments c where c.task_id = v_id;
         perform devart_private.advance_assignment(t) from devart.tasks t where t.id = v_id;
@@ -63430,6 +63756,10 @@ begin
         from devart.workflow_runs r
         where new.status = 'CANCELLED' and a.task_id = new.id and r.id = new.workflow_run_id
           and r.reason is not null;
+    elsif old.result ->> 'outcome' = 'declined' and v_issue.pull_state in ('open', 'merged') then
+        -- Its pull request exists again, which needs no approval and no place in a run.
+        new.result := null;
+        new.status := 'TODO';
     elsif old.status = any (devart_private.finished_statuses()) then
         new.result := null;
         update devart_private.assignments a set is_started = false, is_cancelled_with_run = false
@@ -63538,41 +63868,60 @@ begin
     return null;
 end
 $$;
-create or replace trigger issues_note_pull_state after update of pull_state
+create or replace trigger issues_note_pull_state after update of pull_state, is_archived
     on devart_private.issues
-    for each row when (new.number is null and new.pull_state is distinct from old.pull_state)
+    for each row when (new.number is null
+        and (new.pull_state, new.is_archived) is distinct from (old.pull_state, old.is_archived))
     execute function devart_private.note_pull_state();
 
--- For the bridge: the open pull requests that it has not asked about for this many seconds.
+drop function if exists devart_private.pulls_to_check(float8, int);
+
+-- For the bridge: the pull requests that it has not asked about for this many seconds. A closed one
+-- can be reopened, so it is included for 30 days, and after the first day 30 times less often.
 create or replace function devart_private.pulls_to_check(seconds float8, max_rows int)
-returns table (id uuid, repository text, installation_id bigint, pull_number int, etag text)
+returns table (
+    id uuid, repository text, repository_key text, installation_id bigint, pull_number int,
+    etag text
+)
 language sql security definer
 set search_path = pg_catalog, pg_temp as $$
     update devart_private.issues i set pull_checked_at = now()
     where i.id = any (array(
         select o.id from devart_private.issues o
-        where o.number is null and o.pull_state = 'open' and o.pull_number is not null
-          and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds)
+        where o.number is null and o.pull_number is not null and (o.pull_state = 'open'
+            or o.pull_state = 'closed' and o.pull_closed_at > now() - interval '30 days'
+                and exists (select from devart_private.assignments a where a.issue_id = o.id))
+          and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds
+              * case when o.pull_closed_at < now() - interval '1 day' then 30 else 1 end)
         order by o.pull_checked_at nulls first limit max_rows for no key update skip locked))
-    returning i.id, i.name, devart_private.installation_of_issue(i), i.pull_number, i.pull_etag
+    returning i.id, i.name, i.repository, devart_private.installation_of_issue(i), i.pull_number,
+        i.pull_etag
 $$;
 
--- For the bridge. state is open, closed, merged, or missing if GitHub does not show it.
+-- For the bridge. state is open, closed, merged, archived if it is open in an archived repository,
+-- or missing if GitHub does not show it.
 create or replace function devart_private.report_pull(
     id uuid, state text, updated_at timestamptz, etag text
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
+declare
+    v_state constant text := case when state = 'archived' then 'open'
+        when state in ('open', 'closed', 'merged') then state end;
 begin
-    perform devart_private.set_pull_state(id, state, updated_at) from devart_private.issues i
-    where i.id = id and i.number is null and state in ('closed', 'merged')
-      and (state = 'merged' or i.pull_state = 'open'
+    perform devart_private.cancel_turns(array(
+        select u.task_id from devart_private.open_turns(id) u), 'The repository was archived.')
+    where state = 'archived';
+    perform devart_private.set_pull_state(id, v_state, updated_at) from devart_private.issues i
+    where i.id = id and i.number is null and i.pull_state is distinct from 'merged'
+      and (v_state = 'merged' or v_state <> i.pull_state
           and (i.pull_updated_at > updated_at) is not true);
     update devart_private.issues i
     set is_pull_missing = state is not distinct from 'missing',
+        is_archived = case when v_state is null then i.is_archived else state = 'archived' end,
         -- After a response that was not applied, a 304 would hide the state.
-        pull_etag = case when state = 'open' then left(etag, 200) end
+        pull_etag = case when i.pull_state = v_state then left(etag, 200) end
     where i.id = id and i.number is null;
 end
 $$;
@@ -63891,18 +64240,18 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_id constant uuid := devart.uuid_v7();
 begin
-    -- One that continues a run's assignment has the same key.
+    -- One that continues a run's assignment has the same key, and spends the run's budget.
     insert into devart_private.assignments (task_id, issue_id, work, key)
     select v_id, p_issue_id, o.work, o.key from (values (1)) one
     left join devart_private.assignments o on o.task_id = p_new.id;
     insert into devart.tasks (
         id, title, description, priority, payload, required_capabilities, max_retries, status,
-        trust, idempotency_key, request_digest)
+        trust, idempotency_key, request_digest, workflow_run_id)
     values (
         v_id, p_new.title, p_new.description, p_new.priority, p_new.payload, '{devart:assignment}',
         0, case when p_new.needs_approval then 'AWAITING_APPROVAL' else 'BLOCKED' end
             ::devart.task_status,
-        p_new.trust, p_new.idempotency_key, p_new.request_digest);
+        p_new.trust, p_new.idempotency_key, p_new.request_digest, p_new.workflow_run_id);
     -- It only lowers what the turns may spend, so the project's limit for a task does not apply.
     insert into devart.budgets (
         project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)
@@ -64102,44 +64451,89 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
       and (strpos(p, '*') = 0 or f.ended_at > p_since)
 $$;
 
--- The names without * in a selection's `except` that no listed repository has ever had.
-create or replace function devart_private.unknown_exceptions(p_selection jsonb)
+-- The project to whose work rules the caller's view of the list is confined. Null for an admin of
+-- the installation, who could give any repository a rule.
+create or replace function devart_private.project_of_viewer()
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart.current_project()
+    where devart_private.is_api_caller() and not devart.may_administer()
+$$;
+
+-- Whether a project may know that a repository of this name exists. Null stands for any viewer.
+create or replace function devart_private.knows_repository(p_project_id uuid, p_name text)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_project_id is null
+        or ((devart_private.rule_of_repository(p_name, 'work')).project_id = p_project_id) is true
+$$;
+
+drop function if exists devart_private.require_known_exceptions(text, jsonb),
+    devart_private.unknown_exceptions(jsonb);
+
+-- The names without * in a selection's `except` that no listed repository has ever had, as far as
+-- this project may know. It may except a name that another project's rule takes out of its own.
+create or replace function devart_private.unknown_exceptions(p_selection jsonb, p_project_id uuid)
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select array(
         select e from jsonb_array_elements_text(nullif(p_selection -> 'except', 'null')) e
-        where strpos(e, '*') = 0
-          and not exists (
-              select from devart_private.github_repositories g where lower(g.name) = lower(e))
-          and not exists (
-              select from devart_private.former_repository_names f where f.name = lower(e)))
+        where strpos(e, '*') = 0 and not case
+            when devart_private.knows_repository(p_project_id, e) then exists (
+                select from devart_private.github_repositories g where lower(g.name) = lower(e)
+                union all
+                select from devart_private.former_repository_names f where f.name = lower(e))
+            else devart_private.knows_repository(p_project_id, split_part(e, '/', 1) || '/*') end)
 $$;
 
 -- After a typo, a campaign would change the repository that it was to leave out. Nothing can be
 -- checked before the bridge has listed the repositories. Errors: 22023 for p_field.
-create or replace function devart_private.require_known_exceptions(p_field text, p_selection jsonb)
+create or replace function devart_private.require_known_exceptions(
+    p_field text, p_selection jsonb, p_project_id uuid
+)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_unknown constant text[] := devart_private.unknown_exceptions(p_selection);
+    v_unknown constant text[] := devart_private.unknown_exceptions(p_selection, p_project_id);
 begin
     if v_unknown <> '{}' and exists (
         select from devart_private.github_bridge b where b.repositories_listed_at is not null
     ) then
         perform devart_private.refuse_argument(p_field, format(
-            'The list `except` names %s, which the GitHub bridge has never listed. Correct the '
-            'name. For a repository that does not exist yet, end it with *.',
-            array_to_string(v_unknown[:10], ', ')));
+            'The list `except` names %s, which the GitHub bridge has never listed under a work '
+            'rule of this project. Correct or remove the name. For a repository that does not '
+            'exist yet, end it with *.', array_to_string(v_unknown[:10], ', ')));
     end if;
 end
 $$;
 
--- p_selection has match, except and topic. left_out is archived, not_assignable or null. A name
--- without * is never left out, so that its assignment can fail with the cause. p_since is when the
--- selection was first stored. Errors: 55000 there is no list yet.
-drop function if exists devart_private.selected_repositories(uuid, jsonb);
+-- Explains that repositories may be missing, if GitHub has left an organization out of the list and
+-- the selection could mean that one. Otherwise null.
+create or replace function devart_private.sso_problem(p_project_id uuid, p_selection jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select 'GitHub hides the repositories of an organization, because GITHUB_BRIDGE_TOKEN is not '
+        'authorized for its single sign-on. Choose "Configure SSO" in the token''s settings.'
+    from devart_private.github_bridge b
+    where b.needs_sso and exists (
+        select from (
+            select distinct lower(split_part(p, '/', 1))
+            from jsonb_array_elements_text(p_selection -> 'match') p) o (owner)
+        where not exists (
+            select from devart_private.github_repositories g
+            where lower(g.name) ^@ (o.owner || '/')
+              and devart_private.knows_repository(p_project_id, g.name)))
+$$;
+
+-- p_selection has match, except and topic. left_out is not_assignable, archived, fork, read_only or
+-- null. A name without * is never left out, so that its assignment can fail with the cause. p_since
+-- is when the selection was first stored. Without p_sees_all, a repository that the project may not
+-- know counts as not listed. Errors: 55000 there is no list yet.
+drop function if exists devart_private.selected_repositories(uuid, jsonb),
+    devart_private.selected_repositories(uuid, jsonb, timestamptz);
 create or replace function devart_private.selected_repositories(
-    p_project_id uuid, p_selection jsonb, p_since timestamptz default 'infinity'
+    p_project_id uuid, p_selection jsonb, p_since timestamptz default 'infinity',
+    p_sees_all boolean default false
 )
 returns table (name text, left_out text) language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = on set enable_hashjoin = on as $$
@@ -64165,14 +64559,19 @@ begin
     )
     select g.name, case when lower(g.name) in (select n.name from named n) then null
         when (r.project_id = p_project_id and r.assignable) is not true then 'not_assignable'
-        when g.is_archived then 'archived' end
+        when g.is_archived then 'archived'
+        when g.is_fork then 'fork'
+        when g.is_read_only then 'read_only' end
     from chosen c join devart_private.github_repositories g on g.id = c.id,
         devart_private.rule_of_repository(g.name, 'work') r
-    where p_selection ->> 'topic' is null or lower(p_selection ->> 'topic') = any (g.topics)
+    where (p_sees_all or r.project_id = p_project_id)
+      and (p_selection ->> 'topic' is null or lower(p_selection ->> 'topic') = any (g.topics))
     union all
     select n.written, null from named n
     where not exists (
-            select from devart_private.github_repositories g where lower(g.name) = n.name)
+            select from devart_private.github_repositories g
+            where lower(g.name) = n.name
+              and (p_sees_all or devart_private.knows_repository(p_project_id, g.name)))
       and n.name not in (select lower(e) from jsonb_array_elements_text(p_selection -> 'except') e);
 end
 $$;
@@ -64194,17 +64593,20 @@ exception when invalid_parameter_value then
 end
 $$;
 
--- What a campaign over these repositories would find. It only counts those that are left out,
--- which may belong to other projects. Errors: 22023, 55000 there is no list yet, 42501.
+-- What a campaign over these repositories would find. It asks the bridge for a new list if the last
+-- is old, and then says is_refreshing. Errors: 22023, 55000 there is no list yet, 42501.
 create or replace function devart.match_repositories(repositories jsonb)
-returns jsonb language plpgsql stable security definer
+returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_project_id constant uuid := devart.current_project();
+    v_viewer constant uuid := devart_private.project_of_viewer();
     v_selection jsonb;
+    v_is_refreshing boolean;
 begin
     perform devart_private.require_supervisor('tasks');
     v_selection := devart_private.checked_selection(match_repositories.repositories);
+    v_is_refreshing := devart_private.awaits_repositories(now() - interval '5 seconds');
     return (
         with open_work as (
             select lower(coalesce(g.name, i.name)) as name, jsonb_agg(jsonb_build_object(
@@ -64223,9 +64625,14 @@ begin
             ) order by lower(s.name) collate "C") filter (where s.left_out is null), '[]'),
             'archived', count(*) filter (where s.left_out = 'archived'),
             'not_assignable', count(*) filter (where s.left_out = 'not_assignable'),
-            'unknown_except', devart_private.unknown_exceptions(v_selection),
+            'forks', count(*) filter (where s.left_out = 'fork'),
+            'read_only', count(*) filter (where s.left_out = 'read_only'),
+            'unknown_except', devart_private.unknown_exceptions(v_selection, v_viewer),
+            'warning', devart_private.sso_problem(v_viewer, v_selection),
+            'is_refreshing', v_is_refreshing,
             'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
-        from devart_private.selected_repositories(v_project_id, v_selection) s
+        from devart_private.selected_repositories(
+            v_project_id, v_selection, p_sees_all => v_viewer is null) s
         left join open_work o on o.name = lower(s.name));
 end
 $$;
@@ -64272,7 +64679,7 @@ begin
             return next;
             continue;
         end if;
-        perform devart_private.require_known_exceptions('repositories', v_selection);
+        perform devart_private.require_known_exceptions('repositories', v_selection, null);
         v_names := array(
             select s.name from devart_private.selected_repositories(p_run.project_id, v_selection, (
                 select min(v.created_at) from devart.workflows w
@@ -64280,9 +64687,11 @@ begin
                 where w.id = p_run.workflow_id)) s
             where s.left_out is null order by lower(s.name) collate "C");
         if v_names = '{}' then
-            perform devart_private.refuse_argument('repositories', 'No repository matches that the '
-                'GitHub bridge lists, that is not archived, and that a work rule of this project '
-                'allows assignments in.');
+            perform devart_private.refuse_argument('repositories', concat_ws(' ',
+                'No repository matches that the GitHub bridge lists, and that a work rule of this '
+                'project allows assignments in. Patterns leave out forks, and repositories that '
+                'are archived or read-only.',
+                devart_private.sso_problem(p_run.project_id, v_selection)));
         elsif cardinality(v_names) > coalesce(p_template.max_items, 10000) then
             raise exception '% repositories match, but max_items is %',
                 cardinality(v_names), coalesce(p_template.max_items, 10000) using errcode = '54000';
@@ -64318,9 +64727,6 @@ language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_shared constant jsonb := devart_private.shared_payload(p_run, p_template.assign);
-    v_work constant jsonb := (
-        select jsonb_build_array(w.project_id, w.name, p_template.key)
-        from devart.workflows w where w.id = p_run.workflow_id);
     v_from record;
     v_plan record;
     v_rule devart.github_rules;
@@ -64330,6 +64736,12 @@ declare
     v_bytes bigint := 0;
 begin
     made := '{}';
+    -- If the bridge is down, the last list must do.
+    if clock_timestamp() < p_run.began_at + interval '1 minute'
+       and devart_private.awaits_repositories(p_run.began_at) then
+        outcome := 'later';
+        return;
+    end if;
     select * into v_from from devart_private.context_of_template(p_run, p_template);
     -- An agent wrote the result of any other template.
     if exists (
@@ -64360,9 +64772,8 @@ begin
         insert into devart_private.assignments (task_id, issue_id, work)
         values (
             v_id, devart_private.begin_conversation(p_run.project_id, v_name, v_plan.title, v_base),
-            case when not v_shared ? 'dry_run' then sha256(convert_to((v_work || jsonb_build_array(
-                case when p_template.assign -> 'has_variable_prompt' = 'true'
-                    then v_plan.description end))::text, 'UTF8')) end);
+            case when not v_shared ? 'dry_run'
+                then devart_private.work_of_template(p_template, v_plan.description) end);
         insert into devart.tasks (
             id, title, description, payload, item_index, status, open_dependencies, priority,
             required_capabilities, max_retries, needs_approval, workflow_run_id, template_id,
@@ -64409,6 +64820,60 @@ set search_path = pg_catalog, pg_temp as $$
                 as merged,
             min(t.last_error) as error
         from devart_private.tasks_of_node(p_node) t) c
+$$;
+
+-- The templates that were skipped for lack of a merge which has since happened.
+create or replace function devart_private.advice_on_late_merge(p_run devart.workflow_runs)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select string_agg(format('The template %s did not start, because the merge that it needs came '
+        'after it was skipped. To start it: devart workflow fork %s --from %s', k.key, p_run.id,
+        k.key), ' ' order by k.position)
+    from devart.run_nodes n join devart.task_templates k on k.id = n.template_id
+    where n.run_id = p_run.id and n.status = 'SKIPPED' and n.is_cascaded and not exists (
+        select from devart.task_templates b
+        join devart.run_nodes p on p.run_id = n.run_id and p.position = b.position
+        where b.workflow_id = k.workflow_id and n.position = any (b.successors) and p.cascades)
+$$;
+
+-- A declined assignment can still be merged after its node has ended. Dependents that still wait
+-- for others then start. Those that were skipped stay so, and the run says how to start them.
+create or replace function devart_private.note_late_merge(p_run_id uuid, p_template_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_template devart.task_templates;
+begin
+    select k.* into v_template
+    from devart.task_templates k
+    join devart.run_nodes n on n.run_id = p_run_id and n.position = k.position
+    where k.id = p_template_id and k.assign is not null and n.status = 'DONE' and n.cascades
+    for no key update of n;
+    if not found then
+        return;
+    end if;
+    update devart.run_nodes n set cascades = false
+    where n.run_id = p_run_id and n.position = v_template.position
+      and (devart_private.outcome_of_assignments(n, v_template)).outcome = 'done';
+    if not found then
+        return;
+    end if;
+    perform from devart.run_nodes n
+    where n.run_id = p_run_id and n.position = any (v_template.successors)
+    order by n.position for no key update;
+    update devart.run_nodes n set is_cascaded = exists (
+        select from devart.task_templates b
+        join devart.run_nodes p on p.run_id = n.run_id and p.position = b.position
+        where b.workflow_id = v_template.workflow_id and n.position = any (b.successors)
+          and p.cascades)
+    where n.run_id = p_run_id and n.position = any (v_template.successors) and n.status = 'BLOCKED';
+    perform devart_private.alert('campaign_merged_late', 'run ' || r.id, jsonb_build_object(
+        'run_id', r.id, 'workflow', w.name,
+        'message', format('Campaign %s: %s', w.name, left(a, 1000))), r.project_id)
+    from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id,
+        devart_private.advice_on_late_merge(r) a
+    where r.id = p_run_id and a is not null;
+end
 $$;
 
 create or replace function devart_private.has_open_assignments(p_run_id uuid)
@@ -64726,14 +65191,18 @@ begin
             select b.budget_usd from devart.budgets b
             where b.scope = 'run' and b.scope_id = v_run.id),
         'cost_usd', devart_private.cost_of_run(v_run),
-        'advice', case when v_is_nothing_needed and not exists (
+        'advice', nullif(concat_ws(' ', devart_private.advice_on_late_merge(v_run), (
+            select min(devart_private.sso_problem(v_run.project_id, k.assign -> 'repositories'))
+            from devart.task_templates k
+            where k.workflow_id = v_run.workflow_id and k.assign is not null
+        ), case when v_is_nothing_needed and not exists (
             select from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
             where w.project_id = v_run.project_id and w.name = v_name and r.id < v_run.id
               and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal') = (
                   select jsonb_path_query_array(o.definition, '$.templates[*].assign.goal')
                   from devart.workflows o where o.id = v_run.workflow_id))
             then 'The goal already passes in every repository where it ran. If you expected '
-                'changes, check that it fails in a clone that needs one.' end,
+                'changes, check that it fails in a clone that needs one.' end), ''),
         'budget_requests', (
             select count(*) from jsonb_array_elements(v_rows) r
             join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
@@ -75843,7 +76312,8 @@ grant execute on function
     devart_private.start_issue_turn, devart_private.set_turn_commit, devart_private.git_source,
     devart_private.proposal_for_bridge, devart_private.store_proposal_diff,
     devart_private.keep_proposal_commit, devart_private.finish_proposal,
-    devart_private.abandon_proposal, devart_private.pulls_to_check, devart_private.report_pull
+    devart_private.abandon_proposal, devart_private.pulls_to_check, devart_private.report_pull,
+    devart_private.confirm_repository, devart_private.record_pull
     to devart_bridge_github;
 grant execute on function
     devart.assign, devart.continue_assignment, devart.assignment, devart.assignment_problems

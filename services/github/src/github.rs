@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use hyper::Method;
-use secrecy::SecretString;
+use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::OnceCell;
@@ -104,6 +104,11 @@ impl Github {
     /// The reason why GitHub requests are failing, if they are.
     pub fn trouble(&self) -> Option<String> {
         self.health.trouble()
+    }
+
+    pub fn has_fine_grained_token(&self) -> bool {
+        let token = self.token.as_ref().map(ExposeSecret::expose_secret);
+        token.is_some_and(|it| it.starts_with("github_pat_"))
     }
 
     /// The App's own client, used for webhook deliveries. `None` with a token.

@@ -68,6 +68,7 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     let bridge = Arc::new(Bridge {
         github: config.github()?,
         store: Store::new(sidecar.database.pool.clone()),
+        lister: repository_list::Lister::default(),
         max_attempts: config.sidecar.outbox.max_attempts,
     });
     if bridge.github.is_none() {

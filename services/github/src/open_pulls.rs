@@ -1,18 +1,16 @@
-//! Looks at the open pull requests of assignments, which must end even if no webhook arrives.
+//! Looks at the pull requests of assignments, which must end or resume even if no webhook arrives.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use futures::{StreamExt, stream};
-use hyper::StatusCode;
 use hyper::header::ETAG;
 use serde::Deserialize;
 use time::OffsetDateTime;
 use time::serde::rfc3339;
 
 use crate::github::Github;
-use crate::refusal::Kind;
 use crate::repository::Repository;
 use crate::store::{OpenPull, Store};
 use crate::topics::Bridge;
@@ -27,6 +25,19 @@ struct Pull {
     merged: bool,
     #[serde(with = "rfc3339")]
     updated_at: OffsetDateTime,
+    base: Base,
+}
+
+#[derive(Deserialize)]
+struct Base {
+    repo: BaseRepository,
+}
+
+#[derive(Deserialize)]
+struct BaseRepository {
+    id: u64,
+    #[serde(default)]
+    archived: bool,
 }
 
 pub async fn watch(bridge: Arc<Bridge>, interval: Duration) {
@@ -71,13 +82,21 @@ async fn look(github: &Github, store: &Store, pull: &OpenPull) -> anyhow::Result
     let response = match outcome {
         Ok(Some(response)) => response,
         Ok(None) => return Ok(()),
-        Err(it) if it.is_missing() || it.kind == Kind::Permanent(StatusCode::GONE) => {
+        Err(it) if it.is_permanent() => {
             return Ok(store.report_pull(pull, "missing", None, None).await?);
         }
         Err(refusal) => return Err(refusal.into()),
     };
     let found: Pull = response.json()?;
-    let state = if found.merged { "merged" } else { &found.state };
+    // Another repository has taken the name. The next list of repositories brings the new one.
+    if found.base.repo.id.to_string() != pull.repository_key {
+        return Ok(store.report_pull(pull, "missing", None, None).await?);
+    }
+    let state = match found.state.as_str() {
+        _ if found.merged => "merged",
+        "open" if found.base.repo.archived => "archived",
+        state => state,
+    };
     let etag = response.headers.get(ETAG).and_then(|it| it.to_str().ok());
     Ok(store
         .report_pull(pull, state, Some(found.updated_at), etag)

@@ -41,6 +41,9 @@ pub struct Proposal {
     /// Whether the parent came from the conversation's branch, or else from `base_ref`.
     pub is_on_branch: bool,
     pub pull_number: Option<i32>,
+    /// The branches of other assignments for the same work, which may have a pull request.
+    #[serde(default)]
+    pub rival_branches: Vec<String>,
     /// The commit that an earlier attempt to publish has stored.
     pub commit: Option<String>,
     /// The output of `git cat-file --batch`.

@@ -65,12 +65,22 @@ impl Refusal {
 
     /// Names the permission, if GitHub's error is about one.
     pub fn needs(mut self, permission: &str, level: &str) -> Self {
-        if self.is_forbidden() && self.words.contains("not accessible") {
-            self.words += &format!(
-                ". Give the App or token the permission \"{permission}: {level}\", and accept it \
-                 for the installation."
-            );
+        if !self.is_forbidden() || !self.words.contains("not accessible") {
+            return self;
         }
+        self.words += &match (self.words.contains("personal access token"), permission) {
+            (true, "Checks") => {
+                ". Fine-grained tokens have no permission for checks. Use an App.".to_owned()
+            }
+            (true, _) => format!(
+                ". Give the token the permission \"{permission}: {level}\". An admin of its \
+                 organization may have to approve that."
+            ),
+            (false, _) => format!(
+                ". Give the App the permission \"{permission}: {level}\", and accept it for the \
+                 installation."
+            ),
+        };
         self
     }
 
@@ -230,6 +240,24 @@ mod tests {
         for status in [401, 408, 409, 500, 502, 503] {
             let refused = refusal(status, &[], r#"{"message": "no"}"#).await;
             assert!(!refused.is_permanent(), "{status}");
+        }
+    }
+
+    #[test]
+    fn a_missing_permission_has_a_remedy_that_exists() {
+        for (caller, permission, remedy) in [
+            (
+                "integration",
+                "Checks",
+                "App the permission \"Checks: read\"",
+            ),
+            ("personal access token", "Checks", "Use an App"),
+            ("personal access token", "Issues", "may have to approve"),
+        ] {
+            let words = format!("Resource not accessible by {caller}");
+            let refused = Refusal::permanent(StatusCode::FORBIDDEN, words);
+            let words = refused.needs(permission, "read").words;
+            assert!(words.contains(remedy), "{words}");
         }
     }
 

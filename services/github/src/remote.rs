@@ -23,7 +23,7 @@ pub struct Remote<'a> {
     pub repository: &'a Repository,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub struct Object {
     pub sha: String,
 }

@@ -17,6 +17,10 @@ const SPECIAL: &AsciiSet = &NON_ALPHANUMERIC
 pub struct Repository(String);
 
 impl Repository {
+    pub fn owner(&self) -> &str {
+        self.0.split('/').next().unwrap_or_default()
+    }
+
     /// The name without its owner.
     pub fn name(&self) -> &str {
         self.0.rsplit('/').next().unwrap_or_default()

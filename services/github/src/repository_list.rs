@@ -2,19 +2,21 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail, ensure};
 use futures::{StreamExt, stream};
 use hyper::header::{ETAG, LINK};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use tokio::sync::Mutex;
 
 use crate::access::{Access, PAGE, Response};
 use crate::github::{Github, Identity};
 use crate::refusal::Refusal;
-use crate::store::Store;
-use crate::topics::Bridge;
+use crate::repository::Repository;
+use crate::store::{RepositoryList, Store};
+use crate::topics::{Bridge, is_push_refused};
 
 /// The delay after a failure doubles from this, up to the interval.
 const FIRST_RETRY: Duration = Duration::from_secs(1);
@@ -22,14 +24,28 @@ const CONCURRENT_LISTS: usize = 4;
 /// A longer list fails, because a part of it must not be reported.
 const MOST_PAGES: usize = 1000;
 
-/// The pages that were last read, by installation. `None` stands for the token.
-type Cache = HashMap<Option<u64>, Vec<Page>>;
+const CONCURRENT_PROBES: usize = 8;
+const PROBE_REUSE: Duration = Duration::from_hours(1);
+
+/// Reads one list at a time.
+#[derive(Default)]
+pub struct Lister(Mutex<Cache>);
+
+#[derive(Default)]
+struct Cache {
+    /// The pages that were last read, by installation. `None` stands for the token.
+    pages: HashMap<Option<u64>, Vec<Page>>,
+    /// By repository: whether git refuses the token's pushes, and when that was asked.
+    probes: HashMap<u64, (bool, Instant)>,
+}
 
 struct Page {
     etag: Option<String>,
     /// The length of the whole list, which GitHub gives only for an installation.
     total: Option<u64>,
     has_next: bool,
+    /// Whether GitHub left out organizations for which the token lacks SSO authorization.
+    needs_sso: bool,
     repositories: Vec<Listed>,
 }
 
@@ -41,6 +57,12 @@ struct Listed {
     topics: Option<Vec<String>>,
     archived: Option<bool>,
     disabled: Option<bool>,
+    fork: Option<bool>,
+    private: Option<bool>,
+    has_pull_requests: Option<bool>,
+    /// The role of a token's owner. For an App, these are all false.
+    #[serde(default)]
+    permissions: Value,
 }
 
 #[derive(Deserialize)]
@@ -59,10 +81,10 @@ pub async fn watch(bridge: Arc<Bridge>, interval: Duration) {
     let Some(github) = bridge.github.as_ref().filter(|_| !interval.is_zero()) else {
         return;
     };
-    let (mut cache, mut retry) = (Cache::new(), FIRST_RETRY);
+    let mut retry = FIRST_RETRY;
     loop {
         let delay;
-        (delay, retry) = match refresh(github, &bridge.store, &mut cache).await {
+        (delay, retry) = match bridge.lister.refresh(github, &bridge.store, false).await {
             Ok(()) => (interval, FIRST_RETRY),
             Err(error) => {
                 tracing::warn!("cannot list all repositories: {error}");
@@ -73,11 +95,24 @@ pub async fn watch(bridge: Arc<Bridge>, interval: Duration) {
     }
 }
 
+impl Lister {
+    /// `is_requested` says that a campaign waits for the list.
+    pub async fn refresh(&self, github: &Github, store: &Store, is_requested: bool) -> Result<()> {
+        let cache = &mut *self.0.lock().await;
+        // A user may have just given the token a repository that was left out.
+        let is_kept =
+            |refused: bool, at: Instant| at.elapsed() < PROBE_REUSE && !(refused && is_requested);
+        cache.probes.retain(|_, it| is_kept(it.0, it.1));
+        refresh(github, store, cache).await
+    }
+}
+
 /// Reports the lists that were read to their end. Fails afterwards if another one was not.
 async fn refresh(github: &Github, store: &Store, cache: &mut Cache) -> Result<()> {
+    let began = Instant::now();
     let sources = sources(github).await?;
     let lists = Vec::from_iter(sources.into_iter().map(|id| {
-        let mut pages = cache.remove(&id).unwrap_or_default();
+        let mut pages = cache.pages.remove(&id).unwrap_or_default();
         async move {
             let outcome = read(&github.in_background(id), &mut pages).await;
             (id, pages, outcome)
@@ -87,13 +122,19 @@ async fn refresh(github: &Github, store: &Store, cache: &mut Cache) -> Result<()
         .buffer_unordered(CONCURRENT_LISTS)
         .collect()
         .await;
-    cache.clear();
+    cache.pages.clear();
+    let mut needs_sso = false;
     let (mut rows, mut failed, mut errors) = (Vec::new(), Vec::new(), Vec::new());
     for (id, pages, outcome) in lists {
         match (outcome, id) {
             (Ok(()), _) => {
+                if github.has_fine_grained_token() {
+                    probe(github, &pages, &mut cache.probes).await;
+                }
+                needs_sso |= pages.iter().any(|it| it.needs_sso);
+                let is_refused = |id: u64| cache.probes.get(&id).is_some_and(|it| it.0);
                 let listed = pages.iter().flat_map(|it| &it.repositories);
-                rows.extend(listed.map(|it| it.row(id)));
+                rows.extend(listed.map(|it| it.row(id, is_refused(it.id))));
             }
             (Err(error), Some(id)) => {
                 failed.push(id);
@@ -101,13 +142,41 @@ async fn refresh(github: &Github, store: &Store, cache: &mut Cache) -> Result<()
             }
             (Err(error), None) => errors.push(error.to_string()),
         }
-        cache.insert(id, pages);
+        cache.pages.insert(id, pages);
     }
-    if errors.is_empty() || errors.len() < cache.len() {
-        store.report_repositories(&rows.into(), &failed).await?;
+    if errors.is_empty() || errors.len() < cache.pages.len() {
+        let list = RepositoryList {
+            rows: rows.into(),
+            failed,
+            duration: began.elapsed(),
+            needs_sso,
+        };
+        store.report_repositories(&list).await?;
     }
     ensure!(errors.is_empty(), "{}", errors.join("; "));
     Ok(())
+}
+
+/// A fine-grained token can read public repositories that it was not given, and the list shows
+/// only its owner's role there.
+async fn probe(github: &Github, pages: &[Page], probes: &mut HashMap<u64, (bool, Instant)>) {
+    let mut asked = Vec::new();
+    for it in pages.iter().flat_map(|it| &it.repositories) {
+        let is_left_out = it.is_archived() || it.fork == Some(true) || it.is_read_only(None);
+        if it.private == Some(false)
+            && !is_left_out
+            && !probes.contains_key(&it.id)
+            && let Some(name) = Repository::parse(&it.full_name)
+        {
+            let id = it.id;
+            asked.push(async move { (id, is_push_refused(github, &name).await) });
+        }
+    }
+    let mut answers = stream::iter(asked).buffer_unordered(CONCURRENT_PROBES);
+    // Without a response, the rest would only time out too. A checkout asks again.
+    while let Some((id, Some(is_refused))) = answers.next().await {
+        probes.insert(id, (is_refused, Instant::now()));
+    }
 }
 
 /// The App's installations that are not suspended, or `None` for the token.
@@ -170,8 +239,12 @@ impl Page {
         };
         let header = |name| response.headers.get(name).and_then(|it| it.to_str().ok());
         let links_next = header(LINK).is_some_and(|it| it.contains("rel=\"next\""));
+        let sso = response.headers.get("x-github-sso");
+        let needs_sso = sso.is_some_and(|it| it.as_bytes().starts_with(b"partial-results"));
         Ok(Self {
-            etag: header(ETAG).map(str::to_owned),
+            // A 304 would not say that the token has been authorized.
+            etag: header(ETAG).filter(|_| !needs_sso).map(str::to_owned),
+            needs_sso,
             total,
             // A full page keeps its ETag when another page appears after it.
             has_next: links_next && !repositories.is_empty() || repositories.len() >= PAGE,
@@ -181,11 +254,21 @@ impl Page {
 }
 
 impl Listed {
-    fn row(&self, installation_id: Option<u64>) -> Value {
+    fn is_archived(&self) -> bool {
+        self.archived == Some(true) || self.disabled == Some(true)
+    }
+
+    fn is_read_only(&self, installation_id: Option<u64>) -> bool {
+        self.has_pull_requests == Some(false)
+            || installation_id.is_none() && self.permissions["push"] == false
+    }
+
+    fn row(&self, installation_id: Option<u64>, is_push_refused: bool) -> Value {
         json!({
             "id": self.id, "name": self.full_name, "topics": self.topics,
             "default_branch": self.default_branch,
-            "is_archived": self.archived == Some(true) || self.disabled == Some(true),
+            "is_archived": self.is_archived(), "is_fork": self.fork,
+            "is_read_only": is_push_refused || self.is_read_only(installation_id),
             "installation_id": installation_id,
         })
     }

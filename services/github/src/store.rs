@@ -4,6 +4,7 @@ mod polling;
 mod work;
 
 use std::collections::HashMap;
+use std::time::Duration;
 
 use devart_kit::db::{OneTrip, Pool};
 use devart_kit::outbox::HandlerError;
@@ -14,6 +15,16 @@ use crate::pull::Place;
 use crate::refusal::Refusal;
 pub use polling::Polling;
 pub use work::{GitSource, OpenPull, TurnStart};
+
+/// The repositories that the bridge can reach.
+pub struct RepositoryList {
+    pub rows: Value,
+    /// The installations that could not be listed.
+    pub failed: Vec<u64>,
+    /// How long it took to read.
+    pub duration: Duration,
+    pub needs_sso: bool,
+}
 
 /// Calls the GitHub functions of the database.
 #[derive(Debug, Clone)]
@@ -77,10 +88,14 @@ impl Store {
     }
 
     /// Replaces the list of repositories, except for those of the failed installations.
-    pub async fn report_repositories(&self, list: &Value, failed: &[u64]) -> sqlx::Result<()> {
-        sqlx::query("select devart_private.report_repositories($1, $2)")
-            .bind(list)
-            .bind(Vec::from_iter(failed.iter().map(|it| it.cast_signed())))
+    pub async fn report_repositories(&self, list: &RepositoryList) -> sqlx::Result<()> {
+        sqlx::query("select devart_private.report_repositories($1, $2, $3, $4)")
+            .bind(&list.rows)
+            .bind(Vec::from_iter(
+                list.failed.iter().map(|it| it.cast_signed()),
+            ))
+            .bind(list.duration.as_secs_f64())
+            .bind(list.needs_sso)
             .execute(OneTrip::Alone(&self.pool))
             .await
             .map(drop)

@@ -1,5 +1,63 @@
 -- The key of a run's assignment, which keeps runs from proposing the same change twice.
 
+-- The digest of the work that a template assigns. Its prompt counts only if it has placeholders.
+create or replace function devart_private.work_of_template(
+    p_template devart.task_templates, p_prompt text
+)
+returns bytea language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select sha256(convert_to(jsonb_build_array(w.project_id, w.name, p_template.key,
+        case when p_template.assign -> 'has_variable_prompt' = 'true' then p_prompt end
+    )::text, 'UTF8'))
+    from devart.workflows w where w.id = p_template.workflow_id
+$$;
+
+-- The work of an assignment as other runs have rendered it, when its repository had another name.
+-- A prompt can have the name with or without the owner.
+create or replace function devart_private.work_under_other_names(p_task_id uuid, p_repository text)
+returns setof bytea language sql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select distinct devart_private.work_of_template(k, regexp_replace(t.description,
+        '(?<![\w-])' || replace(n.own, '.', '\.') || '(?![\w-])', n.other, 'g'))
+    from devart.tasks t join devart.task_templates k on k.id = t.template_id, lateral (
+            select coalesce(f.spelling, f.name) from devart_private.former_repository_names f
+            where f.repository_id = p_repository::bigint
+            union
+            select o.payload ->> 'repository' from devart_private.issues i
+            join devart_private.assignments a on a.issue_id = i.id
+            join devart.tasks o on o.id = a.task_id where i.repository = p_repository
+        ) m (name), coalesce(t.payload ->> 'repository') w (name), lateral (values
+            (w.name, m.name), (split_part(w.name, '/', 2), split_part(m.name, '/', 2))
+        ) n (own, other)
+    where t.id = p_task_id and k.assign -> 'has_variable_prompt' = 'true' and n.own <> n.other
+$$;
+
+-- Of the keys that an assignment could have, one that is taken, or else one that is in use.
+create or replace function devart_private.choose_key(
+    p_assignment devart_private.assignments, p_repository text, p_base text
+)
+returns bytea language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_place constant bytea := convert_to(concat(p_repository, ' ', p_base), 'UTF8');
+    v_keys constant bytea[] := sha256(p_assignment.work || v_place) || array(
+        select sha256(w || v_place)
+        from devart_private.work_under_other_names(p_assignment.task_id, p_repository) w);
+begin
+    if cardinality(v_keys) = 1 then
+        return v_keys[1];
+    end if;
+    foreach p_assignment.key in array v_keys loop
+        if (devart_private.taken_key(p_assignment)).kind is not null then
+            return p_assignment.key;
+        end if;
+    end loop;
+    return coalesce(
+        (select a.key from devart_private.assignments a where a.key = any (v_keys)
+         order by a.task_id desc limit 1), v_keys[1]);
+end
+$$;
+
 -- Gives these assignments of runs their repository's id, their rule's base and their key, if the
 -- bridge lists the repository and a rule allows it. Each key is computed once. It is the same
 -- whether or not the default branch is named as the base.
@@ -18,13 +76,13 @@ set search_path = pg_catalog, pg_temp as $$
         returning a.task_id, i.repository, nullif(i.base, g.default_branch) as base
     )
     update devart_private.assignments a
-    set key = sha256(a.work || convert_to(concat(d.repository, ' ', d.base), 'UTF8'))
+    set key = devart_private.choose_key(a, d.repository, d.base)
     from identified d where a.task_id = d.task_id
 $$;
 
--- The core's TakenKey for an assignment that has not started, and the reason for users. An older
--- assignment holds the key even while it waits for its place, so a later run cannot exceed
--- max_parallel.
+-- The core's TakenKey, and the reason for users. An older assignment holds the key even while it
+-- waits for its place, so a later run cannot exceed max_parallel. One that has started yields only
+-- to a pull request.
 create or replace function devart_private.taken_key(
     p_assignment devart_private.assignments, out kind text, out reason text
 )
@@ -37,12 +95,51 @@ set max_parallel_workers_per_gather = 0 as $$
     from devart_private.assignments o join devart.tasks t on t.id = o.task_id
     join devart_private.issues i on i.id = o.issue_id
     where o.key = p_assignment.key and o.issue_id <> p_assignment.issue_id
-      and (i.pull_state = 'open' or t.status <> all (devart_private.finished_statuses())
+      and (i.pull_state = 'open' or not p_assignment.is_started
+          and t.status <> all (devart_private.finished_statuses())
           and (o.is_started or o.task_id < p_assignment.task_id))
     union all
     select 'declined', d.reason || ' To propose it again, retry this assignment.'
     from devart_private.declined_keys d where d.key = p_assignment.key
     limit 1
+$$;
+
+-- Why a turn must not open a pull request, or null. Its key was free when its assignment started.
+create or replace function devart_private.why_key_was_taken(p_task_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (devart_private.taken_key(a)).reason from devart.tasks t
+    join devart_private.assignments a on a.task_id = t.parent_task_id
+    join devart_private.issues i on i.id = a.issue_id
+    where t.id = p_task_id and a.key is not null and i.pull_number is null
+$$;
+
+-- The proposals of other assignments with this one's key whose commits may be on GitHub, with a
+-- pull request that devart does not know.
+create or replace function devart_private.rival_proposals(p_task_id uuid)
+returns table (id uuid, branch text) language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select p.id, i.branch from devart_private.assignments a
+    join devart_private.assignments o on o.key = a.key and o.issue_id <> a.issue_id
+    join devart_private.issues i on i.id = o.issue_id
+    join devart_private.issue_turns u on u.issue_id = i.id
+    join devart_private.proposals p on p.task_id = u.task_id
+    where a.task_id = p_task_id and i.pull_number is null and p.commit_id is not null
+$$;
+
+-- Whether an assignment must wait with its start, because the bridge has yet to say whether a
+-- cancelled one has opened its pull request.
+create or replace function devart_private.is_key_in_doubt(p_task_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.assignments a, devart_private.rival_proposals(a.task_id) r
+        where a.task_id = p_task_id and not a.is_started
+          and (devart_private.taken_key(a)).kind is null and exists (
+              select from devart_private.outbox o
+              where o.topic = 'github.publish' and o.buried_at is null
+                and o.payload ->> 'id' = r.id::text))
 $$;
 
 -- Serializes the decisions about a project's keys. False if another transaction makes one.
@@ -77,7 +174,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if new.pull_state = 'closed' then
         perform devart_private.decline_key(
-            a.key, format('Pull request #%s for this work was closed.', new.pull_number))
+            a.key, concat('Pull request', ' #' || new.pull_number, ' for this work was closed.'))
         from devart_private.assignments a where a.issue_id = new.id;
     else
         delete from devart_private.declined_keys d using devart_private.assignments a

@@ -53,13 +53,19 @@ set search_path = pg_catalog, pg_temp as $$
                     select from devart.tasks c join devart_private.issue_turns u on u.task_id = c.id
                     where c.parent_task_id = p_task.id) then 'retried'
                 else 'new' end
+            -- A reopened pull request starts no turns in a run that a user has cancelled.
+            when p_task.result ->> 'outcome' = 'declined' then case
+                when i.pull_state = 'open' and exists (
+                    select from devart.workflow_runs r
+                    where r.id = p_task.workflow_run_id and r.status = 'CANCELLED') then 'done'
+                else 'declined' end
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
             when p_task.status = 'SKIPPED' then 'done' else 'held' end,
         'goal', case when p_task.payload ? 'dry_run' then 'dry_run'
             when p_task.payload ? 'goal' then 'required' end,
-        'taken_key', case when not a.is_started and a.key is not null
-            then (devart_private.taken_key(a)).kind end,
-        'pull_request', case when i.pull_state = 'open' and i.is_pull_missing then 'missing'
+        'taken_key', case when a.key is not null then (devart_private.taken_key(a)).kind end,
+        'pull_request', case when i.pull_state = 'open' and i.is_archived then 'archived'
+            when i.pull_state = 'open' and i.is_pull_missing then 'missing'
             else i.pull_state end,
         'has_open_turn', exists (select from devart_private.open_turns(i.id)),
         'last_turn', (
@@ -206,6 +212,10 @@ begin
             'select to_jsonb((devart.retry_task(($1 ->> 0)::uuid)).id)',
             jsonb_build_array(v_turn.id));
     when 'reopen' then perform devart_private.reopen_assignment(p_task.id);
+    when 'resume' then
+        update devart.tasks t set status = 'TODO', finished_at = null, last_error = null
+        where t.id = p_task.id returning t.* into p_task;
+        perform devart_private.advance_assignment(p_task);
     when 'follow', 'announce_cancellation' then
         perform devart_private.report_assignment(v_issue, p_task.status = 'CANCELLED');
     when 'end' then
@@ -213,6 +223,7 @@ begin
             when v_step ->> 'detail' not in ('declined', 'already_open') then null
             when v_why_taken is not null then v_why_taken
             when v_issue.pull_state = 'closed' then 'The pull request was closed.'
+            when v_issue.is_archived then 'The repository was archived.'
             else v_turn.last_error end);
     when 'miss_goal' then
         perform devart_private.end_assignment(
@@ -250,6 +261,7 @@ begin
         continue when not devart_private.try_lock_key(v_id);
         perform devart_private.identify_assignments(array[v_id]) from devart_private.assignments a
         where a.task_id = v_id and a.work is not null and a.key is null;
+        continue when devart_private.is_key_in_doubt(v_id);
         -- A change that commits after this statement leaves its row for the next round.
         delete from devart_private.changed_assignments c where c.task_id = v_id;
         perform devart_private.advance_assignment(t) from devart.tasks t where t.id = v_id;
@@ -304,6 +316,10 @@ begin
         from devart.workflow_runs r
         where new.status = 'CANCELLED' and a.task_id = new.id and r.id = new.workflow_run_id
           and r.reason is not null;
+    elsif old.result ->> 'outcome' = 'declined' and v_issue.pull_state in ('open', 'merged') then
+        -- Its pull request exists again, which needs no approval and no place in a run.
+        new.result := null;
+        new.status := 'TODO';
     elsif old.status = any (devart_private.finished_statuses()) then
         new.result := null;
         update devart_private.assignments a set is_started = false, is_cancelled_with_run = false

@@ -43,41 +43,60 @@ begin
     return null;
 end
 $$;
-create or replace trigger issues_note_pull_state after update of pull_state
+create or replace trigger issues_note_pull_state after update of pull_state, is_archived
     on devart_private.issues
-    for each row when (new.number is null and new.pull_state is distinct from old.pull_state)
+    for each row when (new.number is null
+        and (new.pull_state, new.is_archived) is distinct from (old.pull_state, old.is_archived))
     execute function devart_private.note_pull_state();
 
--- For the bridge: the open pull requests that it has not asked about for this many seconds.
+drop function if exists devart_private.pulls_to_check(float8, int);
+
+-- For the bridge: the pull requests that it has not asked about for this many seconds. A closed one
+-- can be reopened, so it is included for 30 days, and after the first day 30 times less often.
 create or replace function devart_private.pulls_to_check(seconds float8, max_rows int)
-returns table (id uuid, repository text, installation_id bigint, pull_number int, etag text)
+returns table (
+    id uuid, repository text, repository_key text, installation_id bigint, pull_number int,
+    etag text
+)
 language sql security definer
 set search_path = pg_catalog, pg_temp as $$
     update devart_private.issues i set pull_checked_at = now()
     where i.id = any (array(
         select o.id from devart_private.issues o
-        where o.number is null and o.pull_state = 'open' and o.pull_number is not null
-          and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds)
+        where o.number is null and o.pull_number is not null and (o.pull_state = 'open'
+            or o.pull_state = 'closed' and o.pull_closed_at > now() - interval '30 days'
+                and exists (select from devart_private.assignments a where a.issue_id = o.id))
+          and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds
+              * case when o.pull_closed_at < now() - interval '1 day' then 30 else 1 end)
         order by o.pull_checked_at nulls first limit max_rows for no key update skip locked))
-    returning i.id, i.name, devart_private.installation_of_issue(i), i.pull_number, i.pull_etag
+    returning i.id, i.name, i.repository, devart_private.installation_of_issue(i), i.pull_number,
+        i.pull_etag
 $$;
 
--- For the bridge. state is open, closed, merged, or missing if GitHub does not show it.
+-- For the bridge. state is open, closed, merged, archived if it is open in an archived repository,
+-- or missing if GitHub does not show it.
 create or replace function devart_private.report_pull(
     id uuid, state text, updated_at timestamptz, etag text
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
+declare
+    v_state constant text := case when state = 'archived' then 'open'
+        when state in ('open', 'closed', 'merged') then state end;
 begin
-    perform devart_private.set_pull_state(id, state, updated_at) from devart_private.issues i
-    where i.id = id and i.number is null and state in ('closed', 'merged')
-      and (state = 'merged' or i.pull_state = 'open'
+    perform devart_private.cancel_turns(array(
+        select u.task_id from devart_private.open_turns(id) u), 'The repository was archived.')
+    where state = 'archived';
+    perform devart_private.set_pull_state(id, v_state, updated_at) from devart_private.issues i
+    where i.id = id and i.number is null and i.pull_state is distinct from 'merged'
+      and (v_state = 'merged' or v_state <> i.pull_state
           and (i.pull_updated_at > updated_at) is not true);
     update devart_private.issues i
     set is_pull_missing = state is not distinct from 'missing',
+        is_archived = case when v_state is null then i.is_archived else state = 'archived' end,
         -- After a response that was not applied, a 304 would hide the state.
-        pull_etag = case when state = 'open' then left(etag, 200) end
+        pull_etag = case when i.pull_state = v_state then left(etag, 200) end
     where i.id = id and i.number is null;
 end
 $$;

@@ -51,18 +51,18 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_id constant uuid := devart.uuid_v7();
 begin
-    -- One that continues a run's assignment has the same key.
+    -- One that continues a run's assignment has the same key, and spends the run's budget.
     insert into devart_private.assignments (task_id, issue_id, work, key)
     select v_id, p_issue_id, o.work, o.key from (values (1)) one
     left join devart_private.assignments o on o.task_id = p_new.id;
     insert into devart.tasks (
         id, title, description, priority, payload, required_capabilities, max_retries, status,
-        trust, idempotency_key, request_digest)
+        trust, idempotency_key, request_digest, workflow_run_id)
     values (
         v_id, p_new.title, p_new.description, p_new.priority, p_new.payload, '{devart:assignment}',
         0, case when p_new.needs_approval then 'AWAITING_APPROVAL' else 'BLOCKED' end
             ::devart.task_status,
-        p_new.trust, p_new.idempotency_key, p_new.request_digest);
+        p_new.trust, p_new.idempotency_key, p_new.request_digest, p_new.workflow_run_id);
     -- It only lowers what the turns may spend, so the project's limit for a task does not apply.
     insert into devart.budgets (
         project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)

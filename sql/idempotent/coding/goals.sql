@@ -8,20 +8,48 @@ set search_path = pg_catalog, pg_temp as $$
     where a.payload ->> 'goal' is not null
 $$;
 
--- The goal as a turn's checkout has it, or null. A dry run never gets beyond the base.
+-- Whether a turn has a goal, and its work could still be not needed, since none of it is on GitHub.
+create or replace function devart_private.may_be_unneeded(p_turn devart_private.issue_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_turn.subject is not null and p_turn.is_on_branch is not true and i.pull_number is null
+        and devart_private.goal_of_issue(i.id) is not null and not exists (
+            select from devart_private.issue_turns u
+            join devart_private.proposals p on p.task_id = u.task_id
+            where u.issue_id = i.id and p.commit_id is not null)
+    from devart_private.issues i where i.id = p_turn.issue_id
+$$;
+
+-- Whether the bridge must read the base for this attempt. It may have been fixed since the last.
+create or replace function devart_private.awaits_base(p_turn devart_private.issue_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_turn.commit_id is null or exists (
+        select from devart.tasks t
+        where t.id = p_turn.task_id and p_turn.base_read_attempt < t.attempt
+          and devart_private.may_be_unneeded(p_turn))
+$$;
+
+-- The goal as a turn's checkout has it, or null. A dry run never gets beyond the base. A turn with
+-- earlier work has recheck_commit instead of checks_base, if the goal has not run on that head.
 create or replace function devart_private.goal_of_turn(p_turn devart_private.issue_turns)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'command', g -> 'goal', 'variables', coalesce(nullif(g -> 'variables', 'null'), '{}'),
-        'is_required', i.pull_number is null,
-        'checks_base', g @> '{"dry_run": true}'
+        'is_required', i.pull_number is null, 'checks_base', c.checks_base,
+        'recheck_commit', case when not c.checks_base and devart_private.may_be_unneeded(p_turn)
+            and not exists (
+                select from devart_private.issue_turns u
+                where u.issue_id = i.id and u.goal_commit = p_turn.base_head)
+            then p_turn.base_head end)
+    from devart_private.issues i, devart_private.goal_of_issue(i.id) g, lateral (
+        select g @> '{"dry_run": true}'
             or p_turn.subject is not null and p_turn.goal_on_base is distinct from 'failed'
                 and p_turn.continues is null and i.pull_number is null and not exists (
                     select from devart_private.issue_turns u
                     join devart_private.proposals p on p.task_id = u.task_id
-                    where u.issue_id = i.id))
-    from devart_private.issues i, devart_private.goal_of_issue(i.id) g
+                    where u.issue_id = i.id)) c (checks_base)
     where i.id = p_turn.issue_id and g is not null
 $$;
 
@@ -57,6 +85,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_turn devart_private.issue_turns;
     v_goal jsonb;
+    v_recheck text;
     v_outcome jsonb;
     v_message text;
     v_ends boolean := true;
@@ -68,7 +97,9 @@ begin
     end if;
     select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
     v_goal := devart_private.goal_of_turn(v_turn);
-    if v_turn.commit_id is null or (v_goal @> '{"checks_base": true}') is not true then
+    v_recheck := v_goal ->> 'recheck_commit';
+    if v_turn.commit_id is null
+       or v_recheck is null and (v_goal @> '{"checks_base": true}') is not true then
         perform devart_private.refuse_argument(
             'task_id', 'The task''s checkout has no goal to check on the base.', '55000');
     end if;
@@ -76,7 +107,13 @@ begin
     perform devart_private.check_proposed_json('run', run, devart_private.schema_of_run());
     v_outcome := devart_private.judge_goal(
         jsonb_build_object('command', v_goal -> 'command', 'run', run));
-    update devart_private.issue_turns u set goal_on_base = nullif(v_outcome ->> 'status', 'broken')
+    -- The turn's work is paid for, and its own verification judges the goal.
+    if v_recheck is not null and v_outcome ->> 'status' = 'broken' then
+        v_outcome := '{"status": "failed"}';
+    end if;
+    update devart_private.issue_turns u
+    set goal_on_base = nullif(v_outcome ->> 'status', 'broken'), goal_commit = case
+        when v_outcome ->> 'status' = 'failed' then coalesce(v_recheck, u.commit_id) end
     where u.task_id = task_id;
     if v_outcome ->> 'status' = 'broken' then
         v_message := format('The goal is broken: %s.', left(v_outcome ->> 'cause', 1000));

@@ -175,6 +175,7 @@ declare
     v_patch jsonb;
     v_goal jsonb;
     v_declined text;
+    v_awaits_bridge boolean;
 begin
     perform devart_private.lock_lease(task_id, lease_token);
     select t.* into v_task from devart.tasks t where t.id = task_id;
@@ -197,7 +198,8 @@ begin
         end if;
     end if;
     v_issue := devart_private.issue_of_task(task_id);
-    if v_turn.commit_id is null and not exists (
+    v_awaits_bridge := devart_private.awaits_base(v_turn);
+    if v_awaits_bridge and not exists (
         select from devart_private.outbox o
         where o.topic = 'github.checkout'
           and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
@@ -216,7 +218,8 @@ begin
     into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || jsonb_build_object(
-        'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
+        'commit', case when not v_awaits_bridge then v_turn.commit_id end,
+        'branch', v_issue.branch, 'issue_number', v_issue.number,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
@@ -236,10 +239,13 @@ drop function if exists devart_private.set_turn_commit(
 drop function if exists devart_private.set_turn_commit(
     uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
 
--- Stores the id and the current name that GitHub has for an assignment's repository, since a name
--- can redirect. Returns why the turn must not use that repository, or null.
+drop function if exists
+    devart_private.identify_repository(devart_private.issue_turns, bigint, text);
+
+-- Stores the id and the current name that GitHub has for a turn's repository, since a name can
+-- redirect or be reused. Returns why the turn must not use that repository, or null.
 create or replace function devart_private.identify_repository(
-    p_turn devart_private.issue_turns, p_id bigint, p_name text
+    p_turn devart_private.issue_turns, p_id bigint, p_name text, p_needs_rule boolean default true
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -248,28 +254,32 @@ declare
     v_old_name constant text := v_issue.name;
     v_rule devart.github_rules;
 begin
-    if v_issue.number is not null then
-        return null;
-    end if;
     v_issue.name := devart_private.github_full_name(p_name);
     v_rule := devart_private.rule_of_issue(v_issue);
     if p_id is null or v_issue.name is null then
-        return 'The GitHub bridge did not identify the repository. Upgrade devart-github.';
+        -- An issue's webhook has identified it.
+        return case when v_issue.number is null
+            then 'The GitHub bridge did not identify the repository. Upgrade devart-github.' end;
     elsif strpos(v_issue.repository, '/') = 0 and v_issue.repository <> p_id::text then
         return format('%s is no longer the repository in which this work began.', v_old_name);
-    elsif v_rule.id is null or p_turn.kind = 'prompt' and not v_rule.assignable then
+    elsif p_needs_rule and (v_rule.id is null or p_turn.kind = 'prompt' and not v_rule.assignable)
+    then
         return concat(
             case when lower(v_old_name) <> lower(p_name)
                 then format('%s is now %s. ', v_old_name, p_name) end,
-            'No work rule of this project allows assignments in ', p_name, '.');
+            'No work rule of this project ',
+            case when v_issue.number is null then 'allows assignments in ' else 'covers ' end,
+            p_name, '.');
     end if;
-    update devart_private.issues i set repository = p_id, name = p_name where i.id = v_issue.id;
+    update devart_private.issues i set repository = p_id, name = p_name
+    where i.id = v_issue.id and i.number is null;
     return null;
 end
 $$;
 
 -- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
--- diff that approvers see is relative to it.
+-- diff that approvers see is relative to it. Once an agent may have worked on that commit, a later
+-- call only stores the base's head.
 create or replace function devart_private.set_turn_commit(
     task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
     is_closed boolean, base_commit text default null, environment jsonb default null,
@@ -287,13 +297,18 @@ declare
 begin
     perform devart_private.lock_task_trees(array[task_id]);
     select u.* into v_turn from devart_private.issue_turns u
-    where u.task_id = task_id and u.commit_id is null;
+    where u.task_id = task_id and devart_private.awaits_base(u);
     if not found then
         return;
     elsif commit_id is not null and problem is null then
         problem := devart_private.identify_repository(v_turn, repository_id, repository_name);
     end if;
     v_given := (devart_private.assignment_of_issue(v_turn.issue_id)).payload -> 'environment';
+    -- A response that comes after its attempt serves the next one.
+    update devart_private.issue_turns u
+    set base_head = base_commit, base_read_attempt = t.attempt + (t.status <> 'IN_PROGRESS')::int
+    from devart.tasks t
+    where u.task_id = task_id and t.id = task_id and commit_id is not null and problem is null;
     if is_closed then
         perform devart_private.cancel_turns(
             array[task_id], 'The issue or its pull request is closed.');
@@ -302,7 +317,8 @@ begin
     elsif v_turn.checked_commit <> commit_id then
         perform devart_private.cancel_turns(
             array[task_id], 'The commit whose checks failed is no longer the head.');
-    else
+    elsif v_turn.commit_id is null
+          or devart_private.goal_of_turn(v_turn) @> '{"checks_base": true}' then
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
             base_commit = base_commit, environment = coalesce(environment, v_given),

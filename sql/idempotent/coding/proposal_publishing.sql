@@ -51,7 +51,10 @@ begin
             'issue_number', i.number, 'commit', p.commit_id, 'commit_message', p.commit_message,
             'pull_request_title', p.pull_request_title, 'merge_commit', p.merge_commit,
             'verification', devart_private.public_verification(p.id),
-            'goal', v #> '{goal,status}',
+            'goal', v #> '{goal,status}', 'rival_branches', array(
+                select distinct r.branch
+                from devart.tasks t, devart_private.rival_proposals(t.parent_task_id) r
+                where t.id = p.task_id and i.pull_number is null),
             'is_ready', (devart_private.rule_of_issue(i)).ready is true
                 and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false',
             'reviewer', (
@@ -96,6 +99,46 @@ begin
 end
 $$;
 
+-- Takes the id and the current name of the repository that the bridge has reached. Returns why the
+-- proposal must not go there, or null. One that is withdrawn only reads, and needs no rule.
+create or replace function devart_private.confirm_repository(
+    id uuid, repository_id bigint, repository_name text
+)
+returns text language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.identify_repository(
+        u, confirm_repository.repository_id, confirm_repository.repository_name,
+        p.state <> 'withdrawn')
+    from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
+    where p.id = confirm_repository.id
+$$;
+
+-- The bridge has found this pull request from the proposal's branch, or from a rival's.
+create or replace function devart_private.record_pull(
+    id uuid, branch text, pull_number int, pull_url text, state text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_issue devart_private.issues;
+begin
+    select i.* into v_issue
+    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) own
+    join devart_private.issues i on i.repository = own.repository and i.project_id = own.project_id
+    where p.id = id and i.branch = branch and state in ('open', 'closed', 'merged');
+    perform devart_private.lock_task_trees(
+        array(select u.task_id from devart_private.open_turns(v_issue.id) u));
+    update devart_private.issues i set pull_number = pull_number, pull_url = pull_url
+    where i.id = v_issue.id and coalesce(i.pull_number, pull_number) = pull_number
+    returning i.* into v_issue;
+    if found and (v_issue.pull_state is null or state <> 'open' and v_issue.pull_state <> 'merged')
+    then
+        perform devart_private.set_pull_state(v_issue.id, state, null);
+    end if;
+end
+$$;
+
 -- Called right before the ref is moved. Returns the first commit that was made for the proposal, or
 -- null if the ref must not be moved. Errors: 55000 the work is stopped.
 create or replace function devart_private.keep_proposal_commit(id uuid, commit_id text)
@@ -104,8 +147,15 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_kept record;
+    v_why_taken text;
 begin
     if devart_private.lock_proposal(id) is distinct from 'publishing' then
+        return null;
+    end if;
+    select devart_private.why_key_was_taken(p.task_id) into v_why_taken
+    from devart_private.proposals p where p.id = id;
+    if v_why_taken is not null then
+        perform devart_private.end_proposal(id, 'withdrawn', v_why_taken, null);
         return null;
     end if;
     update devart_private.proposals p set commit_id = coalesce(p.commit_id, commit_id)

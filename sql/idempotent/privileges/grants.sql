@@ -407,7 +407,8 @@ grant execute on function
     devart_private.start_issue_turn, devart_private.set_turn_commit, devart_private.git_source,
     devart_private.proposal_for_bridge, devart_private.store_proposal_diff,
     devart_private.keep_proposal_commit, devart_private.finish_proposal,
-    devart_private.abandon_proposal, devart_private.pulls_to_check, devart_private.report_pull
+    devart_private.abandon_proposal, devart_private.pulls_to_check, devart_private.report_pull,
+    devart_private.confirm_repository, devart_private.record_pull
     to devart_bridge_github;
 grant execute on function
     devart.assign, devart.continue_assignment, devart.assignment, devart.assignment_problems

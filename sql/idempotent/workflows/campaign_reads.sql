@@ -126,14 +126,18 @@ begin
             select b.budget_usd from devart.budgets b
             where b.scope = 'run' and b.scope_id = v_run.id),
         'cost_usd', devart_private.cost_of_run(v_run),
-        'advice', case when v_is_nothing_needed and not exists (
+        'advice', nullif(concat_ws(' ', devart_private.advice_on_late_merge(v_run), (
+            select min(devart_private.sso_problem(v_run.project_id, k.assign -> 'repositories'))
+            from devart.task_templates k
+            where k.workflow_id = v_run.workflow_id and k.assign is not null
+        ), case when v_is_nothing_needed and not exists (
             select from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
             where w.project_id = v_run.project_id and w.name = v_name and r.id < v_run.id
               and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal') = (
                   select jsonb_path_query_array(o.definition, '$.templates[*].assign.goal')
                   from devart.workflows o where o.id = v_run.workflow_id))
             then 'The goal already passes in every repository where it ran. If you expected '
-                'changes, check that it fails in a clone that needs one.' end,
+                'changes, check that it fails in a clone that needs one.' end), ''),
         'budget_requests', (
             select count(*) from jsonb_array_elements(v_rows) r
             join devart.approvals a on a.id = (r ->> 'approval_id')::uuid

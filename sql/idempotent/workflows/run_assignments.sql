@@ -35,7 +35,7 @@ begin
             return next;
             continue;
         end if;
-        perform devart_private.require_known_exceptions('repositories', v_selection);
+        perform devart_private.require_known_exceptions('repositories', v_selection, null);
         v_names := array(
             select s.name from devart_private.selected_repositories(p_run.project_id, v_selection, (
                 select min(v.created_at) from devart.workflows w
@@ -43,9 +43,11 @@ begin
                 where w.id = p_run.workflow_id)) s
             where s.left_out is null order by lower(s.name) collate "C");
         if v_names = '{}' then
-            perform devart_private.refuse_argument('repositories', 'No repository matches that the '
-                'GitHub bridge lists, that is not archived, and that a work rule of this project '
-                'allows assignments in.');
+            perform devart_private.refuse_argument('repositories', concat_ws(' ',
+                'No repository matches that the GitHub bridge lists, and that a work rule of this '
+                'project allows assignments in. Patterns leave out forks, and repositories that '
+                'are archived or read-only.',
+                devart_private.sso_problem(p_run.project_id, v_selection)));
         elsif cardinality(v_names) > coalesce(p_template.max_items, 10000) then
             raise exception '% repositories match, but max_items is %',
                 cardinality(v_names), coalesce(p_template.max_items, 10000) using errcode = '54000';
@@ -81,9 +83,6 @@ language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_shared constant jsonb := devart_private.shared_payload(p_run, p_template.assign);
-    v_work constant jsonb := (
-        select jsonb_build_array(w.project_id, w.name, p_template.key)
-        from devart.workflows w where w.id = p_run.workflow_id);
     v_from record;
     v_plan record;
     v_rule devart.github_rules;
@@ -93,6 +92,12 @@ declare
     v_bytes bigint := 0;
 begin
     made := '{}';
+    -- If the bridge is down, the last list must do.
+    if clock_timestamp() < p_run.began_at + interval '1 minute'
+       and devart_private.awaits_repositories(p_run.began_at) then
+        outcome := 'later';
+        return;
+    end if;
     select * into v_from from devart_private.context_of_template(p_run, p_template);
     -- An agent wrote the result of any other template.
     if exists (
@@ -123,9 +128,8 @@ begin
         insert into devart_private.assignments (task_id, issue_id, work)
         values (
             v_id, devart_private.begin_conversation(p_run.project_id, v_name, v_plan.title, v_base),
-            case when not v_shared ? 'dry_run' then sha256(convert_to((v_work || jsonb_build_array(
-                case when p_template.assign -> 'has_variable_prompt' = 'true'
-                    then v_plan.description end))::text, 'UTF8')) end);
+            case when not v_shared ? 'dry_run'
+                then devart_private.work_of_template(p_template, v_plan.description) end);
         insert into devart.tasks (
             id, title, description, payload, item_index, status, open_dependencies, priority,
             required_capabilities, max_retries, needs_approval, workflow_run_id, template_id,
@@ -172,6 +176,60 @@ set search_path = pg_catalog, pg_temp as $$
                 as merged,
             min(t.last_error) as error
         from devart_private.tasks_of_node(p_node) t) c
+$$;
+
+-- The templates that were skipped for lack of a merge which has since happened.
+create or replace function devart_private.advice_on_late_merge(p_run devart.workflow_runs)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select string_agg(format('The template %s did not start, because the merge that it needs came '
+        'after it was skipped. To start it: devart workflow fork %s --from %s', k.key, p_run.id,
+        k.key), ' ' order by k.position)
+    from devart.run_nodes n join devart.task_templates k on k.id = n.template_id
+    where n.run_id = p_run.id and n.status = 'SKIPPED' and n.is_cascaded and not exists (
+        select from devart.task_templates b
+        join devart.run_nodes p on p.run_id = n.run_id and p.position = b.position
+        where b.workflow_id = k.workflow_id and n.position = any (b.successors) and p.cascades)
+$$;
+
+-- A declined assignment can still be merged after its node has ended. Dependents that still wait
+-- for others then start. Those that were skipped stay so, and the run says how to start them.
+create or replace function devart_private.note_late_merge(p_run_id uuid, p_template_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_template devart.task_templates;
+begin
+    select k.* into v_template
+    from devart.task_templates k
+    join devart.run_nodes n on n.run_id = p_run_id and n.position = k.position
+    where k.id = p_template_id and k.assign is not null and n.status = 'DONE' and n.cascades
+    for no key update of n;
+    if not found then
+        return;
+    end if;
+    update devart.run_nodes n set cascades = false
+    where n.run_id = p_run_id and n.position = v_template.position
+      and (devart_private.outcome_of_assignments(n, v_template)).outcome = 'done';
+    if not found then
+        return;
+    end if;
+    perform from devart.run_nodes n
+    where n.run_id = p_run_id and n.position = any (v_template.successors)
+    order by n.position for no key update;
+    update devart.run_nodes n set is_cascaded = exists (
+        select from devart.task_templates b
+        join devart.run_nodes p on p.run_id = n.run_id and p.position = b.position
+        where b.workflow_id = v_template.workflow_id and n.position = any (b.successors)
+          and p.cascades)
+    where n.run_id = p_run_id and n.position = any (v_template.successors) and n.status = 'BLOCKED';
+    perform devart_private.alert('campaign_merged_late', 'run ' || r.id, jsonb_build_object(
+        'run_id', r.id, 'workflow', w.name,
+        'message', format('Campaign %s: %s', w.name, left(a, 1000))), r.project_id)
+    from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id,
+        devart_private.advice_on_late_merge(r) a
+    where r.id = p_run_id and a is not null;
+end
 $$;
 
 create or replace function devart_private.has_open_assignments(p_run_id uuid)

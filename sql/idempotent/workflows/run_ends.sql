@@ -96,6 +96,18 @@ begin
 end
 $$;
 
+-- Whether an assignment continues on its own: after a reply, a retry or a reopened pull request.
+-- Its run does not wait for it, so only a cancellation of the run ends it.
+create or replace function devart_private.outlasts_run(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select r.status <> 'CANCELLED' and not exists (
+        select from devart.run_nodes n
+        where n.run_id = r.id and n.template_id = p_task.template_id
+          and n.status in ('BLOCKED', 'IN_PROGRESS'))
+    from devart.workflow_runs r where r.id = p_task.workflow_run_id
+$$;
+
 -- Cancels up to 1000 tasks of an ended run or template. It skips locked ones, whose holders may be
 -- waiting for the caller. If the run was cancelled or failed, it then cancels their descendants.
 -- reached is the cursor for the next call, or null if there are no more.
@@ -113,6 +125,8 @@ declare
           and t.status <> all (devart_private.finished_statuses())
           and (t.template_id = p_work.template_id
                or p_work.template_id = '00000000-0000-0000-0000-000000000000')
+          and (t.required_capabilities <> '{devart:assignment}'
+               or devart_private.outlasts_run(t) is not true)
         order by t.id limit 1000 for no key update skip locked);
     v_left int := 1000 - cardinality(v_locked);
     v_below uuid[];
@@ -284,6 +298,8 @@ declare
             where t.workflow_run_id = p_work.run_id
               and (v_is_whole_run or t.template_id = p_work.template_id)
               and t.status <> all (devart_private.finished_statuses())
+              and (t.required_capabilities <> '{devart:assignment}'
+                   or devart_private.outlasts_run(t) is not true)
         ) or devart_private.open_below(p_work, 1) <> '{}' then interval '1 second' end;
 begin
     if v_again is null then

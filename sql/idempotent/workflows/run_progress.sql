@@ -419,12 +419,16 @@ begin
     select r.* into v_run from devart.workflow_runs r
     where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED');
     if not found then
+        perform devart_private.note_late_merge(p_run_id, p_template_id) where p_went_well;
         return;
     end if;
     select t.* into v_template from devart.task_templates t where t.id = p_template_id;
     if v_run.reason is not null and not v_template.compensates then
         -- The run has failed and is only waiting for its compensation.
         return;
+    end if;
+    if v_template.assign is not null and p_went_well then
+        perform devart_private.note_late_merge(p_run_id, p_template_id);
     end if;
     if p_item_index is not null and v_template.max_parallel is null then
         -- The transaction that ended the node cancels its remaining tasks. It must not wait for a

@@ -152,7 +152,7 @@ begin
     v_templates := devart_private.check_workflow(create_workflow.definition);
     perform devart_private.require_known_exceptions(
         format('templates.%s.assign.repositories.except', t ->> 'key'),
-        t #> '{assign,repositories}')
+        t #> '{assign,repositories}', devart_private.project_of_viewer())
     from jsonb_array_elements(v_templates) t where t #> '{assign,repositories,except}' <> '[]';
     v_name := create_workflow.definition ->> 'name';
     v_version := (create_workflow.definition ->> 'version')::int;

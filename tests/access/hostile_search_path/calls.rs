@@ -582,6 +582,7 @@ pub const CALLS: &[(&str, &str)] = &[
         (select 1 from devart_private.proposal_for_bridge(p.id)), devart_private.store_proposal_diff(p.id, '[]'),
         devart.edit_proposal(p.id, p.digest),
         devart_private.keep_proposal_commit(p.id, 'c'), devart_private.finish_proposal(p.id, 'c', 1, 'u'),
+        devart_private.confirm_repository(p.id, 1, 'a/b'), devart_private.record_pull(p.id, 'b', 1, 'u', 'open'),
         devart_private.abandon_proposal(p.id, 'closed', null, false) from devart_private.proposals p"),
     ("service_role", "select devart_private.report_github_bridge('token', false, false, null)"),
     ("devart_owner", "select devart_private.enable_topic('github.checkout')"),

@@ -268,6 +268,11 @@ async fn the_requests_and_responses_of_work_on_an_issue_are_described() -> Resul
         if request.status == Some(302) {
             continue;
         }
+        // The bridge makes sure that this branch does not exist.
+        if request.what.ends_with("/heads/devart?") {
+            assert_eq!(request.status, Some(404));
+            continue;
+        }
         // Prism matches no slash in a parameter.
         if let Some((route, branch)) = request.what.split_once("/heads/") {
             request.what = format!("{route}/heads%2F{}", branch.replace('/', "%2F"));

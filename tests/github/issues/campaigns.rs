@@ -6,9 +6,10 @@ use uuid::Uuid;
 
 use super::Issues;
 use super::assignments::assert_refused;
+use crate::support::Caller;
 use crate::support::budget::{charge_spent, service};
 use crate::support::projects::Project;
-use crate::support::queue::claim;
+use crate::support::queue::{claim, complete};
 
 /// Their ids are their positions, from 1.
 const NAMES: [&str; 6] = [
@@ -42,6 +43,7 @@ impl Issues {
         let row = |(id, name): (u32, &&str)| {
             let topics = Vec::from_iter((id < 3).then_some("python"));
             json!({"id": id, "name": name, "topics": topics, "is_archived": *name == "acme/old",
+                "is_fork": *name == "acme/fork", "is_read_only": *name == "acme/theirs",
                 "default_branch": "main"})
         };
         let rows = json!(Vec::from_iter((1..).zip(names).map(row)));
@@ -484,7 +486,7 @@ async fn patterns_leave_out_what_cannot_be_assigned_and_names_do_not() -> Result
         (
             json!({"match": ["*"]}),
             "acme/a acme/b acme/c acme/d",
-            [1, 1],
+            [1, 0],
         ),
         (
             json!({"match": ["ACME/*"], "topic": "python"}),
@@ -525,5 +527,166 @@ async fn patterns_leave_out_what_cannot_be_assigned_and_names_do_not() -> Result
         from unnest(array[e'@@ -1 +1 @@\n x\n-a\n+b', e'@@ -9 +9 @@\n-a\n+b\n y', e'-a\n+b ']) p
         where $1 is not null"#;
     assert_eq!(it.read(digests, Uuid::nil()).await?, 2);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_match_leaves_out_forks_and_reveals_only_the_projects_repositories() -> Result<()> {
+    let mut it = Issues::with_repositories().await?;
+    it.list(&["acme/a", "acme/fork", "acme/theirs", "other/Secret"])
+        .await?;
+    let matched = async |caller: Caller, selection: Value| {
+        let call = format!("devart.match_repositories({})", quoted(&selection));
+        it.call_as(caller, &format!("{call} - 'listed_at'")).await
+    };
+    let admin = it.world.db.person("admin").await?;
+    let all = matched(admin, json!({"match": ["*"]})).await?;
+    let counts = ["forks", "read_only", "not_assignable"].map(|it| &all[it]);
+    assert_eq!(counts, [1, 1, 1]);
+    assert_eq!(all["repositories"].as_array().map(Vec::len), Some(1));
+    let named = matched(admin, json!({"match": ["acme/fork"]})).await?;
+    assert_eq!(named["repositories"][0]["name"], "acme/fork");
+
+    let project = Project::create(&it.world.db, "strangers").await?;
+    let stranger = project.member(&it.world.db, "admin").await?;
+    // Each pair is a repository that exists and one that does not.
+    for (caller, pair) in [
+        (stranger, ["acme/a", "acme/z"]),
+        (stranger, ["other/secret", "other/secrex"]),
+        (it.approver, ["other/secret", "other/secrex"]),
+    ] {
+        let mut seen = [String::new(), String::new()];
+        for (name, seen) in pair.into_iter().zip(&mut seen) {
+            for selection in [
+                json!({"match": [format!("{name}*")]}),
+                json!({"match": [name]}),
+                json!({"match": [name], "topic": "none"}),
+                json!({"match": [name], "except": ["*"]}),
+                json!({"match": ["x/*"], "except": [name]}),
+            ] {
+                let mut definition = workflow(&[], 1);
+                definition["templates"][0]["assign"]["repositories"] = selection.clone();
+                let apply = format!("(devart.create_workflow({})).name", quoted(&definition));
+                let is_applied = it.call_as(caller, &apply).await.is_ok();
+                let found = matched(caller, selection).await?;
+                *seen += &format!("{found} {is_applied}").replace(name, "NAME");
+            }
+        }
+        assert_eq!(seen[0], seen[1]);
+    }
+    let typo = json!({"match": ["acme/*"], "except": ["acme/a", "acme/z", "acne/a"]});
+    let unknown = matched(it.approver, typo).await?["unknown_except"].take();
+    assert_eq!(unknown, json!(["acme/z", "acne/a"]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_prompt_with_the_repositorys_name_is_the_same_work_after_a_rename() -> Result<()> {
+    let mut it = Issues::with_repositories().await?;
+    it.list(&["acme/Api"]).await?;
+    let launch = async |it: &Issues, name: &str, verb: &str| {
+        let template = |key: &str, item: &str, repository: &str| {
+            json!({"key": key, "for_each": format!("['{item}']"), "assign": {
+                "repository": repository, "prompt": format!("{verb} the Api of {{{{ item }}}}.")}})
+        };
+        let templates = [
+            template("full", &format!("acme/{name}"), "{{ item }}"),
+            template("short", name, "acme/{{ item }}"),
+        ];
+        let definition = json!({"name": "w", "templates": templates});
+        it.launch(&definition, "").await
+    };
+    let first = launch(&it, "Api", "Fix").await?;
+    it.decide_row(first, 0, "approve").await?;
+    it.decide_row(first, 1, "reject").await?;
+    for name in ["shop", "store"] {
+        it.list(&[&format!("acme/{name}")]).await?;
+        let again = launch(&it, name, "Fix").await?;
+        assert_eq!(it.states(again).await?, "COMPLETED already_open declined");
+    }
+    let other = launch(&it, "store", "Test").await?;
+    assert_eq!(it.states(other).await?, "RUNNING queued queued");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_reopened_pull_request_is_followed_again_and_its_merge_counts() -> Result<()> {
+    let mut it = Issues::with_repositories().await?;
+    let run = it.launch(&workflow(&["acme/*"], 1), "").await?;
+    it.decide_row(run, 0, "approve").await?;
+    it.end_pull(run, 0, "closed").await?;
+    assert_eq!(
+        it.states(run).await?,
+        "RUNNING closed queued blocked blocked"
+    );
+    it.end_pull(run, 0, "open").await?;
+    assert_eq!(it.row(run, 0).await?["status"], "WAITING");
+    it.end_pull(run, 0, "merged").await?;
+    // It had no place, so it frees none.
+    assert_eq!(
+        it.states(run).await?,
+        "RUNNING merged queued blocked blocked"
+    );
+    for index in 1..4 {
+        it.decide_row(run, index, "approve").await?;
+        it.end_pull(run, index, "merged").await?;
+    }
+    it.campaign(run).await?;
+    assert_eq!(it.template_status(run, "after").await?, "IN_PROGRESS");
+
+    // The run has ended before the merge, and its assignment needed an approval to start.
+    let mut definition = workflow(&["acme/a"], 1);
+    definition["templates"][0]["needs_approval"] = json!(true);
+    let run = it.launch(&definition, "").await?;
+    let approval = id_of(&it.row(run, 0).await?["approval_id"])?;
+    let approve = format!("devart.decide_approval('{approval}', 'approve')");
+    it.call_as(it.world.db.person("admin").await?, &approve)
+        .await?;
+    it.decide_row(run, 0, "approve").await?;
+    it.end_pull(run, 0, "closed").await?;
+    assert_eq!(it.states(run).await?, "COMPLETED closed");
+    assert_eq!(it.campaign(run).await?["advice"], Value::Null);
+    it.end_pull(run, 0, "merged").await?;
+    let campaign = it.campaign(run).await?;
+    assert_eq!(campaign["assignments"][0]["outcome"], "merged");
+    let advice = campaign["advice"].to_string();
+    assert!(advice.contains("template after did not start"), "{advice}");
+    assert_eq!(it.alerts(run).await?, json!(["campaign_merged_late"]));
+    let fork = it
+        .act(&format!("devart.fork_run('{run}', 'after')"))
+        .await?;
+    assert_eq!(
+        it.template_status(id_of(&fork)?, "after").await?,
+        "IN_PROGRESS"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_answer_to_a_reply_spends_the_runs_budget_and_outlasts_its_failure() -> Result<()> {
+    let mut it = Issues::with_repositories().await?;
+    let definition = workflow(&["acme/a", "acme/b"], 2);
+    let run = it.launch(&definition, ", budget_usd => 1").await?;
+    let turn = it.turn_of(run, 0).await?;
+    let held = it.begin(turn).await?;
+    complete(&it.world.db.owner, &held).await?;
+    assert_eq!(it.states(run).await?, "RUNNING no_change queued");
+    let id = id_of(&it.row(run, 0).await?["id"])?;
+    let answer = format!("devart.continue_assignment('{id}', 'The first.')");
+    let next = it.act(&answer).await?;
+    assert_eq!(next["run_id"], json!(run));
+    it.break_row(run, 1).await?;
+    assert_eq!(it.campaign(run).await?["status"], "FAILED");
+
+    let turn = id_of(&next["turns"][1]["task_id"])?;
+    it.turn_of(run, 0).await?;
+    it.begin(turn).await?;
+    let paid = service(&it.world.db.owner, "model", "100").await?;
+    charge_spent(&it.world.db.owner, paid, "0.8", Some(turn)).await?;
+    let dispatch = format!("devart.dispatch_task('{paid}', 0.5, task_id => $1)");
+    it.read(&dispatch, turn).await?;
+    let campaign = it.campaign(run).await?;
+    assert_eq!(campaign["cost_usd"].as_f64(), Some(0.8));
+    assert_eq!(campaign["budget_requests"], 1);
     Ok(())
 }

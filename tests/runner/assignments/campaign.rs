@@ -108,10 +108,13 @@ impl Campaign {
         Ok(new)
     }
 
-    fn start(&self) -> Result<String> {
+    /// Returns once the run has its assignments, which wait for a new list of repositories.
+    async fn start(&self) -> Result<String> {
         let workflow =
             "select devart.trigger_workflow(id, '{\"word\": \"old\"}') from devart.workflows";
         let run = self.site.sql(workflow)?;
+        let rows = format!("select devart.campaign('{run}') -> 'assignments' <> '[]'");
+        self.site.until(&rows).await;
         let state =
             format!("select concat(status, reason) from devart.workflow_runs where id = '{run}'");
         assert_eq!(self.site.sql(&state)?, "RUNNING");
@@ -182,7 +185,7 @@ impl Campaign {
     /// Runs the workflow again, which must neither pay nor open anything.
     async fn repeat(&self, of_needing: &[&str]) -> Result<()> {
         let before = (self.site.provider.served().calls, self.pull_requests());
-        let run = self.start()?;
+        let run = self.start().await?;
         self.until_at_most(&run, 0, "already_open,declined,not_needed,failed")
             .await?;
         self.assert_states(&run, of_needing)?;
@@ -197,7 +200,7 @@ impl Campaign {
 async fn each_repository_that_needs_it_gets_one_pull_request(size: Size) -> Result<()> {
     let (rows, needing) = (size.repositories - 1, size.needing);
     let mut it = Campaign::prepare(size).await?;
-    let run = it.start()?;
+    let run = it.start().await?;
     it.rename(it.special()[3])?;
     it.kill_on_the_way(&run, rows, "needs_approval,not_needed,failed")
         .await?;

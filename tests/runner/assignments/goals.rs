@@ -195,3 +195,39 @@ async fn an_agent_that_only_says_done_is_asked_to_meet_the_goal() -> Result<()> 
     );
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn a_base_that_is_fixed_during_a_wait_or_before_a_retry_calls_no_model() -> Result<()> {
+    let site = Site::for_goals().await?;
+    site.home
+        .write("agent/run", format!("echo done >other\n{CALL_MODEL}"))?;
+    let _runner = site.start_agent("--concurrency 3")?;
+    let (no_old, no_money) = ("! git grep -n old -- code", ", budget_usd => 0");
+    let fixed = site.assign("Fix", no_old, no_money)?;
+    let still_needed = site.assign("Fix", "git grep -q done -- other", no_money)?;
+    let rejected = site.assign("Fix", no_old, "")?;
+    for id in [&fixed, &still_needed, &rejected] {
+        site.until_assignment(id, "needs_approval").await;
+    }
+    site.sql(
+        "select devart.decide_approval(approval_id, 'reject', 'No.') from devart_private.proposals",
+    )?;
+    assert_eq!(site.end_of(&rejected).await?["outcome"], "declined");
+    let paid = site.provider.served().calls;
+
+    let push = json!({"action": "push", "repository": REPOSITORY, "files": {"code": "new\n"}});
+    site.github.act(push)?;
+    site.sql(&format!("select devart.retry_task('{rejected}')"))?;
+    site.sql(
+        r#"select devart.update_budget(id, '{"budget_usd": 5}') from devart.budgets
+           where scope = 'task' and budget_usd = 0"#,
+    )?;
+    site.approve_all()?;
+    for id in [&fixed, &rejected] {
+        assert_eq!(site.end_of(id).await?["outcome"], "not_needed");
+    }
+    site.until_assignment(&still_needed, "in_review").await;
+    assert_eq!(site.provider.served().calls, paid + 1);
+    Ok(())
+}

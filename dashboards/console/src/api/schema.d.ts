@@ -13226,7 +13226,10 @@ export interface components {
         };
         /** @description A run with assignments. */
         Campaign: {
-            /** @description A warning if the first run with this goal needed no change anywhere. */
+            /**
+             * @description A warning, such as that the first run with this goal needed no change anywhere, or that a
+             *     merge came too late for the dependents.
+             */
             advice: string | null;
             /** @description In the order of the task templates, and then of the repositories. */
             assignments: components["schemas"]["CampaignAssignment"][];
@@ -14306,6 +14309,8 @@ export interface components {
             command: string;
             /** @description False once a pull request exists. Its status is then only reported. */
             is_required: boolean;
+            /** @description A newer head of the base, on which to run and report it first. The turn has earlier work. */
+            recheck_commit: string | null;
             /** @description The run's variables, for the command's environment. */
             variables: Record<string, never>;
         };
@@ -18468,16 +18473,34 @@ export interface components {
              * @description How many matches are left out because they are archived.
              */
             archived: number;
+            /**
+             * Format: int64
+             * @description How many are left out because they are forks.
+             */
+            forks: number;
+            /** @description Whether the GitHub bridge was asked for a newer list. `listed_at` changes when that arrives. */
+            is_refreshing: boolean;
             /** @description When the GitHub bridge last listed the repositories. */
             listed_at: components["schemas"]["Timestamp"];
             /**
              * Format: int64
-             * @description How many are left out because no rule of this project allows assignments there.
+             * @description How many are left out because no rule of this project allows assignments there. Only for an
+             *     admin of the installation does it count those without a work rule of this project.
              */
             not_assignable: number;
+            /**
+             * Format: int64
+             * @description How many are left out because devart cannot write to them, or open pull requests there.
+             */
+            read_only: number;
             repositories: components["schemas"]["RepositoryMatch"][];
-            /** @description The names without `*` in `except` that the GitHub bridge has never listed. */
+            /**
+             * @description The names without `*` in `except` that the GitHub bridge has never listed, as far as the
+             *     caller may know.
+             */
             unknown_except: string[];
+            /** @description Why repositories may be missing from the list. */
+            warning: string | null;
         };
         /** @description Repositories, as in `assign.repositories` of a workflow. */
         RepositorySelection: {

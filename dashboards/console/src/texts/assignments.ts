@@ -39,7 +39,7 @@ export const texts = {
   dryRun: "Dry run",
   dryRunBody: "Only the goal runs. No model is called, and nothing is proposed.",
   outcomes: {
-    not_needed: "The goal was already met, so no model was called.",
+    not_needed: "The goal was already met, so no change is needed.",
     needed: "The goal is not met, so this repository needs the change.",
   } as Record<string, string>,
   failed: "The assignment failed",

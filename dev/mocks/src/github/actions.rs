@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::{Value, json};
 
 use super::answers::{answer, now, user};
@@ -86,6 +86,12 @@ impl World {
             }
             "label" => action.label(hosted)?,
             "close" => action.close(hosted)?,
+            "reopen" => {
+                let issue = hosted.issues.get_mut(&action.number()).context(NO_ISSUE)?;
+                ensure!(!issue.merged, "a merged pull request cannot be reopened");
+                (issue.state, issue.last_head) = ("open", None);
+                changed(hosted, action.number(), "reopened")
+            }
             "review" => action.review(hosted)?,
             "check" => action.check(hosted)?,
             "status" => action.status(hosted)?,
@@ -103,8 +109,9 @@ impl World {
             "edit_comment" => self.edit_comment(name, &action)?,
             "permissions" => self.accept(name, &fields["permissions"]),
             _ => bail!(
-                "action must be push, open_issue, open_pull, label, comment, close, review, check, \
-                 edit_comment, status, merge, set_base, settings, rename, install or permissions"
+                "action must be push, open_issue, open_pull, label, comment, close, reopen, review, \
+                 check, edit_comment, status, merge, set_base, settings, rename, install or \
+                 permissions"
             ),
         };
         payload["repository"] = repository;
@@ -212,14 +219,18 @@ impl Action<'_> {
         ))
     }
 
-    /// Replaces `archived`, `disabled`, `read_only`, `topics` and `rulesets`. A new repository is
-    /// empty.
+    /// Replaces `archived`, `disabled`, `read_only`, `outside_token`, `needs_sso`, `fork`,
+    /// `has_pull_requests`, `topics` and `rulesets`. A new repository is empty.
     fn settings(&self, hosted: &mut Hosted) -> Result<Webhook> {
         hosted.is_archived = self.fields["archived"] == true;
         hosted.is_disabled = self.fields["disabled"] == true;
         let topics: Option<_> = serde_json::from_value(self.fields["topics"].clone())?;
         hosted.topics = topics.unwrap_or_default();
         hosted.is_read_only = self.fields["read_only"] == true;
+        hosted.is_outside_token = self.fields["outside_token"] == true;
+        hosted.needs_sso = self.fields["needs_sso"] == true;
+        hosted.is_fork = self.fields["fork"] == true;
+        hosted.has_pull_requests = self.fields["has_pull_requests"] != false;
         let rulesets: Option<_> = serde_json::from_value(self.fields["rulesets"].clone())?;
         hosted.rulesets = rulesets.unwrap_or_default();
         Ok(("repository", json!({"action": "edited"})))
@@ -238,6 +249,7 @@ impl Action<'_> {
     fn close(&self, hosted: &mut Hosted) -> Result<Webhook> {
         let issue = hosted.issues.get_mut(&self.number()).context(NO_ISSUE)?;
         (issue.state, issue.merged) = ("closed", self.fields["merged"] == true);
+        issue.last_head = issue.branch.as_ref().and_then(|it| hosted.bare.head(it));
         Ok(changed(hosted, self.number(), "closed"))
     }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::world::Reply;
+use super::world::{Asked, Reply};
 
 pub struct Grants {
     pub permissions: Value,
@@ -98,6 +98,10 @@ fn covers(level: &Value, writes: bool) -> bool {
     level == "write" || level == "read" && !writes
 }
 
-pub fn forbidden() -> Reply {
-    Reply::refusal(403, "Resource not accessible by integration")
+pub fn forbidden(asked: &Asked) -> Reply {
+    let caller = match asked.has_personal_token() {
+        true => "personal access token",
+        false => "integration",
+    };
+    Reply::refusal(403, &format!("Resource not accessible by {caller}"))
 }

@@ -34,7 +34,7 @@ impl World {
                            `workflows` permission";
             return failure(None, message);
         }
-        if hosted.forbids("update", text("name").trim_start_matches("refs/heads/")) {
+        if hosted.forbids(text("name"), true, asked) {
             return failure(Some("UNPROCESSABLE"), "Repository rule violations found");
         }
         let respond = || match update_ref(&hosted.bare, &input["refUpdates"][0]) {

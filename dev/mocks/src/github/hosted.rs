@@ -32,6 +32,12 @@ pub struct Hosted {
     pub topics: Vec<String>,
     /// Whether the caller's role is only "read".
     pub is_read_only: bool,
+    /// Whether a fine-grained token was not given it, although the token's owner can write to it.
+    pub is_outside_token: bool,
+    /// Whether its organization has single sign-on, for which a token is not authorized.
+    pub needs_sso: bool,
+    pub is_fork: bool,
+    pub has_pull_requests: bool,
     /// Whether it has no commit.
     pub is_empty: bool,
     pub rulesets: Vec<Ruleset>,
@@ -59,6 +65,9 @@ pub struct Issue {
     pub base: String,
     pub draft: bool,
     pub merged: bool,
+    /// The head with which a pull request was closed.
+    #[serde(skip)]
+    pub last_head: Option<String>,
     /// One entry for each request for a review.
     pub reviewers: Vec<String>,
     /// The App's replies in review threads.
@@ -79,6 +88,10 @@ impl Hosted {
             is_disabled: false,
             topics: Vec::new(),
             is_read_only: false,
+            is_outside_token: false,
+            needs_sso: false,
+            is_fork: false,
+            has_pull_requests: true,
             is_empty: true,
             rulesets: Vec::new(),
             issues: BTreeMap::new(),
@@ -97,6 +110,7 @@ impl Hosted {
         let known = json!({
             "id": id, "node_id": format!("R_{id}"), "owner": owner, "archived": self.is_archived,
             "disabled": self.is_disabled, "topics": self.topics, "private": !self.is_public,
+            "fork": self.is_fork, "has_pull_requests": self.has_pull_requests,
             "permissions": {"admin": false, "pull": true, "push": !self.is_read_only},
         });
         answer("repository", &self.name, known)
@@ -146,10 +160,15 @@ impl Hosted {
         });
         if kind == "pull" {
             for (side, branch) in [("head", it.branch.as_deref()?), ("base", &it.base)] {
-                let sha = self.bare.head(branch).unwrap_or_default();
+                // The head of a closed pull request no longer follows its branch.
+                let sha = match it.last_head.as_ref().filter(|_| side == "head") {
+                    Some(sha) => sha.clone(),
+                    None => self.bare.head(branch).unwrap_or_default(),
+                };
                 known[side] = json!({"ref": branch, "sha": sha, "repo": self.json()});
             }
             known["merged"] = json!(it.merged);
+            known["merged_at"] = json!(it.merged.then_some(&it.updated_at));
             known["requested_reviewers"] = it.reviewers.iter().map(|it| user(it)).collect();
         } else if it.branch.is_some() {
             known["pull_request"] = answer("pull_links", &about, json!({}));
@@ -186,13 +205,9 @@ impl Hosted {
     fn respond(&mut self, path: &[&str], asked: &Asked) -> Option<Reply> {
         let ok = |body| Reply::new(200, body);
         Some(match (asked.method.as_str(), path) {
+            (_, ["pulls", ..]) if !self.has_pull_requests => Reply::refusal(404, "Not Found"),
             (_, ["git", ..]) if self.is_empty => Reply::refusal(409, "Git Repository is empty."),
-            ("POST", ["git", "refs"])
-                if self.forbids(
-                    "creation",
-                    asked.text("ref").trim_start_matches("refs/heads/"),
-                ) =>
-            {
+            ("POST", ["git", "refs"]) if self.forbids(&asked.text("ref"), false, asked) => {
                 Reply::refusal(422, "Repository rule violations found")
             }
             ("GET", ["rules", "branches", branch @ ..]) => {
@@ -212,6 +227,9 @@ impl Hosted {
                     .parameter("state")
                     .unwrap_or_else(|| "open".to_owned());
                 pulls.retain(|it| state == "all" || it["state"] == state);
+                for pull in pulls.iter_mut().filter_map(Value::as_object_mut) {
+                    pull.remove("merged");
+                }
                 asked.page(pulls)
             }
             ("POST", ["pulls"]) if self.bare.head(&asked.text("base")).is_none() => {
@@ -287,16 +305,27 @@ impl World {
         if hosted.is_disabled {
             return Some(Reply::refusal(403, "Repository access blocked"));
         }
+        if hosted.needs_sso && asked.has_personal_token() {
+            let words = "Resource protected by organization SAML enforcement.";
+            return Some(Reply::refusal(403, words));
+        }
         if !self
             .grants
             .allows(&asked.token, repository, "workflows", true)
             && git_data::changes_workflows(&hosted.bare, path, asked)
         {
-            return Some(forbidden());
+            return Some(forbidden(asked));
         }
         let (permission, writes) = (hosted.permission_for(path), asked.method != "GET");
         if permission.is_some_and(|it| !self.grants.allows(&asked.token, repository, it, writes)) {
-            return Some(forbidden());
+            return Some(forbidden(asked));
+        }
+        let lacks_grant = match permission {
+            Some("checks") => writes || !hosted.is_public,
+            _ => writes && hosted.is_outside_token,
+        };
+        if lacks_grant && asked.token.starts_with("github_pat_") {
+            return Some(forbidden(asked));
         }
         if writes && hosted.is_archived {
             return Some(Reply::refusal(

@@ -101,6 +101,7 @@ impl Hosted {
         ])?;
         self.bare
             .git(&["update-ref", &format!("refs/heads/{}", pull.base), &commit])?;
+        pull.last_head = self.bare.head(branch);
         (pull.state, pull.merged) = ("closed", true);
         Ok(())
     }

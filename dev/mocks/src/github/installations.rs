@@ -64,9 +64,14 @@ impl World {
     }
 
     pub fn repositories_of_user(&self, asked: &Asked) -> Reply {
-        match self.installations.tokens.contains_key(&asked.token) {
-            true => forbidden(),
-            false => asked.page(self.hosted.values().map(Hosted::json).collect()),
+        if self.installations.tokens.contains_key(&asked.token) {
+            return forbidden(asked);
+        }
+        let (hidden, shown): (Vec<_>, Vec<_>) = self.hosted.values().partition(|it| it.needs_sso);
+        let reply = asked.page(shown.into_iter().map(Hosted::json).collect());
+        match hidden.is_empty() {
+            true => reply,
+            false => reply.with("x-github-sso", "partial-results; organizations=1"),
         }
     }
 }

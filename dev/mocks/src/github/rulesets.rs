@@ -12,19 +12,31 @@ pub struct Ruleset {
     /// It applies to the branches whose names start with this.
     #[serde(default)]
     prefix: String,
-    /// The types of its rules. The mock enforces `creation` and `update`.
+    /// The types of its rules.
     rules: Vec<String>,
     /// GitHub's `current_user_can_bypass`. Without it, the caller can bypass and is not told.
     bypass: Option<String>,
 }
 
 impl Hosted {
-    /// Whether a rule of this type stops the caller.
-    pub fn forbids(&self, rule: &str, branch: &str) -> bool {
+    /// Whether a rule stops the caller from putting a new commit on this ref.
+    pub fn forbids(&self, name: &str, exists: bool, asked: &Asked) -> bool {
+        let stops = |rule: &String| match rule.as_str() {
+            "creation" => !exists,
+            "update" | "pull_request" => exists,
+            // GitHub signs the commits of an App.
+            "required_signatures" => asked.has_personal_token(),
+            "required_status_checks" | "workflows" | "required_deployments" | "code_scanning" => {
+                true
+            }
+            _ => false,
+        };
         self.rulesets.iter().any(|it| {
             matches!(it.bypass.as_deref(), Some("never" | "pull_requests_only"))
-                && branch.starts_with(&it.prefix)
-                && it.rules.iter().any(|it| it == rule)
+                && name
+                    .trim_start_matches("refs/heads/")
+                    .starts_with(&it.prefix)
+                && it.rules.iter().any(stops)
         })
     }
 

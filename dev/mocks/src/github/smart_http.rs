@@ -49,6 +49,7 @@ pub fn serve(world: &World, head: &Parts, body: &[u8]) -> io::Result<Response> {
         }
         ("git-upload-pack", _) => ("result", ""),
         _ if hosted.is_read_only
+            || hosted.is_outside_token
             || !token.is_some_and(|it| world.grants.allows(&it, repository, "contents", true)) =>
         {
             let refusal = "Write access to repository not granted.";

@@ -118,6 +118,10 @@ impl Reply {
 }
 
 impl Asked {
+    pub fn has_personal_token(&self) -> bool {
+        self.token.starts_with("github_pat_") || self.token.starts_with("ghp_")
+    }
+
     pub fn parameter(&self, name: &str) -> Option<String> {
         let mut pairs = form_urlencoded::parse(self.query.as_bytes());
         pairs.find_map(|(key, value)| (key == name).then(|| value.into_owned()))

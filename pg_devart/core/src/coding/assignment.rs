@@ -12,7 +12,7 @@ pub struct Facts {
     /// The turn that finished last.
     pub last_turn: Option<Turn>,
     pub goal: Option<Goal>,
-    /// Why another assignment with its key keeps it from starting.
+    /// Why another assignment with its key keeps it from starting, or from opening a pull request.
     pub taken_key: Option<TakenKey>,
 }
 
@@ -52,6 +52,8 @@ pub enum Stage {
     Done,
     Failed,
     Cancelled,
+    /// It has ended as declined.
+    Declined,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -60,6 +62,8 @@ pub enum PullRequest {
     Open,
     /// It was open, and GitHub no longer shows it to the bridge.
     Missing,
+    /// It is open, but its repository is archived, so nobody can merge it.
+    Archived,
     Closed,
     Merged,
 }
@@ -103,6 +107,8 @@ pub enum Step {
     Follow,
     /// It has failed, but one of its turns was retried or published since.
     Reopen,
+    /// It was declined, but its pull request is open again or merged.
+    Resume,
     /// It was cancelled, and its pull request must say so.
     AnnounceCancellation,
     End(Outcome),
@@ -124,14 +130,19 @@ pub enum Outcome {
 }
 
 pub fn decide(facts: &Facts) -> Step {
-    match (next_step(facts), facts.taken_key) {
-        (Step::StartTurn | Step::StartConversation | Step::RetryTurn, Some(key)) => {
-            Step::End(match key {
-                TakenKey::Open => Outcome::AlreadyOpen,
-                TakenKey::Declined => Outcome::Declined,
-            })
-        }
-        (step, _) => step,
+    let step = next_step(facts);
+    let needs_key = match step {
+        Step::StartTurn | Step::StartConversation | Step::RetryTurn => true,
+        // A turn is cancelled if it finds its key taken when it publishes.
+        Step::Fail => facts
+            .last_turn
+            .is_some_and(|it| it.end == TurnEnd::Cancelled),
+        _ => false,
+    };
+    match facts.taken_key.filter(|_| needs_key) {
+        Some(TakenKey::Open) => Step::End(Outcome::AlreadyOpen),
+        Some(TakenKey::Declined) => Step::End(Outcome::Declined),
+        None => step,
     }
 }
 
@@ -143,8 +154,12 @@ fn next_step(facts: &Facts) -> Step {
     match (facts.stage, facts.pull_request) {
         (Stage::Failed, pull) if facts.has_open_turn || pull.is_some() => Step::Reopen,
         (Stage::Cancelled, Some(PullRequest::Open)) => Step::AnnounceCancellation,
-        (Stage::Held | Stage::Done | Stage::Failed | Stage::Cancelled, _) => Step::Wait,
+        (Stage::Declined, Some(PullRequest::Open | PullRequest::Merged)) => Step::Resume,
+        (Stage::Held | Stage::Done | Stage::Failed | Stage::Cancelled | Stage::Declined, _) => {
+            Step::Wait
+        }
         (_, Some(PullRequest::Merged)) => Step::End(Outcome::Merged),
+        (_, Some(PullRequest::Archived)) => Step::End(Outcome::Declined),
         (Stage::New | Stage::Retried, Some(PullRequest::Closed)) => Step::StartConversation,
         (Stage::New, _) => Step::StartTurn,
         (Stage::Retried, _) if is_open || facts.has_open_turn => Step::Follow,
@@ -171,10 +186,10 @@ const UNPUBLISHED: &str = "The agent only replied, and its earlier change is sti
 
 fn before_pull_request(turn: Turn, goal: Option<Goal>) -> Step {
     match turn.end {
-        TurnEnd::Done if turn.leaves_change => Step::NeedsAttention(UNPUBLISHED),
         TurnEnd::Done => match (goal, turn.goal_on_base) {
-            (None, _) => Step::End(Outcome::Replied),
             (Some(_), Some(OnBase::Met)) => Step::End(Outcome::NotNeeded),
+            _ if turn.leaves_change => Step::NeedsAttention(UNPUBLISHED),
+            (None, _) => Step::End(Outcome::Replied),
             (Some(Goal::DryRun), Some(OnBase::Failed)) => Step::End(Outcome::Needed),
             (Some(_), _) => Step::MissGoal,
         },
@@ -200,7 +215,7 @@ mod tests {
     use serde_json::json;
 
     use super::Outcome::{Declined, Replied};
-    use super::PullRequest::{Closed, Merged, Missing, Open};
+    use super::PullRequest::{Archived, Closed, Merged, Missing, Open};
     use super::Stage::{Held, New, Retried, Started};
     use super::Step::*;
     use super::*;
@@ -292,6 +307,12 @@ mod tests {
             ),
             (Stage::Cancelled, Some(Merged), false, None, Wait),
             (Stage::Done, None, true, Some(DONE), Wait),
+            (Started, Some(Archived), false, Some(DONE), End(Declined)),
+            (Stage::Declined, Some(Open), false, Some(DONE), Resume),
+            (Stage::Declined, Some(Merged), false, Some(DONE), Resume),
+            (Stage::Declined, Some(Archived), false, Some(DONE), Wait),
+            (Stage::Declined, Some(Closed), false, Some(DONE), Wait),
+            (Stage::Declined, None, false, Some(REJECTED), Wait),
         ] {
             let found = step(stage, pull, has_open_turn, turn);
             assert_eq!(
@@ -335,6 +356,7 @@ mod tests {
         let (met, failed) = (Some(OnBase::Met), Some(OnBase::Failed));
         for (goal, turn, goal_on_base, expected) in [
             (Goal::Required, DONE, met, End(Outcome::NotNeeded)),
+            (Goal::Required, LEAVES, met, End(Outcome::NotNeeded)),
             (Goal::DryRun, DONE, met, End(Outcome::NotNeeded)),
             (Goal::DryRun, DONE, failed, End(Outcome::Needed)),
             (Goal::Required, DONE, failed, MissGoal),
@@ -359,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn a_taken_key_stops_every_start_and_nothing_else() {
+    fn a_taken_key_stops_every_start_and_a_first_publication() {
         let skipped = End(Outcome::AlreadyOpen);
         for (stage, pull_request, last_turn, key, expected) in [
             (New, None, None, TakenKey::Open, skipped),
@@ -369,6 +391,8 @@ mod tests {
             (Retried, Some(Open), Some(DONE), TakenKey::Open, Follow),
             (Started, Some(Open), Some(DONE), TakenKey::Declined, Wait),
             (Held, None, None, TakenKey::Open, Wait),
+            (Started, None, Some(CANCELLED), TakenKey::Open, skipped),
+            (Started, None, Some(FAILED), TakenKey::Open, Fail),
         ] {
             let facts = Facts {
                 stage,

@@ -217,6 +217,11 @@ mod tests {
             (json!({"for_each": "[1]"}), all(), "for_each"),
             (none(), json!({"prompt": " "}), "assign.prompt"),
             (none(), json!({"prompt": "{{ x }}"}), "assign.prompt"),
+            (
+                none(),
+                json!({"prompt": "x".repeat(65_537) + "{{ variables.ticket }}"}),
+                "assign.prompt must have at most 64 KiB",
+            ),
             (none(), json!({"base": "{{ item }}"}), "assign.base"),
             (none(), json!({"dry_run": true}), "assign.dry_run"),
             (none(), json!({"goal": ""}), "assign.goal"),

@@ -11,6 +11,7 @@ use super::expression::{self, ExpressionError};
 use super::graph::{self, Place};
 use super::names::{self, Declared, Names};
 use super::placeholder;
+use super::plan::DESCRIPTION_MOST_BYTES;
 use crate::argument_error::ArgumentError;
 use crate::status::TaskPriority;
 use crate::template;
@@ -373,6 +374,12 @@ fn check_texts(
                 placeholder::paths(text).map_err(told)?,
                 names(is_each),
             )?;
+        }
+        if matches!(part, "assign.prompt" | "description_template")
+            && text.len() > DESCRIPTION_MOST_BYTES
+            && !placeholder::least_bytes(text).is_ok_and(|it| it <= DESCRIPTION_MOST_BYTES)
+        {
+            return Err(mistake(&template.key, part, "must have at most 64 KiB"));
         }
     }
     Ok(read)

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::expression::{self, ExpressionError};
 use super::names::Scope;
 use super::work::{VISIT, Work};
-use crate::template::TemplateError;
+use crate::template::{self, TemplateError};
 
 const ROOTS: [&str; 5] = ["variables", "tasks", "run", "item", "index"];
 
@@ -53,6 +53,26 @@ pub fn value<'c>(
     }
 }
 
+/// The length of a template's text and constants, which it has whatever values it reads.
+///
+/// # Errors
+/// When the template is invalid, or too long to be rendered.
+pub fn least_bytes(text: &str) -> Result<usize, TemplateError> {
+    let work = Work::of_a_call(&|| ());
+    let scope = Scope {
+        context: &Value::Null,
+        element: None,
+        decoded: &[],
+    };
+    let look_up = |text: &str| {
+        let constant = paths(text)?.is_empty().then(|| value(text, scope, &work));
+        Ok(constant
+            .and_then(Result::ok)
+            .unwrap_or_else(|| Cow::Owned("".into())))
+    };
+    template::render_with(text, &look_up).map(|it| it.len())
+}
+
 /// Whether the text is a path and not an expression. Keys may contain operator characters or
 /// spaces, as in `content-type` or `first name`.
 fn is_path(text: &str) -> bool {
@@ -83,7 +103,6 @@ mod tests {
 
     use super::*;
     use crate::argument_error::ArgumentError;
-    use crate::template;
 
     fn render(template: Value) -> Result<Value, String> {
         let context = json!({"variables": {"n": 2}, "tasks": {

@@ -16,7 +16,7 @@ use crate::json::{MAX_TASK_BYTES, check_text};
 use crate::template::{self, TemplateError};
 
 const TITLE_MOST_CHARS: usize = 500;
-const DESCRIPTION_MOST_BYTES: usize = 65_536;
+pub(super) const DESCRIPTION_MOST_BYTES: usize = 65_536;
 /// The default maximum number of elements in a fan-out.
 const DEFAULT_ITEMS: usize = 1_000;
 /// The maximum total size of a template's tasks. Their results have the same limit

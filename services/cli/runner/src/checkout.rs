@@ -60,7 +60,7 @@ pub struct Checkout {
     pub goal: Option<Goal>,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub struct Submodule {
     pub path: String,
     /// Why the git proxy does not serve it.
@@ -139,6 +139,21 @@ impl Checkout {
             commit: self.base_commit.as_ref().unwrap_or(&self.commit).clone(),
             ..self.without_change()
         }
+    }
+
+    /// A newer head of the base, for the goal alone.
+    pub fn to_recheck(&self) -> Option<Self> {
+        let mut goal = self.goal.clone()?;
+        let commit = goal.recheck_commit.take()?;
+        goal.checks_base = true;
+        Some(Self {
+            base_commit: Some(commit.clone()),
+            commit,
+            is_turn: true,
+            submodules: self.submodules.clone(),
+            goal: Some(goal),
+            ..self.without_change()
+        })
     }
 
     /// Whether a verification can have `earlier_commands`, and a run `output_file`.

@@ -62,11 +62,13 @@ pub struct TurnStart<'a> {
     pub pull_base: Option<(&'a str, String)>,
 }
 
-/// The open pull request of an assignment.
+/// The pull request of an assignment, which is open or can be reopened.
 #[derive(sqlx::FromRow)]
 pub struct OpenPull {
     id: String,
     pub repository: String,
+    /// The id of the repository that has the pull request.
+    pub repository_key: String,
     pub installation_id: Option<i64>,
     pub pull_number: i32,
     pub etag: Option<String>,
@@ -173,6 +175,42 @@ impl Store {
         self.call(&call).await.map(drop)
     }
 
+    /// Returns why the proposal must not go to this repository.
+    pub async fn confirm_repository(
+        &self,
+        id: &str,
+        repository_id: i64,
+        name: &str,
+    ) -> Result<Option<String>, Refusal> {
+        let call = || {
+            query("select devart_private.confirm_repository($1::uuid, $2, $3)")
+                .bind(id)
+                .bind(repository_id)
+                .bind(name)
+        };
+        let row = self.call(&call).await?;
+        Ok(row.ok_or(sqlx::Error::RowNotFound)?.try_get(0)?)
+    }
+
+    /// Stores the pull request from a branch of the proposal's repository, and its state.
+    pub async fn record_pull(
+        &self,
+        id: &str,
+        branch: &str,
+        (number, url): (i32, &str),
+        state: &str,
+    ) -> Result<(), Refusal> {
+        let call = || {
+            query("select devart_private.record_pull($1::uuid, $2, $3, $4, $5)")
+                .bind(id)
+                .bind(branch)
+                .bind(number)
+                .bind(url)
+                .bind(state)
+        };
+        self.call(&call).await.map(drop)
+    }
+
     /// Returns the first commit that was stored, or `None` if the branch must not move.
     pub async fn keep_commit(&self, id: &str, commit: &str) -> Result<Option<String>, Refusal> {
         let row = self.call(&|| keep_commit(id, commit)).await?;
@@ -224,7 +262,7 @@ impl Store {
     /// Takes pull requests that no bridge has looked at for this long.
     pub async fn pulls_to_check(&self, age: Duration, most: u16) -> sqlx::Result<Vec<OpenPull>> {
         sqlx::query_as(
-            "select id::text, repository, installation_id, pull_number, etag
+            "select id::text, repository, repository_key, installation_id, pull_number, etag
              from devart_private.pulls_to_check($1, $2)",
         )
         .bind(age.as_secs_f64())
@@ -233,7 +271,7 @@ impl Store {
         .await
     }
 
-    /// `state` is open, closed, merged or missing.
+    /// `state` is open, closed, merged, archived or missing.
     pub async fn report_pull(
         &self,
         pull: &OpenPull,

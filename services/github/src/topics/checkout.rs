@@ -2,7 +2,7 @@
 //! It fails if the turn's change could not be published, before the agent spends money.
 
 mod rulesets;
-mod write_access;
+pub mod write_access;
 
 use serde_json::Value;
 
@@ -43,6 +43,12 @@ impl Stage for Checkout {
             allowed_head(remote, work),
         );
         app_access?;
+        if repository["has_pull_requests"] == false {
+            return Err(Refusal::invalid(format!(
+                "{} has pull requests turned off. Turn them on under Features in its settings.",
+                remote.repository
+            )));
+        }
         if let Some(problem) = closed? {
             return store.refuse_checkout(work.id(), &problem, true).await;
         }
@@ -81,13 +87,30 @@ impl Stage for Checkout {
     }
 }
 
-/// The head of the turn's branch, if that exists. Fails if a ruleset forbids writing the branch.
+/// The head of the turn's branch, if that exists. Fails if GitHub would refuse to write it.
 async fn allowed_head(remote: &Remote<'_>, work: &Work) -> Result<Option<String>, Refusal> {
     let head = work.head(remote).await?;
     if let Some(branch) = &work.branch {
         rulesets::require_none_forbids(remote, branch, head.is_some()).await?;
+        if head.is_none() {
+            require_free_folders(remote, branch).await?;
+        }
     }
     Ok(head)
+}
+
+/// git cannot have both the branches `a` and `a/b`.
+async fn require_free_folders(remote: &Remote<'_>, branch: &str) -> Result<(), Refusal> {
+    for folder in branch.match_indices('/').map(|(at, _)| &branch[..at]) {
+        if remote.head(folder).await?.is_some() {
+            return Err(Refusal::invalid(format!(
+                "{} has a branch named {folder}, so git cannot create {branch}. Rename that \
+                 branch, or give the work rule another --branch-prefix and start the work again.",
+                remote.repository
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Explains why the repository could not be read.
@@ -96,14 +119,18 @@ fn advise(mut refusal: Refusal, remote: &Remote<'_>, work: &Work) -> Refusal {
     if refusal.is_missing() {
         refusal.words = match has_token {
             true => format!(
-                "{repository} does not exist, or the token cannot see it. Check the name, and the \
-                 repositories that GITHUB_BRIDGE_TOKEN may access."
+                "{repository} does not exist, or the token cannot see it. Check the name. {}",
+                write_access::advice_for_token(repository)
             ),
             false => format!(
                 "{repository} does not exist, or the App is not installed on it. Check the name, \
                  and the repositories of the App's installation."
             ),
         };
+    }
+    if has_token && refusal.is_forbidden() && refusal.words.contains("SAML") {
+        refusal.words += ". GITHUB_BRIDGE_TOKEN is not authorized for the organization's single \
+            sign-on. Choose \"Configure SSO\" in the token's settings.";
     }
     // An assignment's requester is waiting. An issue keeps its attempts for an operator's fix.
     let is_final = work.issue_number.is_none() && work.attempt >= ATTEMPTS_WITH_REFUSED_TOKEN;

@@ -26,6 +26,7 @@ impl Stage for Inspect {
         else {
             return Ok(());
         };
+        work.confirmed_repository(store, remote).await?;
         if let Some(problem) = work.closed(remote, proposal.pull_number).await? {
             return store
                 .abandon_proposal(id, "closed", &problem, Some(false))

@@ -8,6 +8,7 @@ mod inspect;
 mod permission;
 mod publish;
 mod redelivery;
+mod repositories;
 mod review;
 mod turn;
 mod work;
@@ -23,7 +24,9 @@ use crate::diff::Side;
 use crate::github::Github;
 use crate::markdown::short;
 use crate::refusal::Refusal;
+use crate::repository_list::Lister;
 use crate::store::Store;
+pub use checkout::write_access::is_push_refused;
 
 /// The time allowed for GitHub's API to become consistent with its webhooks.
 const CONSISTENCY_DELAY: Duration = Duration::from_secs(2);
@@ -39,6 +42,7 @@ pub struct Bridge {
     /// `None` if neither an App nor a token is configured.
     pub github: Option<Github>,
     pub store: Store,
+    pub lister: Lister,
     /// The attempts after which a message is dead-lettered.
     pub max_attempts: u32,
 }
@@ -56,6 +60,7 @@ pub async fn deliver(bridge: &Arc<Bridge>, sidecar: &Sidecar) -> anyhow::Result<
         sidecar.deliver(review::Reviews(bridge())),
         sidecar.deliver(redelivery::Redeliveries(bridge())),
         sidecar.deliver(permission::Permissions(bridge())),
+        sidecar.deliver(repositories::Repositories(bridge())),
         sidecar.deliver(work::Handler::<turn::Turn>::new(bridge())),
         sidecar.deliver(work::Handler::<checkout::Checkout>::new(bridge())),
         sidecar.deliver(work::Handler::<inspect::Inspect>::new(bridge())),

@@ -21,10 +21,12 @@ use pull::Pull;
 pub struct Publish {
     /// Whether the branch has the commit. `None` until GitHub has said so.
     is_pushed: Option<bool>,
+    /// The branch and its pull request, once that is found or opened.
+    pull: Option<(String, Pull)>,
 }
 
 enum Outcome {
-    Finished(String, Option<Pull>),
+    Finished(String),
     Abandoned(&'static str, String),
     /// The proposal or its branch has changed, so both must be read again.
     Changed,
@@ -47,11 +49,14 @@ impl Stage for Publish {
             };
             require_its_time(remote, id, &proposal)?;
             match self.publish(store, remote, work, &proposal).await? {
-                Outcome::Finished(commit, pull) => {
-                    let pull = pull.as_ref().map(|it| (it.number, it.html_url.as_str()));
-                    return store.finish_proposal(id, &commit, pull).await;
+                Outcome::Finished(commit) => {
+                    let pull = self.pull.as_ref().map(|it| &it.1);
+                    let pull = pull.map(|it| (it.number, it.html_url.as_str()));
+                    store.finish_proposal(id, &commit, pull).await?;
+                    return self.record_pull(store, id).await;
                 }
                 Outcome::Abandoned(outcome, problem) => {
+                    self.record_pull(store, id).await?;
                     return store
                         .abandon_proposal(id, outcome, &problem, self.is_pushed)
                         .await;
@@ -73,6 +78,7 @@ impl Stage for Publish {
             None if has_commit => format!("Check the branch, which may have the commit. {problem}"),
             _ => problem.to_owned(),
         };
+        self.record_pull(store, work.id()).await?;
         store
             .abandon_proposal(work.id(), "refused", &problem, self.is_pushed)
             .await
@@ -80,6 +86,14 @@ impl Stage for Publish {
 }
 
 impl Publish {
+    /// However publishing ends, the database must know the pull request and whether it is open.
+    async fn record_pull(&self, store: &Store, id: &str) -> Result<(), Refusal> {
+        match &self.pull {
+            Some((branch, pull)) => record(store, id, branch, pull).await,
+            None => Ok(()),
+        }
+    }
+
     async fn publish(
         &mut self,
         store: &Store,
@@ -87,20 +101,36 @@ impl Publish {
         work: &Work,
         proposal: &Proposal,
     ) -> Result<Outcome, Refusal> {
+        let repository = work.confirmed_repository(store, remote).await?;
         let to = Destination {
-            url: remote.text("", "/html_url").await?,
+            url: repository.html_url,
             issue_number: work.issue_number,
         };
         let branch = locate(remote, &to, proposal).await?;
         self.is_pushed = Some(matches!(branch, Branch::Pushed(_)));
         let pull = pull::find(remote, proposal).await?;
+        self.pull = pull.clone().map(|it| (proposal.branch.clone(), it));
+        // A user has merged or closed it since an earlier attempt. Its branch may be deleted.
+        if let (Some(pull), Some(commit)) = (&pull, &proposal.commit)
+            && pull.state() != "open"
+            && !proposal.is_only_title()
+            && remote.contains(&pull.head.sha, commit).await?
+        {
+            return Ok(Outcome::Finished(commit.clone()));
+        }
         let closed = work
             .closed(remote, pull.as_ref().map(|it| it.number))
             .await?;
         let is_withdrawn = proposal.state == "withdrawn";
+        // The database refuses to store the commit if one of these makes it a second pull request.
+        for rival in proposal.rival_branches.iter().filter(|_| !is_withdrawn) {
+            if let Some(found) = pull::from_branch(remote, rival).await? {
+                record(store, work.id(), rival, &found).await?;
+            }
+        }
         let commit = match (branch, closed) {
             (Branch::Pushed(commit), _) if is_withdrawn => {
-                return Ok(Outcome::Finished(commit, pull));
+                return Ok(Outcome::Finished(commit));
             }
             _ if is_withdrawn => {
                 return Ok(Outcome::Abandoned(
@@ -128,10 +158,11 @@ impl Publish {
             Some(pull) => pull::update(remote, &to, proposal, &commit, pull.number).await?,
             None => pull::open(remote, &to, proposal, &commit).await?,
         };
+        self.pull = Some((proposal.branch.clone(), pull.clone()));
         if let (None, Some(login)) = (proposal.pull_number, &proposal.reviewer) {
             pull::request_review(remote, &pull, login).await?;
         }
-        Ok(Outcome::Finished(commit, Some(pull)))
+        Ok(Outcome::Finished(commit))
     }
 
     /// Moves the branch and returns the commit, unless something changed during the upload.
@@ -150,9 +181,9 @@ impl Publish {
         let Some(commit) = store.keep_commit(work.id(), &commit).await? else {
             return Ok(None);
         };
-        let repository_id = remote.text("", "/node_id").await?;
         // The last checks come after all waiting.
         let _writing = remote.access.lock_writes().await;
+        let repository_id = work.confirmed_repository(store, remote).await?.node_id;
         if work.closed(remote, proposal.pull_number).await?.is_some() {
             return Ok(None);
         }
@@ -179,6 +210,11 @@ impl Publish {
         }
         outcome.map(|()| Some(commit))
     }
+}
+
+async fn record(store: &Store, id: &str, branch: &str, pull: &Pull) -> Result<(), Refusal> {
+    let found = (pull.number, pull.html_url.as_str());
+    store.record_pull(id, branch, found, pull.state()).await
 }
 
 /// Defers a proposal that would open a pull request too soon after others. One that has a commit

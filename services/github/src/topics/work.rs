@@ -36,6 +36,15 @@ pub struct Work {
     pub attempt: u32,
 }
 
+/// What GitHub says about the repository that a name leads to.
+#[derive(Deserialize)]
+pub struct Reached {
+    id: i64,
+    full_name: String,
+    pub node_id: String,
+    pub html_url: String,
+}
+
 /// One delivery of a message. It must be safe to repeat.
 pub trait Stage: Default + Send + Sync + 'static {
     const TOPIC: &'static str;
@@ -140,6 +149,21 @@ impl Work {
             access,
             repository,
         })
+    }
+
+    /// Fails unless the proposal may go to the repository that its name leads to now. That may have
+    /// moved to another owner, or be a new one with the old name.
+    pub async fn confirmed_repository(
+        &self,
+        store: &Store,
+        remote: &Remote<'_>,
+    ) -> Result<Reached, Refusal> {
+        let it: Reached = remote.get("").await?;
+        let problem = store.confirm_repository(self.id(), it.id, &it.full_name);
+        match problem.await? {
+            Some(problem) => Err(Refusal::invalid(problem)),
+            None => Ok(it),
+        }
     }
 
     /// Says which of the issue and its pull request is closed on GitHub, if either is.

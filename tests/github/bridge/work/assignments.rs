@@ -5,6 +5,7 @@ use devart_mocks::github::Trouble;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::crashes::{COMMIT, OPEN_PULL};
 use super::{Work, assert_has};
 use crate::support::github_bridge::ONLY_TOKEN;
 use crate::support::http::Http;
@@ -189,5 +190,91 @@ async fn reviews_comments_checks_and_conflicts_continue_an_assignment() -> Resul
         Some(5)
     );
     assert_eq!(work.pulls(&turn).len(), 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_pull_request_that_ends_while_the_bridge_is_down_gives_its_outcome() -> Result<()> {
+    let mut work = Work::for_assignments(&ONLY_TOKEN).await?;
+    for (number, action, outcome) in [(1, "merge", "merged"), (2, "close", "declined")] {
+        let (id, turn) = work.assign(PROMPT).await?;
+        let (_, proposal) = work.crash_at(OPEN_PULL, &turn).await?;
+        work.act(action, json!({"number": number}))?;
+        work.git(&["branch", "-D", &turn.branch])?;
+        work.restart().await?;
+        assert_eq!(work.outcome(&proposal).await?["state"], "published");
+        let assignment = work.until_assignment(id, "finished_at", true).await;
+        assert_eq!(assignment["outcome"], outcome);
+        assert_eq!(assignment["pull_request"]["number"], number);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_token_notices_a_reopening_an_archive_and_a_reused_name() -> Result<()> {
+    let work = Work::with_only_a_token().await?;
+    let id = work.assignment_with_pull().await?;
+    let (one, archived) = (json!({"number": 1}), json!({"archived": true}));
+    for (ends, fields, resumes, cause) in [
+        ("close", &one, "reopen", "was closed"),
+        ("settings", &archived, "settings", "was archived"),
+    ] {
+        work.act(ends, fields.clone())?;
+        let ended = work.until_assignment(id, "outcome", true).await;
+        assert_eq!(ended["outcome"], "declined");
+        assert_has(&ended["error"], cause);
+        work.act(resumes, one.clone())?;
+        let resumed = work.until_assignment(id, "outcome", false).await;
+        assert_eq!(resumed["state"], "in_review");
+    }
+
+    // Another repository gets the name, and a merged pull request with the same number.
+    work.act("rename", json!({"name": "acme/new"}))?;
+    work.act("push", json!({"files": {"a": "a"}}))?;
+    work.act("push", json!({"branch": "b", "files": {"a": "b"}}))?;
+    work.act("open_pull", json!({"title": "Other", "branch": "b"}))?;
+    work.act("merge", one)?;
+    let other_was_read = work.requests("/pulls/1") + 2;
+    eventually("the bridge looks again", async || {
+        (work.requests("/pulls/1") > other_was_read).then_some(())
+    })
+    .await;
+    let assignment = work.until_assignment(id, "needs_attention", true).await;
+    assert_eq!(assignment["outcome"], Value::Null);
+    for name in ["acme/app", "acme/new"] {
+        work.read(&format!(
+            "select devart_private.report_repositories(jsonb_build_array(jsonb_build_object(
+                 'id', repository::bigint, 'name', '{name}'))) is null from devart_private.issues"
+        ))
+        .await?;
+    }
+    let merge = json!({"action": "merge", "repository": "acme/new", "number": 1});
+    work.github.act(merge)?;
+    let assignment = work.until_assignment(id, "outcome", true).await;
+    assert_eq!(assignment["outcome"], "merged");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_change_follows_its_repository_only_where_a_rule_covers_it() -> Result<()> {
+    let mut work = Work::for_assignments(&[]).await?;
+    for (is_issue, name, problem) in [
+        (false, "acme/new", None),
+        (false, "rival/app", Some("acme/app is now rival/app")),
+        (true, "rival/app", Some("No work rule of this project")),
+    ] {
+        let turn = match is_issue {
+            true => work.new_issue().await?,
+            false => work.assign(PROMPT).await?.1,
+        };
+        let (_, id) = work.crash_at(COMMIT, &turn).await?;
+        work.act("rename", json!({"name": name}))?;
+        work.restart().await?;
+        let proposal = work.outcome(&id).await?;
+        let back = json!({"action": "rename", "repository": name, "name": "acme/app"});
+        work.github.act(back)?;
+        assert_has(&proposal["error"], problem.unwrap_or("null"));
+        assert_eq!(work.head(&turn).is_some(), problem.is_none(), "{name}");
+    }
     Ok(())
 }

@@ -29,7 +29,8 @@ async fn an_assignment_that_could_not_be_published_fails_with_the_cause() -> Res
         (
             json!({}),
             "'acme/typo'",
-            "does not exist, or the token cannot see it",
+            "cannot see it. Check the name. Check that the resource owner of \
+             GITHUB_BRIDGE_TOKEN is acme",
         ),
         (json!({}), "'acme/empty'", "has no commit on main"),
         (
@@ -48,11 +49,37 @@ async fn an_assignment_that_could_not_be_published_fails_with_the_cause() -> Res
             "'acme/app'",
             "\"Bots\" of acme/app forbids creating",
         ),
+        (
+            ruleset("required_signatures", Some("never")),
+            "'acme/app'",
+            "Or use an App",
+        ),
+        (
+            ruleset("code_scanning", Some("never")),
+            "'acme/app'",
+            "by its rule code_scanning",
+        ),
+        (
+            json!({"has_pull_requests": false}),
+            "'acme/app'",
+            "has pull requests turned off",
+        ),
+        (json!({"needs_sso": true}), "'acme/app'", "Configure SSO"),
+        (
+            json!({"outside_token": true}),
+            "'acme/app'",
+            "pending approval by an admin of acme",
+        ),
     ] {
         work.act("settings", settings)?;
         assert_has(work.refusal_of(arguments).await?, cause);
     }
     work.act("settings", json!({}))?;
+    work.git(&["branch", "devart", "main"])?;
+    assert_has(
+        work.refusal_of("'acme/app'").await?,
+        "has a branch named devart",
+    );
     work.act("permissions", json!({"permissions": {"contents": "read"}}))?;
     assert_has(
         work.refusal_of("'acme/app'").await?,
@@ -79,6 +106,9 @@ async fn a_ruleset_stops_only_a_turn_that_it_is_known_to_forbid() -> Result<()> 
         "forbids updating the branch",
     );
 
+    work.act("settings", ruleset("required_signatures", Some("never")))?;
+    let turn = work.new_issue().await?;
+    work.publish(&turn, &work.greeting(&turn)?).await?;
     for bypass in [Some("always"), None] {
         work.act("settings", ruleset("creation", bypass))?;
         work.new_issue().await?;

@@ -13,10 +13,10 @@ use crate::support::proposals::{Change, Turn};
 use crate::support::wait::eventually;
 
 const READ_TREE: &str = "GET /repos/acme/app/git/trees";
-const COMMIT: &str = "POST /repos/acme/app/git/commits";
+pub(super) const COMMIT: &str = "POST /repos/acme/app/git/commits";
 const CREATE_REF: &str = "POST /repos/acme/app/git/refs";
 const MOVE_REF: &str = "POST /graphql";
-const OPEN_PULL: &str = "POST /repos/acme/app/pulls";
+pub(super) const OPEN_PULL: &str = "POST /repos/acme/app/pulls";
 const STAGES: [&str; 7] = [
     READ_TREE,
     "POST /repos/acme/app/git/blobs",
@@ -36,7 +36,7 @@ impl Work {
     }
 
     /// Proposes a change, and kills the bridge when GitHub has carried out this request.
-    async fn crash_at(&mut self, stage: &str, turn: &Turn) -> Result<(Change, String)> {
+    pub(super) async fn crash_at(&mut self, stage: &str, turn: &Turn) -> Result<(Change, String)> {
         let (change, before) = (self.greeting(turn)?, self.requests(stage));
         self.github.plan(stage, [Trouble::Unanswered]);
         let id = self.propose(turn, &change).await?;

@@ -1,6 +1,7 @@
 //! From an issue to a pull request, through the real bridge and real git repositories.
 
 mod assignments;
+mod campaigns;
 mod checkouts;
 mod conflicts;
 mod crashes;

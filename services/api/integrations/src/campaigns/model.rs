@@ -18,7 +18,8 @@ pub struct Campaign {
     pub status: String,
     pub budget_usd: Option<Usd>,
     pub cost_usd: Usd,
-    /// A warning if the first run with this goal needed no change anywhere.
+    /// A warning, such as that the first run with this goal needed no change anywhere, or that a
+    /// merge came too late for the dependents.
     pub advice: Option<String>,
     /// How many assignments wait for the run's budget to be raised.
     pub budget_requests: i64,
@@ -86,10 +87,20 @@ pub struct RepositoryMatches {
     pub repositories: Vec<RepositoryMatch>,
     /// How many matches are left out because they are archived.
     pub archived: i64,
-    /// How many are left out because no rule of this project allows assignments there.
+    /// How many are left out because they are forks.
+    pub forks: i64,
+    /// How many are left out because devart cannot write to them, or open pull requests there.
+    pub read_only: i64,
+    /// How many are left out because no rule of this project allows assignments there. Only for an
+    /// admin of the installation does it count those without a work rule of this project.
     pub not_assignable: i64,
-    /// The names without `*` in `except` that the GitHub bridge has never listed.
+    /// The names without `*` in `except` that the GitHub bridge has never listed, as far as the
+    /// caller may know.
     pub unknown_except: Vec<String>,
+    /// Why repositories may be missing from the list.
+    pub warning: Option<String>,
+    /// Whether the GitHub bridge was asked for a newer list. `listed_at` changes when that arrives.
+    pub is_refreshing: bool,
     /// When the GitHub bridge last listed the repositories.
     pub listed_at: Timestamp,
 }

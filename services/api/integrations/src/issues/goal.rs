@@ -17,6 +17,8 @@ pub struct Goal {
     pub variables: Map<String, Value>,
     /// Whether to run it on `commit` first, and report that to `/api/tasks/{id}/goal`.
     pub checks_base: bool,
+    /// A newer head of the base, on which to run and report it first. The turn has earlier work.
+    pub recheck_commit: Option<String>,
     /// False once a pull request exists. Its status is then only reported.
     pub is_required: bool,
 }

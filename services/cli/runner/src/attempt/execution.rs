@@ -38,6 +38,16 @@ impl Attempt<'_> {
         if is_turn && let Some(problem) = &program.sandbox_problem {
             return Err(Outcome::Deferred(problem.clone()));
         }
+        if let Some(newer) = checkout.as_ref().and_then(Checkout::to_recheck) {
+            match self.check_goal_on_base(&newer, interrupted).await {
+                // The turn's own commit is not affected.
+                Err(Outcome::Failed(_) | Outcome::FailedPermanently(_)) => {
+                    self.log("the goal could not be checked on the base's new head")
+                        .await;
+                }
+                outcome => outcome?,
+            }
+        }
         if let Some(checkout) = checkout.as_mut().filter(|it| it.awaits_goal()) {
             self.check_goal_on_base(checkout, interrupted).await?;
             checkout

@@ -9,12 +9,14 @@ const PREFIX: &str = "DEVART_VAR_";
 /// Linux starts no program with a variable of 128 KiB.
 const MAX_VALUE_BYTES: usize = 100_000;
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub struct Goal {
     pub command: String,
     variables: Map<String, Value>,
     /// Whether it has yet to run before any change.
     pub checks_base: bool,
+    /// A newer head of the base, on which it runs before the turn continues earlier work.
+    pub recheck_commit: Option<String>,
     /// False once a pull request exists.
     pub is_required: bool,
 }

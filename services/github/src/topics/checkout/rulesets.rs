@@ -4,6 +4,7 @@
 use regex::Regex;
 use serde_json::Value;
 
+use crate::github::Identity;
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 use crate::repository::encoded;
@@ -17,7 +18,9 @@ pub async fn require_none_forbids(
 ) -> Result<(), Refusal> {
     let path = format!("/rules/branches/{}", encoded(branch));
     let rules: Vec<Value> = remote.list(&path).await.unwrap_or_default();
-    for rule in rules.iter().filter(|it| forbids(it, branch, exists)) {
+    let is_signed = remote.github.identity != Identity::Token;
+    let refuses = |it: &&Value| forbids(it, branch, exists, is_signed);
+    for rule in rules.iter().filter(refuses) {
         let Some(id) = rule["ruleset_id"].as_u64() else {
             continue;
         };
@@ -29,16 +32,16 @@ pub async fn require_none_forbids(
             ruleset["current_user_can_bypass"].as_str(),
             Some("never" | "pull_requests_only")
         ) {
-            let (action, alternative) = match exists {
-                true => ("updating", ""),
-                false => (
-                    "creating",
-                    " Or give the work rule a --branch-prefix that it allows.",
-                ),
+            let kind = rule["type"].as_str().unwrap_or_default();
+            let action = if exists { "updating" } else { "creating" };
+            let alternative = match kind {
+                "required_signatures" => " Or use an App: GitHub does not sign a token's commits.",
+                _ if exists => "",
+                _ => " Or give the work rule a --branch-prefix that it allows.",
             };
             return Err(Refusal::invalid(format!(
-                "The ruleset {} of {} forbids {action} the branch {branch}. Exclude devart's \
-                 branches from it, or add devart to its bypass list.{alternative}",
+                "The ruleset {} of {} forbids {action} the branch {branch}, by its rule {kind}. \
+                 Exclude devart's branches from it, or add devart to its bypass list.{alternative}",
                 ruleset["name"], remote.repository
             )));
         }
@@ -46,12 +49,21 @@ pub async fn require_none_forbids(
     Ok(())
 }
 
-fn forbids(rule: &Value, branch: &str, exists: bool) -> bool {
+fn forbids(rule: &Value, branch: &str, exists: bool, is_signed: bool) -> bool {
+    let parameters = &rule["parameters"];
+    // A commit that is on no branch yet cannot have the results that these rules require.
+    let requires = |list: &str| {
+        parameters[list].as_array().is_none_or(|it| !it.is_empty())
+            && (exists || parameters["do_not_enforce_on_create"] != true)
+    };
     match rule["type"].as_str() {
+        Some("required_signatures") => !is_signed,
+        Some("required_status_checks") => requires("required_status_checks"),
+        Some("workflows") => requires("workflows"),
+        Some("required_deployments") => requires("required_deployment_environments"),
+        Some("code_scanning") => requires("code_scanning_tools"),
         Some("creation") => !exists,
-        Some("branch_name_pattern") => {
-            !exists && allows_name(&rule["parameters"], branch) == Some(false)
-        }
+        Some("branch_name_pattern") => !exists && allows_name(parameters, branch) == Some(false),
         Some("update" | "pull_request") => exists,
         _ => false,
     }
@@ -81,7 +93,26 @@ mod tests {
             let parameters = json!({"operator": operator, "pattern": pattern, "negate": negate});
             json!({"type": "branch_name_pattern", "parameters": parameters})
         };
+        let with = |kind: &str, parameters: Value| json!({"type": kind, "parameters": parameters});
+        let checks = |list: Value, is_exempt: bool| {
+            let parameters =
+                json!({"required_status_checks": list, "do_not_enforce_on_create": is_exempt});
+            with("required_status_checks", parameters)
+        };
+        let deployments = json!({"required_deployment_environments": ["staging"]});
+        let tools = json!({"code_scanning_tools": [{"tool": "CodeQL"}]});
+        let workflows =
+            json!({"workflows": [{"path": "ci.yml"}], "do_not_enforce_on_create": true});
+        let signatures = json!({"type": "required_signatures"});
+        assert!(forbids(&signatures, "devart/task-1", false, false));
         for (rule, when_new, when_existing) in [
+            (signatures, false, false),
+            (checks(json!([{"context": "ci"}]), false), true, true),
+            (checks(json!([{"context": "ci"}]), true), false, true),
+            (checks(json!([]), false), false, false),
+            (with("workflows", workflows), false, true),
+            (with("required_deployments", deployments), true, true),
+            (with("code_scanning", tools), true, true),
             (json!({"type": "creation"}), true, false),
             (json!({"type": "update"}), false, true),
             (json!({"type": "pull_request"}), false, true),
@@ -96,7 +127,7 @@ mod tests {
             (name("regex", "(", false), false, false),
             (name("sounds_like", "bots/", false), false, false),
         ] {
-            let found = [false, true].map(|exists| forbids(&rule, "devart/task-1", exists));
+            let found = [false, true].map(|exists| forbids(&rule, "devart/task-1", exists, true));
             assert_eq!(found, [when_new, when_existing], "{rule}");
         }
     }

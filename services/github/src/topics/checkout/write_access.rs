@@ -5,9 +5,10 @@ use hyper::header::USER_AGENT;
 use secrecy::ExposeSecret;
 use serde_json::Value;
 
-use crate::github::Identity;
+use crate::github::{Github, Identity};
 use crate::refusal::Refusal;
 use crate::remote::Remote;
+use crate::repository::Repository;
 use crate::store::Store;
 
 pub async fn require_of_app(store: &Store, remote: &Remote<'_>) -> Result<(), Refusal> {
@@ -35,10 +36,12 @@ pub async fn require_of_token(remote: &Remote<'_>, repository: &Value) -> Result
         return Ok(());
     }
     let fix = if repository["permissions"]["push"] == false {
-        "Give the token's owner write access, or use another GITHUB_BRIDGE_TOKEN."
-    } else if is_push_refused(remote).await == Some(true) {
-        "Give GITHUB_BRIDGE_TOKEN this repository, with the permissions \"Contents: write\" and \
-         \"Pull requests: write\"."
+        "Give the token's owner write access, or use another GITHUB_BRIDGE_TOKEN.".to_owned()
+    } else if is_push_refused(remote.github, remote.repository).await == Some(true) {
+        format!(
+            "It needs the permissions \"Contents: write\" and \"Pull requests: write\". {}",
+            advice_for_token(remote.repository)
+        )
     } else {
         return Ok(());
     };
@@ -48,11 +51,21 @@ pub async fn require_of_token(remote: &Remote<'_>, repository: &Value) -> Result
     )))
 }
 
+/// A fine-grained token has one owner, which defaults to the personal account. Until an
+/// organization has approved it, it reads only public repositories.
+pub fn advice_for_token(repository: &Repository) -> String {
+    let owner = repository.owner();
+    format!(
+        "Check that the resource owner of GITHUB_BRIDGE_TOKEN is {owner}, that its repositories \
+         include this one, and that it is not pending approval by an admin of {owner}."
+    )
+}
+
 /// The API does not reveal a token's own permissions. So this sends the first request of
 /// `git push`, which changes nothing. `None` if it got no response.
-async fn is_push_refused(remote: &Remote<'_>) -> Option<bool> {
-    let (downloads, repository) = (&remote.github.downloads, remote.repository);
-    let token = remote.github.read_token(repository).await.ok()?;
+pub async fn is_push_refused(github: &Github, repository: &Repository) -> Option<bool> {
+    let downloads = &github.downloads;
+    let token = github.read_token(repository).await.ok()?;
     let url = format!(
         "{}/{repository}.git/info/refs?service=git-receive-pack",
         downloads.git_url

@@ -7,7 +7,7 @@ use crate::agent_text::Destination;
 use crate::markdown::{self, LONGEST};
 use crate::proposal::{Goal, Proposal, Verification};
 use crate::refusal::Refusal;
-use crate::remote::Remote;
+use crate::remote::{Object, Remote};
 use crate::repository::encoded;
 
 /// Ends the line about verification, which each later commit replaces.
@@ -16,24 +16,40 @@ const LONGEST_NOTE: usize = 4000;
 const MOST_NAMES: usize = 20;
 const LONGEST_TITLE: usize = 256;
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub struct Pull {
     pub number: i32,
     pub html_url: String,
     pub title: String,
+    pub head: Object,
     state: String,
+    merged_at: Option<String>,
     body: Option<String>,
     requested_reviewers: Option<Vec<Value>>,
 }
 
+impl Pull {
+    /// Open, closed or merged. GitHub's lists lack the member `merged`.
+    pub fn state(&self) -> &str {
+        match self.merged_at {
+            Some(_) if self.state == "closed" => "merged",
+            _ => &self.state,
+        }
+    }
+}
+
 /// Also finds a closed pull request, so that one whose response was lost is never opened again.
 pub async fn find(remote: &Remote<'_>, proposal: &Proposal) -> Result<Option<Pull>, Refusal> {
-    if let Some(number) = proposal.pull_number {
-        return remote.get(&format!("/pulls/{number}")).await.map(Some);
+    match proposal.pull_number {
+        Some(number) => remote.get(&format!("/pulls/{number}")).await.map(Some),
+        None => from_branch(remote, &proposal.branch).await,
     }
+}
+
+pub async fn from_branch(remote: &Remote<'_>, branch: &str) -> Result<Option<Pull>, Refusal> {
     // The owner may have been renamed, and GitHub does not apply a filter that it cannot resolve.
     let owner = remote.text("", "/owner/login").await?;
-    let head = encoded(&format!("{owner}:{}", proposal.branch));
+    let head = encoded(&format!("{owner}:{branch}"));
     let pulls: Vec<Pull> = remote.get(&format!("/pulls?state=all&head={head}")).await?;
     Ok(pulls.into_iter().min_by_key(|it| it.state != "open"))
 }

@@ -1,5 +1,7 @@
 //! Starts a campaign: a run of a workflow with one assignment for each repository.
 
+use std::time::{Duration, Instant};
+
 use anyhow::{Result, ensure};
 use devart_common::output::{self, one_line};
 use serde_json::{Value, json};
@@ -9,6 +11,10 @@ use crate::api;
 use crate::commands::workflow::{follow, through_api};
 use crate::remote::Remote;
 use crate::table::{self, counted, plain};
+
+const MATCH: &str = "/api/repositories/match";
+const LIST_TIMEOUT: Duration = Duration::from_secs(30);
+const LIST_PAUSE: Duration = Duration::from_millis(300);
 
 pub async fn run(it: &Assign, prompt: &str) -> Result<()> {
     let definition = definition::build(&it.new, prompt)?;
@@ -41,7 +47,7 @@ pub async fn run(it: &Assign, prompt: &str) -> Result<()> {
 
 /// Says what matches, what is open there already and what is missing. Fails if nothing can start.
 async fn preview(remote: &Remote, selection: &Value, is_dry_run: bool) -> Result<()> {
-    let matched = remote.post("/api/repositories/match", selection).await;
+    let matched = fresh_matches(remote, selection).await;
     let first = matched
         .as_ref()
         .ok()
@@ -72,6 +78,22 @@ async fn preview(remote: &Remote, selection: &Value, is_dry_run: bool) -> Result
     Ok(())
 }
 
+/// Waits for the list that the first request asks the bridge for.
+async fn fresh_matches(remote: &Remote, selection: &Value) -> Result<Value> {
+    let first = remote.post(MATCH, selection).await?;
+    let (mut last, deadline) = (first.clone(), Instant::now() + LIST_TIMEOUT);
+    while last["is_refreshing"] == true && last["listed_at"] == first["listed_at"] {
+        if Instant::now() > deadline {
+            let listed_at = plain(&last["listed_at"]);
+            warn!("warning: the GitHub bridge has not listed the repositories since {listed_at}");
+            break;
+        }
+        tokio::time::sleep(LIST_PAUSE).await;
+        last = remote.post(MATCH, selection).await?;
+    }
+    Ok(last)
+}
+
 fn describe(matched: &Value) -> Vec<String> {
     let repositories = Vec::from_iter(items(&matched["repositories"]));
     let mut lines = vec![match repositories.len() {
@@ -80,12 +102,15 @@ fn describe(matched: &Value) -> Vec<String> {
     }];
     for (member, reason) in [
         ("archived", "archived or disabled"),
+        ("forks", "forked. To include a fork, name it with --repo"),
+        ("read_only", "read-only, or without pull requests"),
         ("not_assignable", "without an assignable work rule"),
     ] {
         if let Some(count) = matched[member].as_u64().filter(|it| *it > 0) {
             lines.push(format!("Left out: {count} {reason}."));
         }
     }
+    lines.extend(matched["warning"].as_str().map(one_line));
     let open = repositories.iter().flat_map(|repository| {
         items(&repository["open_assignments"]).map(|it| {
             let [name, id, title] = [&repository["name"], &it["id"], &it["title"]].map(plain);
@@ -148,5 +173,9 @@ mod tests {
         assert_eq!(lines[1], "Left out: 2 archived or disabled.");
         assert!(lines[2].starts_with("1 assignment is open"));
         assert_eq!(lines[3..], ["    a/b  1  Fix it  https://g/1"]);
+        let lines = describe(&json!({"forks": 3, "read_only": 1, "warning": "Authorize SSO."}));
+        assert!(lines[1].starts_with("Left out: 3 forked"));
+        assert!(lines[2].starts_with("Left out: 1 read-only"));
+        assert_eq!(lines[3], "Authorize SSO.");
     }
 }

@@ -191,6 +191,14 @@ mod tests {
     }
 
     #[test]
+    fn a_prompt_over_64_kib_is_refused_and_its_escapes_do_not_count() {
+        let longest = "{{".repeat(100) + &"x".repeat(65_336);
+        assert!(built(&longest, &[]).is_ok());
+        let error = built(&(longest + "x"), &[]).expect_err("too long");
+        assert_eq!(error.to_string(), "the prompt must have at most 64 KiB");
+    }
+
+    #[test]
     fn an_error_names_its_argument() {
         for (argument, start) in [
             ("--repo=acme", "--repo has \"acme\""),

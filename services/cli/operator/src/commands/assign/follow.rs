@@ -153,12 +153,12 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
     Ok(())
 }
 
-/// Explains an outcome that an assignment reaches without calling a model.
+/// Explains an outcome that an assignment reaches without a pull request.
 fn meaning(outcome: &str) -> Option<&'static str> {
     Some(match outcome {
-        "not_needed" => "The goal passes already, so no model was called.",
+        "not_needed" => "The goal passes already, so no change is needed.",
         "needed" => "The goal fails. To make the change, assign it again without --dry-run.",
-        "already_open" => "An earlier run has the same work open here, so nothing was started.",
+        "already_open" => "Another run has the same work open here.",
         _ => return None,
     })
 }
