@@ -8570,6 +8570,37 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1261_repository_facts.sql', '3ea259633821999f37bd153d76a826fcaa6720f37cd87e888d6326838d9834a2');
 commit;
 
+-- ---- sql/incremental/1270_planned_starts.sql ----
+
+begin;
+-- The time for which a schedule planned a run, which may be long before the run starts.
+
+set local role devart_owner;
+
+alter table devart.workflow_runs add column planned_at timestamptz, add column time_zone text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1270_planned_starts.sql', 'feeb4557afcd5afd77b74c043c2839741fe9d0493786df411f706e01f435d0fc');
+commit;
+
+-- ---- sql/incremental/1271_removed_users.sql ----
+
+begin;
+-- A deleted user's sessions stay as ended ones, so that their access tokens are refused.
+
+set local role devart_owner;
+
+alter table devart_private.sessions
+    alter column user_id drop not null,
+    drop constraint sessions_user_id_fkey,
+    add constraint sessions_user_id_fkey foreign key (user_id) references auth.users (id)
+        on delete set null;
+
+-- The preview of an erasure can name customers, and is not stored.
+delete from devart_private.idempotency where body ?& '{suggestions,is_complete,counts}';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1271_removed_users.sql', 'b7c4f09b49a5b5b67f57518144dc60d236281be57256c62815eee16ec050fb9b');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -9260,7 +9291,8 @@ begin
 end
 $$;
 
--- Deletes the account with this address, its sessions, and any invitation to the address.
+-- Deletes the account with this address, any invitation to the address, and the roles in projects
+-- that wait for it.
 -- Errors: P0002 no account or invitation has this address.
 create or replace function devart_private.remove_user(email text)
 returns void language plpgsql security definer
@@ -9275,6 +9307,7 @@ begin
     end if;
     delete from devart_private.invitations i where i.email = lower(remove_user.email);
     get diagnostics v_withdrawn = row_count;
+    delete from devart_private.pending_members m where m.email = lower(remove_user.email);
     delete from devart_private.mailed_links l where l.email = lower(remove_user.email);
     if v_user_id is null and v_withdrawn = 0 then
         perform devart_private.refuse_argument(
@@ -9591,9 +9624,22 @@ set search_path = pg_catalog, pg_temp as $$
         order by o.id for no key update))
 $$;
 
+-- Deleting an account ends its sessions.
+create or replace function devart_private.end_session_of_deleted_user()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.ended_at := coalesce(new.ended_at, clock_timestamp());
+    return new;
+end
+$$;
+create or replace trigger sessions_user_deleted before update of user_id on devart_private.sessions
+    for each row when (new.user_id is null)
+    execute function devart_private.end_session_of_deleted_user();
+
 -- Invalidates the backends' cache of ended sessions. ENABLE ALWAYS makes the trigger fire for
 -- replicated changes too.
-create or replace trigger sessions_forget_cached after update of ended_at
+create or replace trigger sessions_forget_cached after update of ended_at, user_id
     on devart_private.sessions
     for each row when (old.ended_at is null and new.ended_at is not null)
     execute function devart_private.forget_cached();
@@ -11116,18 +11162,27 @@ begin
 end
 $$;
 
+-- Withdraws a user's invitations, with their links and the roles in projects that the user added.
+create or replace function devart_private.withdraw_invitations_of(p_user_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    with withdrawn as (
+        delete from devart_private.invitations i where i.invited_by = p_user_id returning i.email
+    ), roles as (
+        delete from devart_private.pending_members m using withdrawn w
+        where m.email = w.email and m.added_by = p_user_id
+    )
+    delete from devart_private.mailed_links l using withdrawn w
+    where l.email = w.email and l.purpose = 'invite'
+$$;
+
 -- Withdraws the invitations of a user who loses the admin role. Otherwise they could regain it
 -- through an invitation to a second address.
 create or replace function devart_private.withdraw_invitations()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    with withdrawn as (
-        delete from devart_private.invitations i where i.invited_by = old.user_id
-        returning i.email
-    )
-    delete from devart_private.mailed_links l using withdrawn w
-    where l.email = w.email and l.purpose = 'invite';
+    perform devart_private.withdraw_invitations_of(old.user_id);
     return null;
 end
 $$;
@@ -12031,7 +12086,8 @@ begin
             when 'customer' then concat_ws(' ', 'customer', v_row ->> 'customer')
             else devart_private.audit_label(
                 replace(v_row ->> 'scope', '_', ' '),
-                coalesce(v_row ->> 'scope_id', p_entry.row_id))
+                -- Outside the default project, a member's scope_id is not the user's id.
+                coalesce(v_row ->> 'user_id', v_row ->> 'scope_id', p_entry.row_id))
             end
         when v_table in ('agent_api_keys', 'agent_sandboxes')
             then 'of ' || devart_private.audit_label('agent', coalesce(v_row ->> 'agent_id', (
@@ -12514,11 +12570,7 @@ begin
         perform devart_private.end_sessions(user_id, null, 'global');
         perform devart_private.withdraw_links(user_id);
         -- A suspended admin must not return through an invitation to a second address.
-        with withdrawn as (
-            delete from devart_private.invitations i where i.invited_by = user_id returning i.email
-        )
-        delete from devart_private.mailed_links l using withdrawn w
-        where l.email = w.email and l.purpose = 'invite';
+        perform devart_private.withdraw_invitations_of(user_id);
     else
         delete from devart_private.suspended_users s where s.user_id = user_id;
     end if;
@@ -32972,6 +33024,15 @@ begin;
 -- function that pins its path is parsed and planned again in each transaction, which costs more
 -- than its work.
 
+-- A time in RFC 3339 with the zone's offset, so that its first ten characters are the local date.
+create or replace function devart_private.local_time(p_at timestamptz, p_zone text)
+returns text language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select to_char(p_at at time zone p_zone, 'YYYY-MM-DD"T"HH24:MI:SS')
+        || case when o < '0' then to_char(-o, '"-"HH24:MI') else to_char(o, '"+"HH24:MI') end
+    from (select (p_at at time zone p_zone) - (p_at at time zone 'UTC')) s (o)
+$$;
+
 -- Returns the tasks of a node. They form a range of ids, since they were created consecutively.
 create or replace function devart_private.tasks_of_node(p_node devart.run_nodes)
 returns setof devart.tasks language sql stable
@@ -33067,7 +33128,9 @@ begin
         'tasks', v_tasks,
         'run', (select jsonb_build_object(
                     'id', p_run.id, 'workflow', w.name, 'version', w.version,
-                    'started_at', p_run.started_at)
+                    'started_at', p_run.started_at, 'planned_at', coalesce(
+                        devart_private.local_time(p_run.planned_at, p_run.time_zone),
+                        to_jsonb(p_run.started_at) #>> '{}'))
                 from devart.workflows w where w.id = p_run.workflow_id));
 end
 $$;
@@ -34163,7 +34226,8 @@ $$;
 
 -- Creates a run on behalf of p_started_by. The same key from the same caller returns the existing
 -- run with is_new false, which must not be started again. p_as has further columns of the run
--- (forked_from, schedule_id, trust, repository, priority, customer, budget_usd).
+-- (forked_from, schedule_id, trust, repository, priority, customer, budget_usd, planned_at,
+-- time_zone).
 -- Errors: P0002 no such workflow, 55000 it is not active, 22023 variables.<path>, 23505 the key was
 -- used for another run.
 create or replace function devart_private.start_run(
@@ -34177,6 +34241,7 @@ declare
     v_variables jsonb;
     v_digest bytea;
     v_run devart.workflow_runs;
+    v_origin devart.workflow_runs;
 begin
     is_new := false;
     select w.* into v_workflow from devart.workflows w where w.id = p_workflow_id for key share;
@@ -34205,23 +34270,24 @@ begin
                 format('Workflow %s, version %s, is not active.',
                        v_workflow.name, v_workflow.version), '55000');
         end if;
+        select o.* into v_origin from devart.workflow_runs o
+        where o.id = (p_as ->> 'forked_from')::uuid;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
             forked_from, schedule_id, trust, repository, priority, project_id, customer,
-            initial_budget_usd)
+            initial_budget_usd, planned_at, time_zone)
         values (
             p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
             now() + make_interval(secs => v_workflow.timeout_seconds),
             (p_as ->> 'forked_from')::uuid, (p_as ->> 'schedule_id')::uuid,
             coalesce((p_as ->> 'trust')::devart.task_trust, 'internal'), p_as ->> 'repository',
             (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id,
-            coalesce(p_as ->> 'customer', (
-                select o.customer from devart.workflow_runs o
-                where o.id = (p_as ->> 'forked_from')::uuid)),
-            devart.round_up_usd(coalesce((p_as ->> 'budget_usd')::numeric, (
-                select o.initial_budget_usd from devart.workflow_runs o
-                where o.id = (p_as ->> 'forked_from')::uuid
-            ), (v_workflow.definition ->> 'budget_usd')::numeric)))
+            coalesce(p_as ->> 'customer', v_origin.customer),
+            devart.round_up_usd(coalesce(
+                (p_as ->> 'budget_usd')::numeric, v_origin.initial_budget_usd,
+                (v_workflow.definition ->> 'budget_usd')::numeric)),
+            coalesce((p_as ->> 'planned_at')::timestamptz, v_origin.planned_at),
+            coalesce(p_as ->> 'time_zone', v_origin.time_zone))
         on conflict (
             coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
             project_id
@@ -35060,7 +35126,8 @@ begin
         devart_private.newest_workflow(p_schedule.workflow, p_schedule.project_id),
         p_schedule.variables, null,
         p_schedule.created_by, jsonb_strip_nulls(jsonb_build_object(
-            'schedule_id', p_schedule.id, 'budget_usd', p_schedule.budget_usd)));
+            'schedule_id', p_schedule.id, 'budget_usd', p_schedule.budget_usd,
+            'planned_at', p_schedule.next_at, 'time_zone', p_schedule.time_zone)));
     -- The author of the workflow version counts as a requester, like the schedule's creator.
     insert into devart_private.schedule_editors as e (schedule_id, editor, edited_at)
     select p_schedule.id, w.created_by, w.created_at from devart.workflows w
@@ -54469,7 +54536,25 @@ set search_path = pg_catalog, pg_temp as $$
     select true
 $$;
 
--- Raises the member's budget for the current window. Errors: 55000 the budget has been removed.
+-- Ends the requests of a user in the projects that they have left.
+create or replace function devart_private.end_requests_of_former_member()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now(), decision = 'expire'
+    where a.status = 'PENDING' and a.subject = 'allowance' and a.requested_by = old.user_id
+      and devart_private.role_in(a.project_id, old.user_id) is null;
+    return null;
+end
+$$;
+create or replace trigger user_roles_end_requests after delete or update of role
+    on devart.user_roles
+    for each row execute function devart_private.end_requests_of_former_member();
+create or replace trigger project_members_end_requests after delete on devart.project_members
+    for each row execute function devart_private.end_requests_of_former_member();
+
+-- Raises the member's budget for the current window.
+-- Errors: 55000 the budget has been removed, or the user has no role.
 create or replace function devart_private.approval_granted_allowance(
     p_approval devart.approvals, p_substitute uuid
 )
@@ -54480,6 +54565,9 @@ begin
     if not found then
         perform devart_private.refuse_argument(
             'approval_id', 'The member''s budget has been removed. Reject the request.', '55000');
+    elsif devart_private.role_in(p_approval.project_id, p_approval.requested_by) is null then
+        perform devart_private.refuse_argument('approval_id',
+            'The user is suspended or has left the project. Reject the request.', '55000');
     end if;
     perform devart_private.raise_limit(p_approval.subject_id, p_approval.cost_usd);
 end
@@ -64396,8 +64484,8 @@ begin
     perform devart_private.check_base(base);
     perform devart_private.check_list('depends_on', depends_on);
     environment := devart_private.checked_environment(nullif(environment, 'null'), 'environment');
-    if goal !~ '[^[:space:]]' or octet_length(goal) > 10000 then
-        perform devart_private.refuse_argument('goal', 'must be a command of at most 10,000 bytes');
+    if devart_private.goal_problem(goal) is not null then
+        perform devart_private.refuse_argument('goal', devart_private.goal_problem(goal));
     elsif dry_run and goal is null then
         perform devart_private.refuse_argument('dry_run', 'needs a goal');
     end if;
@@ -65390,7 +65478,7 @@ begin
         else devart_private.follow_installation(p_event, p_payload)
     end;
     return case when v_answer ->> 'status' in ('accepted', 'duplicate') then v_answer
-        else coalesce(v_of_issue, v_answer) end;
+        else coalesce(devart_private.answer_to_replay(p_subject), v_of_issue, v_answer) end;
 exception when others then
     if devart_private.is_transient_error(sqlstate) then
         raise;
@@ -65473,6 +65561,9 @@ begin
     if v_delivery.status = 'accepted' or v_delivery.task_id is not null then
         return devart_private.github_answer('duplicate', 'delivered before', v_delivery.task_id);
     end if;
+    -- The same event under another id waits, and then finds this one's outcome.
+    perform devart_private.take_lock(hashtextextended('devart event ' || v_subject, 0))
+    where v_subject is not null;
     v_answer := devart_private.take_github_event(
         receive_github_delivery.delivery_id, receive_github_delivery.event, v_payload, v_subject,
         v_problem);
@@ -75791,6 +75882,9 @@ comment on column devart.tasks.trust is
     'external if it contains untrusted input. Only trust_task clears that.';
 comment on column devart.workflow_runs.cost_usd is
     'The cost of its tasks and their descendants, seconds behind. run_cost() is exact.';
+comment on column devart.workflow_runs.planned_at is
+    'The time for which a schedule planned it, or the run that it was forked from.';
+comment on column devart.workflow_runs.time_zone is 'The time zone of that schedule.';
 comment on column devart.workflow_runs.priority is
     'The priority of tasks whose template sets none.';
 comment on column devart.workflow_runs.reason is

@@ -324,6 +324,8 @@ export interface components {
             command: string;
             /** @description False once a pull request exists. Its status is then only reported. */
             is_required: boolean;
+            /** @description A newer head of the base, on which to run and report it first. The turn has earlier work. */
+            recheck_commit?: string | null;
             /** @description The run's variables, for the command's environment. */
             variables: Record<string, unknown>;
         };
