@@ -82,10 +82,11 @@ test("a note that is typed while a diff loads is kept, and decides nothing", asy
   await look("early-note");
   await edit("c", { body: "Edited while the other one loads." });
   finishLoading();
-  await isShown("d");
+  await main.getByRole("article").getByText('cents("d")').waitFor();
   await page.keyboard.type("a\nkeep a spare");
   assert.equal(await main.locator("textarea:focus").inputValue(), "needs a\nkeep a spare");
   await press("Escape");
+  await isShown("d");
   await page.keyboard.type("not a\nreal box");
   await paused.waitFor();
   await look("paused");
@@ -188,5 +189,5 @@ test("a campaign's page tells a vote, a wait for money and a failure as they are
   await button("Change amount").waitFor();
   await other.goto(pathOf("spender"));
   await other.getByRole("list", { name: "Conversation" }).getByText("Needs budget").waitFor();
-  await other.getByRole("main").locator("header").getByText("Needs budget").first().waitFor();
+  await other.getByRole("main").locator("header span").getByText("Needs budget").filter({ visible: true }).waitFor();
 });

@@ -256,6 +256,10 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
     ),
     ("only reads its task", &["gateway_token"]),
     (
+        "only asks for a list of repositories",
+        &["match_repositories"],
+    ),
+    (
         "finds a child for create_task, and at most frees its key",
         &["child_of_earlier_attempt"],
     ),

@@ -6,7 +6,7 @@ use crate::tools::policies::set_policies;
 /// `send_email` is denied until `look_up` has returned, on the server `mail` or as a function.
 pub fn look_up_first() -> Value {
     json!({"look-up-first": {
-        "tools": ["send_email", "mail/send_email"], "else": "deny",
+        "tools": ["send_email", "mail/send_email"], "new_tools": ["send_email"], "else": "deny",
         "require": "results.look_up + results['mail/look_up'] != []",
         "total": {"max": 1000},
     }})

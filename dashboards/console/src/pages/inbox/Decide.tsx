@@ -1,4 +1,4 @@
-import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from "react";
+import { type KeyboardEvent, type ReactNode, useId, useLayoutEffect, useRef, useState } from "react";
 import { isSameJson, type Schemas, useMe, useQuery } from "@/api";
 import { useKeys } from "@/app";
 import { spelledOut } from "@/lib/hidden";
@@ -130,7 +130,8 @@ function Frame({ props, missing, send, action, children }: FrameProps) {
   const back = () => props.choose(null);
   useKeys({ escape: back });
   const ref = useRef<HTMLDivElement>(null);
-  useEffect(() => {
+  // A key that is pressed before the next paint already belongs in the box.
+  useLayoutEffect(() => {
     const box = ref.current?.querySelector<HTMLElement>("textarea, input, [role=combobox]");
     box?.focus();
     if (box instanceof HTMLTextAreaElement) box.setSelectionRange(box.value.length, box.value.length);
