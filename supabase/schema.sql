@@ -8533,7 +8533,7 @@ create index issues_closed_pulls_idx on devart_private.issues (pull_closed_at)
 alter table devart_private.issue_turns
     -- The base's head when the bridge last read it, and the attempt for which it did.
     add column base_head text,
-    add column base_read_attempt int,
+    add column base_read_attempt bigint,
     -- The last commit of the base on which this turn has run the goal.
     add column goal_commit text;
 update devart_private.issue_turns u
@@ -8541,7 +8541,7 @@ set base_read_attempt = t.attempt, base_head = u.base_commit,
     goal_commit = case when u.goal_on_base is not null then u.commit_id end
 from devart.tasks t where t.id = u.task_id and u.goal_lease_digest is not null;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('1260_followed_pull_requests.sql', '0ab7a727c984e971369e00d795c284c16b0bceb7bdc0fc6caa731ebfa4c1cb71');
+insert into devart_private.migrations (name, sha256) values ('1260_followed_pull_requests.sql', '04cb73aa5c84cadcce1ea9591abcc6c04a3ecb4d948e997243f7ec2b7d68267a');
 commit;
 
 -- ---- sql/incremental/1261_repository_facts.sql ----

@@ -15,7 +15,7 @@ create index issues_closed_pulls_idx on devart_private.issues (pull_closed_at)
 alter table devart_private.issue_turns
     -- The base's head when the bridge last read it, and the attempt for which it did.
     add column base_head text,
-    add column base_read_attempt int,
+    add column base_read_attempt bigint,
     -- The last commit of the base on which this turn has run the goal.
     add column goal_commit text;
 update devart_private.issue_turns u
