@@ -23,7 +23,7 @@ export default ts.config(
   },
   {
     files: ["src/**"],
-    ignores: ["src/chat-transport.ts", "src/ui-messages.ts", "src/whole-history.ts"],
+    ignores: ["src/chat-transport.ts", "src/ui-messages.ts"],
     rules: {
       "no-restricted-imports": ["error", {
         patterns: [{

@@ -73,7 +73,7 @@ async fn requests_of_replay_a_conversation_a_connection_and_a_pause_survive() ->
 }
 
 #[tokio::test]
-async fn a_turn_that_waits_during_the_upgrade_keeps_its_history() -> Result<()> {
+async fn a_turn_that_waits_during_the_upgrade_keeps_its_transcripts() -> Result<()> {
     let db = Database::empty().await?;
     install(&mut db.session().await?, "0.7.0").await?;
     let agent = db.agent(&["long"]).await?.id;
@@ -117,7 +117,8 @@ async fn a_turn_that_waits_during_the_upgrade_keeps_its_history() -> Result<()> 
     sql(&db, answer).await?;
     let (waited, lease) = resume().await?;
     let history = value(&db, &format!("devart.model_history({lease})")).await?;
-    assert_eq!(history["use_transcripts"], true);
+    assert_eq!(history["use_transcripts"], false);
+    assert_eq!(history["turns"][0]["message"], "turn");
     let after = value(&db, &format!("devart.earlier_transcripts({lease})")).await?;
     assert_eq!(after, before);
     complete(&db.owner, &waited).await?;

@@ -1,6 +1,6 @@
 // The route of an application's backend that `openChat` talks to.
 import type { CreateOptions, Devart } from "./application.js";
-import { ApiError, hasStatus, isUnknownField } from "./errors.js";
+import { ApiError, hasStatus } from "./errors.js";
 import { sha256 } from "./json.js";
 import type { TaskHandle } from "./task-handle.js";
 
@@ -67,12 +67,7 @@ async function respond(
   const { id, text, replaces, lastTurn, files } = await readMessage(request);
   // Sending a message again after a lost response returns the same turn.
   const key = await sha256(JSON.stringify([conversation, id, text, replaces, files.map((it) => [it.name, it.size])]));
-  const turn = { ...options, files, replaces, key };
-  const task = await tasks.create(text, { ...turn, last_turn: lastTurn }).catch((error: unknown) => {
-    // The API of 0.7 lacks last_turn.
-    if (!lastTurn || !isUnknownField(error)) throw error;
-    return tasks.create(text, turn);
-  });
+  const task = await tasks.create(text, { ...options, files, replaces, key, last_turn: lastTurn });
   return Response.json(task.id);
 }
 

@@ -1,12 +1,10 @@
 // Turns a task's conversation into the messages of `streamText`.
 import type { AssistantContent, JSONValue, ModelMessage, Tool, ToolResultPart, ToolSet } from "ai";
-import { ignoreUnknownRoute } from "./errors.js";
 import { OUTCOMES } from "./message-chunks.js";
 import type { Api } from "./schema.js";
 import { cutText } from "./short-chunks.js";
 import { leaseOf, type Task } from "./task.js";
 import { userMessage } from "./user-message.js";
-import { wholeHistory } from "./whole-history.js";
 
 export interface ModelMessagesOptions {
   /**
@@ -44,9 +42,8 @@ export async function modelMessages(task: Task, options: ModelMessagesOptions = 
     max_media_bytes: options.maxMediaBytes,
     whole_results: Object.keys(tools).filter((name) => tools[name]?.toModelOutput),
   };
-  const reading = leaseOf(task)?.send<Api["ModelHistory"]>("model-history", request).catch(ignoreUnknownRoute);
+  const reading = leaseOf(task).send<Api["ModelHistory"]>("model-history", request);
   const [history, files] = await Promise.all([reading, task.files()]);
-  if (!history || history.use_transcripts) return wholeHistory(task, files, limit, tools);
   const messages = history.note ? [await userMessage(task, history.note, [])] : [];
   const hasReasoning = options.reasoning ?? history.turns.some(hasPlainReasoning);
   for (const turn of history.turns) {

@@ -1,5 +1,5 @@
 import { childWithoutKey } from "./child-keys.js";
-import { ignoreUnknownRoute, StepRefused } from "./errors.js";
+import { StepRefused } from "./errors.js";
 import { listFiles, readFile, type TaskFile, upload } from "./files.js";
 import { type GatewayOptions, gatewayOptions } from "./gateway.js";
 import { sha256 } from "./json.js";
@@ -70,6 +70,8 @@ const WEEK_SECONDS = 7 * DAY_SECONDS;
 const leases = new WeakMap<object, Lease>();
 
 /** Returns the lease behind a `task` option. */
+export function leaseOf(task: Task): Lease;
+export function leaseOf(task: Task | undefined): Lease | undefined;
 export function leaseOf(task: Task | undefined): Lease | undefined {
   const lease = task && leases.get(task);
   if (task && !lease) throw new TypeError("task must be the task that the handler received");
@@ -225,8 +227,6 @@ export class Task<Payload = unknown> {
    * that were stopped or failed. They are whole; `modelMessages` of `devart/ai-sdk` makes a prompt.
    */
   async transcripts({ limit = 50 }: { limit?: number } = {}): Promise<Transcript[]> {
-    // The server takes a turn that reads its transcripts first for one that began with an older SDK.
-    await this.#lease.send("model-history", { max_turns: 0 }).catch(ignoreUnknownRoute);
     return readTranscripts(limit, (cursor) => this.#lease.send("transcripts", { cursor }));
   }
 

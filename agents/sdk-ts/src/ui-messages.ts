@@ -37,7 +37,7 @@ export function namesOf(files: { name: string }[]): string {
 }
 
 /** Builds a turn's answer from the same chunks as when it was streamed. */
-export async function answerOf({ task_id, chunks, output }: Transcript): Promise<UIMessage> {
+async function answerOf({ task_id, chunks, output }: Transcript): Promise<UIMessage> {
   const builder = new MessageChunks(task_id);
   const stream = new ReadableStream<UIMessageChunk>({
     start(controller) {

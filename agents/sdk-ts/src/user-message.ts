@@ -10,15 +10,11 @@ type InputFile = TaskFile & { is_shown?: boolean };
 // A file that a provider refuses would fail every later turn too.
 const MEDIA = /^(image\/(png|jpeg|gif|webp)|application\/pdf)$/;
 const TEXT = /^(text\/.*|application\/(.*\+)?(json|xml))$/;
-export const MAX_FILE_BYTES = { media: 16 * 2 ** 20, text: 256 * 1024 };
+const MAX_FILE_BYTES = { media: 16 * 2 ** 20, text: 256 * 1024 };
 
-/** Files that are shown use up `room`. The others are named. */
-export async function userMessage(
-  task: Task,
-  text: string,
-  files: InputFile[],
-  room = { ...MAX_FILE_BYTES },
-): Promise<ModelMessage> {
+/** Files that do not fit the limits are only named. */
+export async function userMessage(task: Task, text: string, files: InputFile[]): Promise<ModelMessage> {
+  const room = { ...MAX_FILE_BYTES };
   const content: UserPart[] = [];
   for (const file of files) content.push(await attachment(task, file, room));
   return { role: "user", content: [...content, { type: "text", text }] };

@@ -142,26 +142,6 @@ describe("chats", { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual([texts(chat), texts(await load())], [["c", "c"], ["c", "c"]]);
   });
 
-  it("works with an API that has neither model-history nor last_turn", async () => {
-    const older = (url, init) => fetch(String(url).replace("model-history", "unknown"), {
-      ...init, body: typeof init.body === "string" ? init.body.replace('"last_turn"', '"unknown"') : init.body,
-    });
-    const { run, capability } = await register({ fetch: older });
-    const backend = new Devart({ apiKey, fetch: older });
-    const options = { capability, customer: randomUUID(), conversation: randomUUID(), max_retries: 0 };
-    const send = async (message) => {
-      const body = new FormData();
-      body.set("message", JSON.stringify({ id: randomUUID(), ...message }));
-      const id = await (await backend.serveChat(new Request("http://localhost/", { method: "POST", body }), options)).json();
-      await run(async (task) => contents(await modelMessages(task)).map((it) => it.text).join(" "));
-      return id;
-    };
-    await send({ text: "a" });
-    const old = await send({ text: "b" });
-    const edit = await app.tasks.get(await send({ text: "c", replaces: old, lastTurn: old }));
-    assert.equal(await edit.result(), "a a c");
-  });
-
   it("refuses to replace a message from another tab that the page has not seen", async (t) => {
     const { run, load } = await setUp(t);
     const send = (chat, text) => Promise.all([chat.sendMessage({ text }), run(() => text.toUpperCase())]);

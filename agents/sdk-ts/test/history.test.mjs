@@ -94,14 +94,14 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
     assert.deepEqual(converted.map((it) => it.value), ["The page\n[An image or file is not shown.]", 6000]);
   });
 
-  it("stays whole for a turn that began with an older SDK", async () => {
+  it("is also shortened for a turn that has read its transcripts", async () => {
     const { agent, turn } = await setUp();
     await turn("Look", () => agent.tool("look", () => "x".repeat(50_000), { effect: "idempotent" })().then(() => "Seen"));
     const messages = await turn("Thanks", async (task) => {
-      await leaseOf(task).send("transcripts", {});
+      await task.transcripts();
       return modelMessages(task);
     });
-    assert.deepEqual(outputs(messages), [{ type: "text", value: "x".repeat(50_000) }]);
+    assert.match(outputs(messages)[0].value, /^x+ \[shortened from 50000 bytes\]$/);
   });
 
   for (const sendReasoning of [true, false]) {

@@ -260,22 +260,7 @@ def test_the_note_on_a_child_stays_until_the_child_is_deleted(
     assert "The call refund" not in read()
 
 
-def test_an_older_api_gives_the_whole_history(create: Create, client: Client) -> None:
-    call = client._call
-
-    def older(method: str, path: str, *more: Any, **options: Any) -> Any:
-        return call(method, path.replace("model-history", "unknown"), *more, **options)
-
-    chat = str(uuid.uuid4())
-    create("Hi", conversation=chat)
-    task = create("Bye", conversation=chat)
-    client.run(lambda _: "Hello", max_tasks=1)
-    with mock.patch.object(client, "_call", older):
-        client.run(lambda _: client.model_input(), max_tasks=1)
-    assert outline(task.result(0)) == ["Hi", "Hello", "Bye"]
-
-
-def test_a_turn_that_began_with_an_older_sdk_keeps_its_whole_history(
+def test_a_turn_that_has_read_its_transcripts_gets_the_short_history(
     admin: Admin, agent: Agent, create: Create, client: Client
 ) -> None:
     def second(task: Task) -> list[Any]:
@@ -292,7 +277,9 @@ def test_a_turn_that_began_with_an_older_sdk_keeps_its_whole_history(
         max_tasks=1,
     )
     client.run(second, max_tasks=1)
-    assert outline(task.result(0)) == ["Look", ("look", "{}"), "x" * 50_000, "50000", "Thanks"]
+    message, call, result, *rest = outline(task.result(0))
+    assert [message, call, *rest] == ["Look", ("look", "{}"), "50000", "Thanks"]
+    assert result.endswith("x [shortened from 50000 bytes]")
 
 
 def test_a_declined_question_has_no_answer(create: Create, client: Client) -> None:
@@ -310,6 +297,44 @@ def test_the_harness_has_the_same_input() -> None:
     *earlier, (file, _) = outline(harness.run(lambda _: harness.sdk.model_input()))
     assert earlier == ["Hello", "Hi!"]
     assert file["text"].startswith(f"[File {'領' * 80}-")
+
+
+@pytest.mark.parametrize(
+    ("limit", "results"),
+    [
+        ("auto", [{"total": 4.5, "é": ["a", None]}, None, "é" * 9000, *["x" * 1500] * 7]),
+        (2, ["a", "b", "c", "d"]),
+        (0, ["a", "b"]),
+    ],
+    ids=["by size", "by number", "none"],
+)
+def test_the_harness_shortens_a_history_as_the_server_does(
+    create: Create, client: Client, limit: Any, results: list[Any]
+) -> None:
+    chat, turns = str(uuid.uuid4()), [Turn(str(n), it) for n, it in enumerate(results)]
+    prompts = []
+
+    def handle(task: Task) -> Any:
+        prompts.append(client.model_input(limit, max_bytes=10_000))
+        return results[int(task.message)]
+
+    def rehearsed(number: int) -> Any:
+        harness = Rehearsal(history=turns[:number])
+        return harness.run(
+            lambda _: harness.sdk.model_input(limit, max_bytes=10_000), title=str(number)
+        )
+
+    for turn in turns:
+        create(turn.title, conversation=chat)
+    client.run(handle, max_tasks=len(turns))
+    assert [rehearsed(number) for number in range(len(turns))] == prompts
+
+
+@pytest.mark.parametrize(("turns", "kept"), [(50, 50), (51, 40), (61, 50), (62, 40)])
+def test_the_harness_drops_turns_in_blocks(turns: int, kept: int) -> None:
+    harness = Rehearsal(history=[Turn(str(number), None) for number in range(turns)])
+    *earlier, _ = outline(harness.run(lambda _: harness.sdk.model_input()))
+    assert earlier == [str(number) for number in range(turns - kept, turns)]
 
 
 def test_a_split_surrogate_pair_is_joined(create: Create, client: Client) -> None:

@@ -352,10 +352,9 @@ begin
         perform devart_private.refuse_argument('max_media_bytes', 'must be 0 or more');
     end if;
     select c.* into v_own from devart_private.conversation_turns c where c.task_id = task_id;
-    -- A turn that began with an older SDK keeps that SDK's prompt, so that its calls are replayed.
-    if not found or v_own.has_read_transcripts and v_own.history_windows is null then
+    if not found then
         return json_build_object(
-            'use_transcripts', found, 'note', null, 'turns', '[]'::json, 'task_ids', '[]'::json);
+            'use_transcripts', false, 'note', null, 'turns', '[]'::json, 'task_ids', '[]'::json);
     end if;
     if v_own.history_windows -> v_options is null then
         v_own.history_windows := coalesce(v_own.history_windows, '{}') || jsonb_build_object(

@@ -9,12 +9,11 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from devart._core import arguments
-from devart._core.errors import DevartError, StepRefused
+from devart._core.errors import StepRefused
 from devart._core.json_form import marked
 from devart._core.models import Task
 from devart._core.task_in_hand import given_or_in_hand
 from devart._steps.durable import Durable, _wait_key, _whole_seconds
-from devart._transport.newer_api import NewerApi
 from devart._transport.pages import read_pages
 from devart._transport.transport import Patience
 from devart._turns.files import Content, Files, TaskFile
@@ -56,7 +55,6 @@ class Turns(Durable):
     """Questions, history and files. A part of `Client`."""
 
     _patience: Patience
-    _newer_api: NewerApi
 
     def ask(
         self,
@@ -152,21 +150,9 @@ class Turns(Durable):
         if limit != "auto":
             turns = _ALL_TURNS if limit is None else arguments.whole("limit", limit, 0)
             limits["max_turns"] = min(turns, _ALL_TURNS)
-        try:
-            history = self._call("POST", f"{path}/model-history", {**body, **limits})
-        except DevartError as refusal:
-            if not self._newer_api.lacks("shortening a conversation's history", refusal):
-                raise
-            history = {"use_transcripts": True}
-        builder, files = ModelInput(self._file_routes().download), self.files(task=task)
-        if not history["use_transcripts"]:
-            return builder.of(history, task.message, files, reasoning)
-        whole = read_pages(
-            lambda at: self._call("POST", f"{path}/transcripts", body | at),
-            dict,
-            50 if limit == "auto" else limit,
-        )
-        return builder.of_transcripts(whole, task.message, files)
+        history = self._call("POST", f"{path}/model-history", {**body, **limits})
+        builder = ModelInput(self._file_routes().download)
+        return builder.of(history, task.message, self.files(task=task), reasoning)
 
     def customer(self, *, task: Task[Any] | None = None) -> str | None:
         """Return the application's id of the task's customer, if it has one."""

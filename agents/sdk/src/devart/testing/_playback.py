@@ -71,8 +71,7 @@ class Playback:
         input_files: Mapping[str, bytes | str],
     ) -> None:
         self._task = record["task"]
-        transcripts = (record["transcripts"] or {}).get("items")
-        self._turn = RehearsedTurn((record["history"] or [])[::-1], input_files, transcripts)
+        self._turn = RehearsedTurn((record["history"] or [])[::-1], input_files)
         self._histories = record.get("model_histories") or {}
         self.unused = list(_entries(record))
         self.failure: Exception | None = None
@@ -91,7 +90,7 @@ class Playback:
             if self.failure is not None:
                 raise RecordMismatch(str(self.failure))
             try:
-                if self._histories and path.endswith("/model-history"):
+                if path.endswith("/model-history"):
                     return _encoded(self._history(exact_json.decode(content)))
                 if ROUTES.fullmatch(path):
                     return _encoded(self._turn.respond(path, {"archive": content}))
@@ -108,6 +107,8 @@ class Playback:
                 raise
 
     def _history(self, body: _Json) -> Any:
+        if not self._histories:
+            return self._turn.respond(f"/api/tasks/{self._task['id']}/model-history", body)
         limits = (body[it] for it in ("max_turns", "max_bytes", "max_media_bytes"))
         options = "/".join("" if it is None else str(it) for it in limits)
         if options not in self._histories:

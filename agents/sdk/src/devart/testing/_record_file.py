@@ -84,7 +84,7 @@ def _validate(record: Any) -> dict[str, Any]:
         raise ValueError(f"it has version {version!r}, and this SDK reads only version 1")
     _check(record, {"task": (dict,), **dict.fromkeys(_LISTS, (list,))}, "")
     _check(record, {"history": (list, None), "files": (list, None)}, "")
-    _check(record, {"transcripts": (dict, None), "model_histories": (dict, None)}, "")
+    _check(record, {"model_histories": (dict, None)}, "")
     _check(record["task"], _TASK, "task.")
     for name, fields in _LISTS.items():
         for index, item in enumerate(record[name]):

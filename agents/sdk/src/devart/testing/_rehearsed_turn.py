@@ -9,10 +9,10 @@ from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
 from devart._core.errors import error_from_problem
-from devart._core.json_form import json_form
 from devart._turns.files import guessed_type
+from devart.testing._rehearsed_history import model_history
 
-ROUTES = re.compile(r"/api/(files\?.*|tasks/[^/]+/(history|model-history|transcripts|files.*))")
+ROUTES = re.compile(r"/api/(files\?.*|tasks/[^/]+/(history|model-history|files.*))")
 
 
 class RehearsedStream:
@@ -33,15 +33,9 @@ class RehearsedStream:
 class RehearsedTurn:
     """Responds to `ROUTES` as the API does."""
 
-    def __init__(
-        self,
-        history: Sequence[object],
-        inputs: Mapping[str, bytes | str],
-        transcripts: Sequence[object] | None = None,
-    ) -> None:
+    def __init__(self, history: Sequence[object], inputs: Mapping[str, bytes | str]) -> None:
         self.outputs: dict[str, bytes] = {}
         self._history = history
-        self._transcripts = transcripts
         self._contents: dict[str, bytes] = {}
         self._inputs = [
             self._store("input", name, content.encode() if isinstance(content, str) else content)
@@ -59,10 +53,7 @@ class RehearsedTurn:
             case ["history"]:
                 return {"items": self._history[::-1]}
             case ["model-history"]:
-                return {"use_transcripts": True}
-            case ["transcripts"]:
-                turns = json_form(self._transcripts, escape=True)
-                return {"items": turns or [_transcript(it) for it in self._history[::-1]]}
+                return model_history(self._history, body)
             case ["files"]:
                 return {"items": self._inputs}
             case ["files", file_id] if file_id in self._contents:
@@ -96,16 +87,3 @@ def _shortened(name: str) -> str:
     extension = "".join(re.findall(r"\.[0-9A-Za-z]{1,16}$", name))
     ending = f"-{hashlib.sha256(name.encode()).hexdigest()[:8]}{extension}"
     return name.encode()[: 255 - len(ending)].decode(errors="ignore") + ending
-
-
-def _transcript(turn: object) -> dict[str, Any]:
-    """Return the transcript of a turn that streamed nothing and called no tool."""
-    row = json_form(turn)
-    return {
-        "task_id": row["task_id"],
-        "message": row["description"] or row["title"],
-        "files": [it for it in row["files"] if it["kind"] == "input"],
-        "chunks": [],
-        "tool_calls": [],
-        "output": {"status": "DONE", "result": row["result"]},
-    }

@@ -119,8 +119,7 @@ impl Validate for ModelHistoryRequest {}
 /// The earlier turns of a conversation, for a prompt.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ModelHistory {
-    /// If true, `turns` is empty: the task read its transcripts before any such history, and must
-    /// keep building its prompt from them.
+    /// Always false. Released SDKs require this member.
     pub use_transcripts: bool,
     /// Lists the `once` calls and steps of dropped turns.
     pub note: Option<String>,
