@@ -34,7 +34,9 @@ def problem(status: int, code: str = "some_code", **headers: str) -> Answer:
 BROKEN_OFF = Answer(None)
 
 _HEARTBEAT = Answer(
-    200, b'{"status":"BUSY","leases_extended":1,"active_task_count":1,"stop":false}'
+    200,
+    b'{"status":"BUSY","leases_extended":1,"active_task_count":1,"stop":false,'
+    b'"queues":["tasks.todo"]}',
 )
 
 

@@ -20,7 +20,6 @@ from stand_in import Request, StandIn
 
 from devart._core import exact_json
 
-_NEW_ACTIONS = frozenset({"decline", "dispatched", "extend", "defer"})
 _PRICE_USD = Decimal("0.001")
 
 
@@ -39,14 +38,12 @@ class LedgerHold:
 class Ledger(StandIn):
     """Keeps the money of service "s": 1 USD, and 0.001 USD for a "token".
 
-    `usual` is what its calls usually cost. With `older` it lacks what came with presumed spend, as
-    an API before a rolling upgrade does.
+    `usual` is what its calls usually cost.
     """
 
     def __init__(self) -> None:
         super().__init__()
         self.limit = Decimal(1)
-        self.older = False
         self.usual: Decimal | None = None
         self.holds: dict[str, LedgerHold] = {}
         self.estimates: dict[str, Decimal] = {}
@@ -89,11 +86,6 @@ class Ledger(StandIn):
                 hold.presumed, hold.cost = True, hold.amount
 
     def _well(self, request: Request) -> Answer:
-        if self.older and request.action in _NEW_ACTIONS:
-            body = {"code": "not_found", "detail": "there is nothing at this path; see /api/docs"}
-            return Answer(
-                404, json.dumps(body).encode(), {"Content-Type": "application/problem+json"}
-            )
         if request.action in self.estimates:
             return _json(_task_row(request.action, self.estimates[request.action]))
         answers: dict[str, Callable[[Request], Answer]] = {
@@ -115,17 +107,12 @@ class Ledger(StandIn):
             return answers[request.action](request)
 
     def _dispatch(self, request: Request) -> Answer:
-        if self.older and "dispatched" in request.body:
-            detail = "unknown field `dispatched`, expected one of `service_id`, `ttl_seconds`"
-            return problem_of(422, "invalid_argument", detail=detail)
         key = request.body["idempotency_key"]
         dispatched = request.body.get("dispatched", True)
         if key is not None and key in self._keys:
             hold_id, as_before = self._keys[key][0], self._keys[key][1] == dispatched
             return self._hold_row(hold_id) if as_before else problem(409, "duplicate")
         if request.body["estimate_usd"] is None and request.body["usage"] is None:
-            if self.older:
-                return problem_of(422, "invalid_argument", field="estimate_usd")
             if self.usual is None:
                 return problem_of(402, "no_estimate", reason="nobody knows what it costs")
             request.body["estimate_usd"] = self.usual
@@ -177,9 +164,6 @@ class Ledger(StandIn):
     def _release(self, request: Request) -> Answer:
         hold = self._hold_of(request)
         unused = (request.body or {}).get("unused", False)
-        if self.older and unused:
-            detail = "unknown field `unused`, there are no fields"
-            return problem_of(422, "invalid_argument", detail=detail)
         released = hold.status == "HELD" and not (unused and hold.dispatched)
         if released:
             hold.status = "ENDED"

@@ -94,6 +94,7 @@ class StandIn:
                 leases_extended=len([token for token in tokens if token not in self.lost]),
                 active_task_count=len(tokens),
                 stop=False,
+                queues=["tasks.todo"],
                 stops=self.stops,
             )
         if isinstance(request.body, dict) and request.body.get("lease_token") in self.lost:

@@ -14,7 +14,6 @@ from typing import Any
 
 import pytest
 from admin import Admin, Agent
-from flaky_server import problem
 from lossy import losing_answers
 from stand_in import StandIn, json_answer, task_row
 
@@ -126,15 +125,6 @@ def test_a_lost_response_loses_no_result(admin: Admin, agent: Agent, gather: Gat
     assert len(proxy.lost) == 1
     assert [call.result().status for call in calls] == ["DONE", "DONE"]
     assert [admin.task(task_id)["result"] for task_id in ids] == ids
-
-
-def test_an_older_api_gets_single_completions(api: StandIn, gather: Gather) -> None:
-    api.script("complete", problem(405, "method_not_allowed"))
-    sizes = gather(2)
-    with Client(api.url, "dva_key") as client:
-        for _ in range(2):
-            assert all(call.result() for call in _complete(client, _made_up(2), [1, 2]))
-    assert (sizes, len(api.asked("status"))) == ([2], 4)
 
 
 def test_a_blocked_completion_does_not_hold_up_the_next(

@@ -137,11 +137,9 @@ def test_what_a_block_does_not_need_is_given_back_in_one_step(
     assert ledger.money == money("0.1")
 
 
-@pytest.mark.parametrize("older", [False, True])
 def test_an_estimate_for_which_there_is_room_in_its_place_takes_it(
-    ledger: Ledger, client: Client, task: Task, older: bool
+    ledger: Ledger, client: Client, task: Task
 ) -> None:
-    ledger.older = older
     with client.spend("s", estimate="0.9", task=task) as spend:
         assert ledger.held == Decimal("0.9")
         assert spend.held_usd == Decimal("0.9")

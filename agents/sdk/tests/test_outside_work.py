@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from decimal import Decimal
 
 import pytest
 from admin import Admin, Agent
-from flaky_server import Answer
-from stand_in import StandIn
 
-from devart import Client, Forbidden, LeaseLost, ServerError, Task
+from devart import Client, Forbidden, LeaseLost, Task
 
 
 @pytest.fixture
@@ -57,17 +54,6 @@ def test_there_is_no_token_for_a_task_that_is_lost(
     admin.cancel(task.id)
     with pytest.raises(LeaseLost):
         client.task_token(task)
-
-
-def test_a_token_for_everything_is_not_taken_for_one_for_a_task(api: StandIn) -> None:
-    # An API that is older than the SDK does not read what the token is to be for.
-    api.offer()
-    answer = {"access_token": "a.b.c", "token_type": "bearer", "expires_in": 900}
-    api.script("token", Answer(200, json.dumps(answer).encode()))
-    with Client(api.url, "dva_key") as client:
-        [task] = client.claim()
-        with pytest.raises(ServerError, match="too old to issue task tokens"):
-            client.task_token(task)
 
 
 def test_work_of_ones_own_needs_no_approval_to_act_outside(client: Client, task: Task) -> None:

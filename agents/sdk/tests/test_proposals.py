@@ -230,12 +230,6 @@ def test_a_clone_is_listed_and_is_no_change_by_itself(repo: Repository) -> None:
         repo.client.propose(task, folder)
 
 
-def test_an_api_without_rules_gets_the_same_files_as_before(repo: Repository) -> None:
-    del repo.source["generated_files"]
-    agent = "mkdir env x.egg-info; touch env/pyvenv.cfg x.egg-info/PKG-INFO; git add uv.lock"
-    assert repo.after_setup("touch uv.lock .env", agent) == ["uv.lock", "x.egg-info/PKG-INFO"]
-
-
 def test_an_unpublished_change_is_not_taken_for_the_setups(repo: Repository) -> None:
     for script in ("echo mine >a; mv b new; git add uv.lock", "true"):
         assert repo.after_setup("touch .env.local uv.lock", script) == ["a", "b", "new", "uv.lock"]

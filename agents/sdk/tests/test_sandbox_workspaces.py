@@ -21,7 +21,7 @@ from attempts import GIT, Attempts
 from flaky_server import Answer
 from stand_in import Request, StandIn, json_answer, stand_in
 
-from devart import Client, InvalidArgument, Sandbox, Task
+from devart import Client, Sandbox, Task
 
 _PROGRAMS = ("sh", "cat", "rm", "git", "find", "stat", "gzip", "base64", "md5sum", "readlink")
 
@@ -78,13 +78,10 @@ class SplitClient(Client):
 
     sandboxes: Client
     unrecorded: list[str] | None = None
-    has_older_api = False
 
     def _call(self, method: str, path: str, body: Any, *more: Any, **options: Any) -> Any:
         if path.startswith("/api/sandboxes/") or path.endswith("/request-sandbox"):
             return self.sandboxes._call(method, path, body, *more, **options)
-        if self.has_older_api and ("workspace" in path or "files" in (body or {})):
-            raise InvalidArgument("unknown field `files`", code="invalid_argument")
         if path.endswith("/tool-calls"):
             self.unrecorded = body.get("files", {}).get("unrecorded")
         return super()._call(method, path, body, *more, **options)
@@ -246,12 +243,10 @@ def test_a_change_that_may_not_matter_only_warns(
     assert (attempts.result(fixes(sdk, command)), sdk.unrecorded) == ("bug", warning)
 
 
-@pytest.mark.parametrize("way", ["write", "over a template", "shell", "older API"])
+@pytest.mark.parametrize("way", ["write", "over a template", "shell"])
 def test_a_tool_that_writes_its_own_script_keeps_working(
     sdk: SplitClient, attempts: Attempts, way: str
 ) -> None:
-    sdk.has_older_api = way == "older API"
-
     def handle(_: Task) -> object:
         @sdk.tool(effect="idempotent")
         def run_script(code: str) -> str:
@@ -268,11 +263,6 @@ def test_a_tool_that_writes_its_own_script_keeps_working(
             return first + run_script("echo 3")
 
     assert attempts.result(handle) == "123"
-
-
-def test_the_guard_works_with_an_older_api(sdk: SplitClient, attempts: Attempts) -> None:
-    sdk.has_older_api = True
-    assert "lacks a change to /work/app" in attempts.error(fixes(sdk))
 
 
 def test_a_sandbox_inside_one_call_is_not_watched(

@@ -163,14 +163,6 @@ def test_a_task_that_the_agent_does_not_know_is_left_to_others(
     assert not ledger.asked("report-failure")
 
 
-def test_an_older_api_tries_what_is_not_known_again(ledger: Ledger, client: Client) -> None:
-    ledger.older = True
-    ledger.offer()
-    client.run(_decline, 1)
-    [failure] = ledger.asked("report-failure")
-    assert (failure["error"], failure["retryable"]) == ("what is this?", True)
-
-
 def test_scripts_pause_and_resume_and_agents_do_not(admin: Admin, agent: Agent) -> None:
     task_id = admin.create_task(agent)
     with (

@@ -243,15 +243,6 @@ def test_tasks_share_a_request_but_not_its_refusal(api: StandIn, eventually: Eve
     assert [(it["offset"], len(it["items"])) for it in shared] == [(0, 1), (1, 2)]
 
 
-def test_an_older_api_fails_the_task_with_the_cause(api: StandIn) -> None:
-    api.offer()
-    api.script("streams", problem(405))
-    with Client(api.url, "dva_key") as sdk:
-        sdk.run(lambda _: sdk.stream("a"), max_tasks=1)
-    [failure] = api.asked("report-failure")
-    assert ("needs devart 0.6.0" in failure["error"], failure["retryable"]) == (True, False)
-
-
 def test_a_bad_chunk_is_refused_at_once_and_closing_sends_the_rest(
     admin: Admin, create: Create, client: Client
 ) -> None:

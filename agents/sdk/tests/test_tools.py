@@ -19,7 +19,6 @@ import httpx
 import pytest
 from admin import Admin, Agent
 from anthropic import Anthropic
-from ledger import problem_of
 from openai import OpenAI
 from pydantic import BaseModel, Field
 from stand_in import StandIn, json_answer
@@ -278,30 +277,6 @@ def test_what_ran_inside_a_replayed_call_is_not_taken_for_a_later_call(
     assert seen == [[0, 1, 2, 3, 4]] * 2
 
 
-def test_an_older_api_runs_tools_that_need_nothing_new(api: StandIn) -> None:
-    refusal = problem_of(422, "invalid_argument", detail="unknown field `wait`")
-    api.script("tool-calls", refusal, json_answer(verdict="run", call_id="c"))
-    api.offer()
-    with Client(api.url, "dva_key") as client:
-        [task] = client.claim()
-        assert client.tool(len, task=task, effect="idempotent")("ab") == 2
-        with pytest.raises(StepRefused, match=r"need devart 0\.6"):
-            client.tool(len, task=task, replay=False, effect="idempotent")("ab")
-    assert ["wait" in body for body in api.asked("tool-calls")] == [True, False]
-    assert api.asked("finish") == [{"result": "2", "lease_token": task.lease_token}]
-
-
-def test_an_older_api_does_not_run_an_untrusted_tool(api: StandIn) -> None:
-    refusal = problem_of(422, "invalid_argument", detail="unknown field `untrusted`")
-    api.script("tool-calls", refusal)
-    api.offer()
-    with Client(api.url, "dva_key") as client:
-        [task] = client.claim()
-        with pytest.raises(StepRefused, match=r"needs devart 0\.8"):
-            client.tool(len, task=task, untrusted=True, effect="idempotent")("ab")
-    assert [body["untrusted"] for body in api.asked("tool-calls")] == [True]
-
-
 class Closing(BaseModel):
     account: int
     close_account: bool = Field(default=True, alias="close")
@@ -328,18 +303,6 @@ def test_defaults_are_sent_only_if_the_arguments_omit_them(api: StandIn) -> None
         ('{"it":[{"account":7}]}', '{"it":[{"account":7,"close":true}]}'),
         ('{"it":{"first":{"account":7}}}', '{"it":{"first":{"account":7,"close":true}}}'),
     ]
-
-
-def test_an_older_api_gets_everything_but_the_defaults(api: StandIn) -> None:
-    refusal = problem_of(422, "invalid_argument", detail="unknown field `full_arguments`")
-    api.script("tool-calls", refusal, json_answer(verdict="run", call_id="c"))
-    api.offer()
-    with Client(api.url, "dva_key") as client:
-        [task] = client.claim()
-        assert client.tool(len, task=task, wait=5, effect="idempotent")([Closing(account=7)]) == 1
-    first, second = api.asked("tool-calls")
-    del first["full_arguments"]
-    assert first == second
 
 
 @pytest.mark.parametrize(

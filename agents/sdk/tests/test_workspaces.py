@@ -13,12 +13,11 @@ from typing import Any
 import pytest
 from admin import Admin, Agent
 from attempts import Attempts, sh
-from flaky_server import Answer
 from stand_in import StandIn
 
-from devart import DEFAULT_EXCLUDE, AsyncAgentSDK, Client, StepRefused, Task, TaskThreads
+from devart import DEFAULT_EXCLUDE, AsyncAgentSDK, Client, Task, TaskThreads
 from devart._workspaces import local, turns
-from devart.testing import Recording, make_task, offline_environment
+from devart.testing import Recording, offline_environment
 
 
 class Shell:
@@ -490,12 +489,8 @@ def test_a_change_cannot_be_replayed_before_its_workspace_is_open(
     assert {"tool": "Open that before", "step": "Open it earlier"}[kind] in attempts.error(handle)
 
 
-def test_an_older_api_and_invalid_options_are_named(api: StandIn) -> None:
-    body = b'{"code": "not_found", "detail": "There is nothing at this path."}'
-    api.script("open", Answer(404, body, {"Content-Type": "application/problem+json"}))
+def test_invalid_options_are_named(api: StandIn) -> None:
     with Client(api.url, "dva_x") as client:
-        with pytest.raises(StepRefused, match=r"0\.9\.0"):
-            client.workspace(task=make_task())
         with pytest.raises(TypeError, match="plain function"):
             client.workspace(setup="npm ci")
         with pytest.raises(ValueError, match="without a slash"):

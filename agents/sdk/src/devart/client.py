@@ -40,7 +40,6 @@ from devart._streams.streams import Streams, flush_stream_before
 from devart._tools.tools import Tools
 from devart._transport.answers import read_answer
 from devart._transport.completions import Completions
-from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience, Transport
 from devart._turns.files import Uploads
 from devart._turns.turns import Turns
@@ -125,7 +124,6 @@ class Client(
         api_url, api_key = arguments.api_url(api_url), arguments.api_key(api_key)
         self._transport = Transport(api_url, api_key, json_hook, arguments.project(project))
         self._patience = Patience(retry_seconds=arguments.seconds("retry_seconds", retry_seconds))
-        self._newer_api = NewerApi()
         self._late_settlements = LateSettlements(self._settle_late)
         self._service_ids: dict[str, str] = {}
         self._agent_id: str | None = None
@@ -308,12 +306,7 @@ class Client(
         if arguments.flag("for_now", for_now):
             body["for_now"] = True
         headers = {"Idempotency-Key": f"decline-{task.lease_token}"}
-        try:
-            return self._report_end(task, "POST", "decline", body, headers)
-        except DevartError as refusal:
-            if self._newer_api.lacks("decline", refusal):
-                return self.report_failure(task, error, retry_after=600 if for_now else None)
-            raise
+        return self._report_end(task, "POST", "decline", body, headers)
 
     def json_form(self, value: object, name: str = "the value", *, escape: bool = False) -> Any:
         """Convert a value to JSON types with this client's `json_hook`; see `json_form`."""
@@ -364,7 +357,7 @@ class Client(
     def _own_completions(self) -> Completions:
         process = os.getpid()
         if process not in self._completions:
-            self._completions.setdefault(process, Completions(self._newer_api))
+            self._completions.setdefault(process, Completions())
         return self._completions[process]
 
     def _complete_with_others(self, task: Task, body: dict[str, Any]) -> TaskState:
@@ -539,14 +532,9 @@ class Client(
 
         Raises:
             LeaseLost: the task's lease was lost.
-            ServerError: the API is too old to issue task tokens.
         """
         body = {"task_id": task.id, "lease_token": _token(task)}
-        answer = self._call("POST", "/api/agents/token", body, read=_access_token)
-        token, task_id = cast(tuple[str, Any], answer)
-        if task_id != task.id:  # it would be good for all that the agent may
-            raise ServerError("the API is too old to issue task tokens", code="unexpected_answer")
-        return token
+        return cast(str, self._call("POST", "/api/agents/token", body, read=_access_token))
 
     def needs_approval(self, task: Task, act: str) -> bool:
         """Return whether an irreversible action of this task needs approval.
@@ -772,10 +760,10 @@ def _row(answer: Mapping[str, Any]) -> Mapping[str, Any]:
     return answer if answer["lease_token"] else {}
 
 
-def _access_token(answer: Mapping[str, Any]) -> tuple[str, Any]:
+def _access_token(answer: Mapping[str, Any]) -> str:
     if not isinstance(token := answer["access_token"], str):
         raise TypeError("the token is not a string")
-    return token, answer.get("task_id")
+    return token
 
 
 def _acts_to_approve(answer: Mapping[str, Any]) -> list[str]:

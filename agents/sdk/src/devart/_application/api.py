@@ -66,7 +66,7 @@ class Api:
 
 
 def given(fields: Mapping[str, Any]) -> dict[str, Any]:
-    """Leave out the fields that are None, which an older API may not know."""
+    """Leave out the fields that are None."""
     return {name: value for name, value in fields.items() if value is not None}
 
 

@@ -126,13 +126,13 @@ class MoneyApi(Protocol):
     def release(self, hold_id: str) -> bool:
         """Give the money of a hold back."""
 
-    def release_unused(self, hold_id: str) -> bool | None:
-        """Give it back if no call went out with it; None when the API does not know of that yet."""
+    def release_unused(self, hold_id: str) -> bool:
+        """Give it back if no call went out with it."""
 
     def mark_dispatched(
         self, hold_id: str, task: Task | None = None, *, key: str | None = None
-    ) -> bool | None:
-        """Say that the call goes out now; None when the API does not know of that yet."""
+    ) -> bool:
+        """Say that the call goes out now."""
 
     def extend(
         self,
@@ -143,8 +143,8 @@ class MoneyApi(Protocol):
         most: Units | None = None,
         ttl: float | None = None,
         key: str | None = None,
-    ) -> Hold | None:
-        """Set more aside under a hold; None when the API does not know of that yet."""
+    ) -> Hold:
+        """Set more aside under a hold."""
 
     def defer(
         self,

@@ -50,8 +50,6 @@ class Attempt(_Numbering):
         changed_in_owners: the fields of `self` that tools have changed, such as `self.count`.
         has_unique_names: False if an older SDK began the task, which then keeps its names. None
             until the first step or tool call.
-        has_older_api: whether the API is too old for tool calls that wait in place.
-        compares_contexts: whether the API is new enough to compare the contexts of tool calls.
         is_draining: returns whether the worker is shutting down.
         process_id: the process that claimed the task; None in a pickled copy.
         outputs: holds the state of the attempt's stream, once it has one.
@@ -73,8 +71,6 @@ class Attempt(_Numbering):
         self.journals: dict[int, Any] = {}
         self.changed_in_owners: set[str] = set()
         self.has_unique_names: bool | None = None
-        self.has_older_api = False
-        self.compares_contexts = True
         self.is_draining: Callable[[], bool] = lambda: False
         self.process_id: int | None = os.getpid()
         self.outputs: dict[object, Any] = {}

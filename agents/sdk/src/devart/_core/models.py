@@ -492,7 +492,7 @@ class HeartbeatAnswer:
             leases_extended=int(answer["leases_extended"]),
             active_task_count=int(answer["active_task_count"]),
             stop=bool(answer["stop"]),
-            queues=tuple(answer.get("queues") or ("tasks.todo",)),
+            queues=tuple(answer["queues"]),
             stops=tuple(Stop.from_json(stop) for stop in answer.get("stops") or ()),
         )
 

@@ -11,34 +11,20 @@ from typing import Any
 
 from devart._github.git import Git
 
-# An API before 0.11.0 sends no rules. Do not add to these.
-_OLD_RULES: Mapping[str, Any] = {
-    "folders": ["node_modules", ".venv", "__pycache__", ".pytest_cache"],
-    "markers": [{"folder": "*", "file": "pyvenv.cfg"}],
-    "lock_files": [
-        *("package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "bun.lock", "bun.lockb"),
-        *("go.sum", "go.work.sum", "packages.lock.json", "gradle.lockfile", "Package.resolved"),
-        *("yarn.lock", "deno.lock", "uv.lock", "poetry.lock", "pdm.lock", "pixi.lock", "mix.lock"),
-        *("Pipfile.lock", "Cargo.lock", "Gemfile.lock", "composer.lock", "pubspec.lock"),
-        "flake.lock",
-    ],
-    "vendored": [],
-}
-
 
 @dataclass
 class Baseline:
     """It stays in memory, where tools cannot change it.
 
     Attributes:
-        rules: the checkout's `generated_files`, if the API sends them.
+        rules: the checkout's `generated_files`.
         ignored: git's patterns for dependencies, caches and the new files of the setup.
         changes: the setup's other changes, as `staged_changes` lists them.
         contents: the files of those changes, as the setup left them.
         continues: whether the checkout has an earlier turn's change.
     """
 
-    rules: Mapping[str, Any] | None = None
+    rules: Mapping[str, Any]
     ignored: bytes = b""
     changes: dict[bytes, bytes] = field(default_factory=dict)
     contents: dict[bytes, bytes] = field(default_factory=dict)
@@ -46,27 +32,25 @@ class Baseline:
 
     def is_lock_file(self, path: bytes) -> bool:
         """Return whether a package manager writes the file."""
-        return os.fsdecode(path).rpartition("/")[2] in (self.rules or _OLD_RULES)["lock_files"]
+        return os.fsdecode(path).rpartition("/")[2] in self.rules["lock_files"]
 
     def ignore_generated(self, git: Git) -> None:
         """Ignore the folders of dependencies and caches, unless the repository tracks them."""
-        folders = (self.rules or _OLD_RULES)["folders"]
-        names = [it for it in folders if not git("ls-files", f":(glob)**/{it}/**")]
+        names = [it for it in self.rules["folders"] if not git("ls-files", f":(glob)**/{it}/**")]
         self._ignore(git, "".join(f"{it}/\n" for it in names).encode())
 
     def ignore_new_files(self, git: Git, carried: set[bytes]) -> None:
         """Ignore each untracked file, except lock files and those of an earlier turn."""
         self._ignore(git, self.environments(git))
-        rules = self.rules or _OLD_RULES
-        locks = [f":(glob)**/{it}" for it in rules["lock_files"]]
-        locks += [f":(exclude,glob)**/{it}/**" for it in rules["vendored"]]
+        locks = [f":(glob)**/{it}" for it in self.rules["lock_files"]]
+        locks += [f":(exclude,glob)**/{it}/**" for it in self.rules["vendored"]]
         kept = carried.union(untracked(git, *locks))
         self._ignore(git, _patterns(it for it in untracked(git) if it not in kept))
 
     def environments(self, git: Git) -> bytes:
         """Return patterns for the virtual environments and caches that the index does not have."""
         folders = []
-        for marker in (self.rules or _OLD_RULES)["markers"]:
+        for marker in self.rules["markers"]:
             file = marker["file"].encode()
             found = git("ls-files", "--others", "-z", "{folder}/{file}".format_map(marker))
             folders += [it.removesuffix(file) for it in found.split(b"\0") if it.endswith(file)]

@@ -61,7 +61,7 @@ class Change:
         self._git = git
         self.parent = parent
         self.tree = _write_tree(git, parent, baseline)
-        self.nested = [it.decode(errors="replace") for it in _nested(git, baseline)]
+        self.nested = [it.decode(errors="replace") for it in _nested(git)]
         self.files: list[dict[str, Any]] = []
         listed = git("diff-tree", "-r", "-z", *self._range()).decode(errors="surrogateescape")
         fields = listed.split("\0")[:-1]
@@ -107,10 +107,10 @@ def _write_tree(git: Git, parent: str, baseline: Baseline) -> str:
     git("update-index", "--assume-unchanged", "--", *submodules)
     exclude(git.directory, b"__pycache__/\n" + baseline.environments(git))
     # git takes a new repository for an ordinary folder if the index has a path in it.
-    own = [it for it in _nested(git, baseline) if not _is_clone(git, it)]
+    own = [it for it in _nested(git) if not _is_clone(git, it)]
     placeholders = b"".join(b"100644 %040d\t%s.devart-placeholder\0" % (1, it) for it in own)
     git("update-index", "-z", "--index-info", stdin=placeholders)
-    added = b".\0" + b"".join(b":(exclude,literal)%s\0" % it for it in _nested(git, baseline))
+    added = b".\0" + b"".join(b":(exclude,literal)%s\0" % it for it in _nested(git))
     git("add", "--all", "--pathspec-from-file=-", "--pathspec-file-nul", stdin=added)
     stage(git, forced)
     _keep_untouched(git, parent)
@@ -120,9 +120,9 @@ def _write_tree(git: Git, parent: str, baseline: Baseline) -> str:
     return git("write-tree").decode().strip()
 
 
-def _nested(git: Git, baseline: Baseline) -> list[bytes]:
+def _nested(git: Git) -> list[bytes]:
     """Return the new repositories, which git would refuse or take for submodules."""
-    return [it for it in untracked(git) if it.endswith(b"/")] if baseline.rules else []
+    return [it for it in untracked(git) if it.endswith(b"/")]
 
 
 def _is_clone(git: Git, path: bytes) -> bool:

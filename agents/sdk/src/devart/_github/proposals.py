@@ -88,8 +88,8 @@ class Proposals(Turns):
         self._fetch(task, git, *refs)
         git("checkout", "--quiet", *(["-B", branch] if branch else ["--detach"]), commit)
         result = Checkout(source["prompt"] or task.message, commit)
-        _baseline(task, root).rules = source.get("generated_files")
-        _baseline(task, root).ignore_generated(git)
+        baseline = _baselines(task)[root] = Baseline(source["generated_files"])
+        baseline.ignore_generated(git)
         carried: set[bytes] = set()
         if patch := source["patch"]:
             file = self._file_routes().named(patch["task_id"], "output", "proposal.patch")
@@ -162,7 +162,7 @@ class Proposals(Turns):
         if not source["is_turn"]:
             raise _refusal(task, "a review cannot propose changes: only a turn of an issue can")
         with self._private_git(task, root, source["commit"]) as git:
-            change = Change(git, source["commit"], _baseline(task, root))
+            change = Change(git, source["commit"], _baselines(task)[root])
             request: dict[str, Any] = {"parent": change.parent, "tree": change.tree}
             request["files"] = change.files
             if change.nested:
@@ -187,14 +187,14 @@ class Proposals(Turns):
 
     def _note_setup(self, task: Task[Any], root: Path, commit: str, carried: set[bytes]) -> None:
         with self._private_git(task, root, commit) as git:
-            note_setup(git, commit, _baseline(task, root), carried)
+            note_setup(git, commit, _baselines(task)[root], carried)
 
     @contextlib.contextmanager
     def _private_git(self, task: Task[Any], root: Path, commit: str) -> Iterator[Git]:
         with tempfile.TemporaryDirectory(prefix="devart-proposal-") as directory:
             git = Git(root, Path(directory))
             git("init", "--quiet", "--template=")
-            exclude(git.directory, _baseline(task, root).ignored)
+            exclude(git.directory, _baselines(task)[root].ignored)
             if not borrow_objects(git, commit):
                 self._fetch(task, git, commit)
             yield git
@@ -219,9 +219,9 @@ def _checkouts(task: Task[Any]) -> dict[Path, Checkout]:
     return checkouts
 
 
-def _baseline(task: Task[Any], root: Path) -> Baseline:
+def _baselines(task: Task[Any]) -> dict[Path, Baseline]:
     baselines: dict[Path, Baseline] = task.attempt_state.files.setdefault(Baseline, {})
-    return baselines.setdefault(root, Baseline())
+    return baselines
 
 
 def _refusal(task: Task[Any], message: str) -> Exception:

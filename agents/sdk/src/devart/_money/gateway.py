@@ -11,7 +11,7 @@ from typing import Any, TypedDict, cast
 from urllib.parse import quote
 
 from devart._core import arguments
-from devart._core.errors import NotFound, Unavailable
+from devart._core.errors import Unavailable
 from devart._core.logs import get_logger
 from devart._core.models import Task
 from devart._core.task_in_hand import task_in_hand
@@ -59,7 +59,6 @@ class Gateway(Calls):
 
         Raises:
             LeaseLost: the task is no longer this agent's.
-            NotFound: the API is older than 0.4.0.
             Unavailable: the API has no gateway configured (`no_gateway`).
         """
         if task is not None:
@@ -120,11 +119,7 @@ class Gateway(Calls):
 
     def _request_access(self, task: Task[Any]) -> tuple[str, str]:
         path, body = f"/api/tasks/{task.id}/gateway", {"lease_token": task.lease_token}
-        try:
-            url, key = self._call("POST", path, body, read=_access)
-        except NotFound as error:
-            error.detail += "; the model gateway needs devart 0.4.0 or later"
-            raise
+        url, key = self._call("POST", path, body, read=_access)
         task.attempt_state.gateway_key = key
         return _root(url), key
 

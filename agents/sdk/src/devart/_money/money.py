@@ -15,7 +15,7 @@ from typing import Any, cast
 from urllib.parse import quote
 
 from devart._core import arguments
-from devart._core.errors import BudgetRefused, DevartError, Forbidden, InvalidArgument, NotFound
+from devart._core.errors import BudgetRefused, Forbidden, InvalidArgument, NotFound
 from devart._core.logs import get_logger
 from devart._core.models import Charge, Cost, Hold, Settlement, Task, TaskRecord, Units, parse_time
 from devart._core.task_in_hand import NO_TASK, NoTask, forked_from_a_handler, task_in_hand
@@ -25,7 +25,6 @@ from devart._money.spend import Spend
 from devart._money.spend_entry import Entry
 from devart._money.usage import Usage, at_known_prices
 from devart._transport.calls import Calls
-from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience
 
 _log = get_logger("devart.money")
@@ -45,7 +44,6 @@ _QUICK_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
 class Money(Calls):
     """Holds, settlements and charges. A part of `Client`."""
 
-    _newer_api: NewerApi
     _late_settlements: LateSettlements
     _service_ids: dict[str, str]
 
@@ -111,7 +109,7 @@ class Money(Calls):
             units = units or most
             reserve = partial(self.reserve, service_id, amount, units=units, task=named, ttl=ttl)
         elif paid_for is None or not paid_for.holds_money_for(service_id):
-            reserve = partial(self._reserve_as_usual, service_id, task=named, ttl=ttl)
+            reserve = partial(self.reserve, service_id, task=named, ttl=ttl)
         if reserve is not None and paid_for is None and not isinstance(task, NoTask):
             reserve = partial(self._reserve_unnamed, reserve)
         entry = Entry(self, service_id, paid_for, reserve, most=most, key=idempotency_key, ask=ask)
@@ -132,18 +130,6 @@ class Money(Calls):
     def _reserve_unnamed(self, reserve: Callable[..., Hold], **terms: Any) -> Hold:
         self._check_unnamed()
         return reserve(**terms)
-
-    def _reserve_as_usual(self, service_id: str, **terms: Any) -> Hold:
-        """Set aside what such calls usually cost, which the API knows; `terms` as for `reserve`."""
-        try:
-            return self.reserve(service_id, **terms)
-        except InvalidArgument as refusal:
-            if "estimate_usd" not in refusal.field_errors:
-                raise
-            raise ValueError(
-                "estimate or units must be given: the task has no hold for this service, and the "
-                "API has no default estimate"
-            ) from refusal
 
     def _paid_for(self, task: Task | NoTask | None) -> Task | None:
         if isinstance(task, NoTask):
@@ -225,13 +211,8 @@ class Money(Calls):
         # The key in the body remembers holds only. That of the request makes a lost refusal be
         # found again, too: asked again, it would be another answer, since the task waits by then.
         headers = {"Idempotency-Key": str(uuid.uuid4())}
-        try:
-            path, read = "/api/tasks/dispatch", Hold.from_json
-            return cast(Hold, self._call("POST", path, body, headers=headers, read=read))
-        except InvalidArgument as refusal:
-            if "dispatched" not in body or not self._newer_api.lacks("dispatched", refusal):
-                raise
-        return self._dispatch({name: body[name] for name in body if name != "dispatched"})
+        path, read = "/api/tasks/dispatch", Hold.from_json
+        return cast(Hold, self._call("POST", path, body, headers=headers, read=read))
 
     def settle(
         self,
@@ -296,27 +277,19 @@ class Money(Calls):
         """
         return bool(self._call("POST", _charge_path(hold_id, "release"), {}, read=_released))
 
-    def release_unused(self, hold_id: str) -> bool | None:
-        """Release a hold unless it was dispatched.
-
-        Returns:
-            Whether it was released; None if the API is too old.
+    def release_unused(self, hold_id: str) -> bool:
+        """Release a hold unless it was dispatched. Return whether it was released.
 
         Raises:
             BudgetRefused: a stop or pause applies.
             Forbidden, NotFound: the hold is another agent's or does not exist.
         """
-        try:
-            path = _charge_path(hold_id, "release")
-            return bool(self._call("POST", path, {"unused": True}, read=_released))
-        except DevartError as refusal:
-            if self._newer_api.lacks("release_unused", refusal):
-                return None
-            raise
+        path = _charge_path(hold_id, "release")
+        return bool(self._call("POST", path, {"unused": True}, read=_released))
 
     def mark_dispatched(
         self, hold_id: str, task: Task | None = None, *, key: str | None = None
-    ) -> bool | None:
+    ) -> bool:
         """Record that a hold's call is being sent, so that the hold counts as spent if it expires.
 
         Args:
@@ -325,8 +298,7 @@ class Money(Calls):
             key: if given, identifies the call, which must be the first to use this hold.
 
         Returns:
-            True if the call may be sent; False if the hold has ended or belongs to another call;
-                None if the API is too old.
+            True if the call may be sent; False if the hold has ended or belongs to another call.
 
         Raises:
             Forbidden, NotFound: the hold is another agent's or does not exist.
@@ -337,13 +309,8 @@ class Money(Calls):
         if arguments.idempotency_key("key", key) is not None:
             body["first"] = True
             headers = {"Idempotency-Key": f"dispatched-{key}"}
-        try:
-            path = _charge_path(hold_id, "dispatched")
-            return bool(self._call("POST", path, body, headers=headers, read=_dispatched))
-        except DevartError as refusal:
-            if self._newer_api.lacks("mark_dispatched", refusal):
-                return None
-            raise
+        path = _charge_path(hold_id, "dispatched")
+        return bool(self._call("POST", path, body, headers=headers, read=_dispatched))
 
     def extend(
         self,
@@ -354,7 +321,7 @@ class Money(Calls):
         most: Units | None = None,
         ttl: float | None = None,
         key: str | None = None,
-    ) -> Hold | None:
+    ) -> Hold:
         """Increase an open hold and extend its lifetime. A refusal leaves it unchanged.
 
         Args:
@@ -367,7 +334,7 @@ class Money(Calls):
             key: an idempotency key; None for a new one.
 
         Returns:
-            The updated hold; None if the API is too old.
+            The updated hold.
 
         Raises:
             BudgetRefused: it is over budget, or the hold cannot grow (`hold_over`, `reserve_anew`).
@@ -391,13 +358,8 @@ class Money(Calls):
         # A lost answer is asked for again: it must not widen twice.
         key = arguments.idempotency_key("key", key)
         headers = {"Idempotency-Key": key or str(uuid.uuid4())}
-        try:
-            path, read = _charge_path(hold_id, "extend"), Hold.from_json
-            return cast(Hold, self._call("POST", path, body, headers=headers, read=read))
-        except DevartError as refusal:
-            if self._newer_api.lacks("extend", refusal):
-                return None
-            raise
+        path, read = _charge_path(hold_id, "extend"), Hold.from_json
+        return cast(Hold, self._call("POST", path, body, headers=headers, read=read))
 
     def defer(
         self,
@@ -418,7 +380,7 @@ class Money(Calls):
             reason: shown to users.
 
         Returns:
-            The end of the deferral; None if it has ended or the API is too old.
+            The end of the deferral; None if it has ended.
 
         Raises:
             Forbidden: this agent does not use the service.
@@ -435,13 +397,7 @@ class Money(Calls):
             body["until"] = arguments.moment("until", until)
         service_id = arguments.identifier("service_id", service_id)
         path = f"/api/services/{quote(service_id, safe='')}/defer"
-        try:
-            read = _deferred_until
-            return cast("datetime | None", self._call("POST", path, body, read=read))
-        except DevartError as refusal:
-            if self._newer_api.lacks("defer", refusal):
-                return None
-            raise
+        return cast("datetime | None", self._call("POST", path, body, read=_deferred_until))
 
     def charge(
         self,
@@ -483,8 +439,9 @@ class Money(Calls):
         if not spent:
             body["spent"] = False
         service_id = arguments.identifier("service_id", service_id)
+        path = f"/api/services/{quote(service_id, safe='')}/charges"
         try:
-            return self._charge(service_id, body)
+            return cast(Charge, self._call("POST", path, body, read=Charge.from_json))
         except BudgetRefused as refusal:
             refusal.service_id = service_id
             raise
@@ -499,15 +456,6 @@ class Money(Calls):
                 raise
             _log.warning("charged service %s without a task: %s", service_id, problem)
             return None
-
-    def _charge(self, service_id: str, body: dict[str, Any]) -> Charge:
-        path = f"/api/services/{quote(service_id, safe='')}/charges"
-        try:
-            return cast(Charge, self._call("POST", path, body, read=Charge.from_json))
-        except InvalidArgument as refusal:
-            if "spent" not in body or not self._newer_api.lacks("spent", refusal):
-                raise
-        return self._charge(service_id, {name: body[name] for name in body if name != "spent"})
 
     def task(self, task_id: str) -> TaskRecord:
         """Read a task; see `Client.task`."""

@@ -237,7 +237,7 @@ class Spend:
             ttl: the hold's minimum remaining lifetime in seconds; None for 10 minutes.
 
         Returns:
-            False if the API is too old to extend holds.
+            True, since a refusal raises.
 
         Raises:
             BudgetRefused: it is over budget. The hold is unchanged; stop the work.
@@ -257,8 +257,6 @@ class Spend:
             self._unanswered = None if is_again else before
             raise
         self._unanswered = None
-        if hold is None:
-            return False
         self._note_size(hold)
         return True
 
@@ -479,9 +477,7 @@ class Spend:
         """Return what the block can have cost, as far as that was said."""
         if self._unanswered is not None and self.hold_id is not None:
             # As in `usd_of_claim`.
-            hold = self._money.extend(self.hold_id, ttl=1)
-            if hold is not None:
-                self._note_size(hold)
+            self._note_size(self._money.extend(self.hold_id, ttl=1))
         if self.held_usd is None and self._task is not None and self.hold_id is not None:
             self.held_usd = usd_of_claim(self._money, self._task, self.hold_id)
         known = [usd for usd in (self.held_usd, self.most_usd) if usd is not None]

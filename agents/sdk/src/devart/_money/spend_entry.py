@@ -154,7 +154,7 @@ class Entry:
                 raise
             _log.info("the idempotency key belongs to another reservation, reserving a new hold")
             return None
-        if self.money.mark_dispatched(hold.hold_id, key=str(uuid.uuid4())) is not False:
+        if self.money.mark_dispatched(hold.hold_id, key=str(uuid.uuid4())):
             return hold
         _log.info(
             "hold %s of this idempotency key has ended or is in use, reserving a new one",
@@ -167,15 +167,15 @@ class Entry:
         assert self.task is not None
         # The same again for a next block of this process, should the answer get lost for good.
         key = f"{claimed}-{self.task.claimed_hold.call_key}"
-        may_begin = self.money.mark_dispatched(claimed, self.task, key=key) is not False
+        may_begin = self.money.mark_dispatched(claimed, self.task, key=key)
         self._claimed_is_over = not may_begin
         return may_begin
 
     def _instead_of(self, claimed: str, hold: Hold) -> tuple[str, Hold]:
         try:
             # Another process may have a copy of the task, and be at work with its money. In one
-            # step: who is killed in between would have spent it. The other way is for an older API,
-            # and after a block that said its call goes out and had no answer.
+            # step: who is killed in between would have spent it. The other way is for after a block
+            # that said its call goes out and had no answer.
             if not self.money.release_unused(claimed) and self._begins_with(claimed):
                 self.money.release(claimed)
         except DevartError as error:
@@ -204,14 +204,7 @@ class Entry:
                 # By the prices of when the task was claimed. More money would not help.
                 raise
             return self._asked_for(claimed, last)
-        if hold is not None:
-            return _known(hold) if self._begins_with(claimed) else self._reserved()
-        if refusal.remaining_usd is not None and refusal.remaining_usd + own >= needed:
-            # By an API that cannot widen: together they suffice.
-            self._claimed_is_over = True
-            self.money.release(claimed)
-            return self._reserved()
-        return self._asked_for(claimed, refusal)
+        return _known(hold) if self._begins_with(claimed) else self._reserved()
 
     def _reserved(self) -> tuple[str, Hold]:
         return _known(self._reserve(ask=self._ask))
@@ -238,10 +231,10 @@ def usd_of_claim(money: MoneyApi, task: Task, hold_id: str) -> Decimal | None:
     It is the task's estimate, less what steps have cost that earlier attempts saved, unless it was
     widened.
     """
-    is_sure = task.attempt == 1 and not task.claimed_hold.may_be_wider
+    if task.attempt == 1 and not task.claimed_hold.may_be_wider:
+        return money.task(task.id).estimated_cost_usd
     # Asked to last for a second at least, it stays as it is, and the answer says what it is.
-    hold = None if is_sure else money.extend(hold_id, ttl=1)
-    return money.task(task.id).estimated_cost_usd if hold is None else hold.held_usd
+    return money.extend(hold_id, ttl=1).held_usd
 
 
 def _known(hold: Hold) -> tuple[str, Hold]:

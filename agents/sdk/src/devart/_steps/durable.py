@@ -15,7 +15,7 @@ from urllib.parse import quote
 
 from devart._core import arguments
 from devart._core.backoff import delay_seconds
-from devart._core.errors import Conflict, DevartError, StepRefused, TaskWaits, Unavailable
+from devart._core.errors import Conflict, StepRefused, TaskWaits, Unavailable
 from devart._core.json_form import marked
 from devart._core.logs import get_logger
 from devart._core.models import Child, Event, Settlement, StepPermit, Task, Units
@@ -303,13 +303,8 @@ def _check_name(client: Calls, task: Task[Any], repeated: str | None) -> None:
 
 def _send_naming(client: Calls, task: Task[Any], body: Mapping[str, str]) -> None:
     body = {**body, "lease_token": task.lease_token}
-    try:
-        with _between_steps():
-            naming = client._call("POST", f"/api/tasks/{task.id}/step-names", body).get("naming")
-    except DevartError as refusal:
-        if not client._newer_api.lacks("unique names of steps", refusal):
-            raise
-        naming = "numbered"
+    with _between_steps():
+        naming = client._call("POST", f"/api/tasks/{task.id}/step-names", body).get("naming")
     if naming == "waiting":
         _leave(task, "for a user to see what ran before a repeated name")
     task.attempt_state.has_unique_names = naming == "unique"

@@ -125,7 +125,8 @@ class Sender:
                     has_ended = output.task.reported or output.task.lease_lost.is_set()
                     self._advance(output, 0, lease_lost(output.task) if has_ended else None)
                 return False
-            errors = {output: self._refusal(error) for output in batch}
+            refusal = error if isinstance(error, DevartError) else DevartError(str(error))
+            errors = dict.fromkeys(batch, refusal)
         for output, items in batch.items():
             self._advance(output, len(items), errors[output])
         return True
@@ -148,11 +149,6 @@ class Sender:
             read=lambda it: dict(zip(batch, map(_error, it["results"]), strict=True)),
         )
         return errors
-
-    def _refusal(self, error: Exception) -> DevartError:
-        if isinstance(error, DevartError) and self._client._newer_api.lacks("streams", error):
-            return InvalidArgument("stream() needs devart 0.6.0 or later", code=error.code)
-        return error if isinstance(error, DevartError) else DevartError(str(error))
 
     def _advance(self, output: Output, count: int, error: DevartError | None) -> None:
         with self._changed:

@@ -91,7 +91,7 @@ class ToolCall:
         self._extra: dict[str, Any] = {}
         self._asking = threading.Lock()
         self._is_cancelled = False
-        # Stored in place of a result, also by 0.5.0. An error would let the tool run again.
+        # Stored in place of a result. An error would let the tool run again.
         self._notice = f"The tool {self._name} ran, but its result could not be saved: "
 
     def run(self, function: Callable[[], Any]) -> Any:
@@ -194,8 +194,7 @@ class ToolCall:
             self._work.is_incomplete = True
             self._abandon()
             raise
-        if not self._attempt.has_older_api:
-            self._extra.update(changes)
+        self._extra.update(changes)
 
     def _cancel(self) -> None:
         """End a call that has not started. If it waits in place, the task is suspended instead."""
@@ -326,8 +325,9 @@ class ToolCall:
         self._work.finish()
 
     def _finish(self, outcome: dict[str, str], *, had_no_effect: bool = False) -> None:
-        newest = {"context": self._changed_fields, "had_no_effect": had_no_effect}
-        if self._work.steps and not self._attempt.has_older_api:
+        effects = {"context": self._changed_fields, "had_no_effect": had_no_effect}
+        body = {**outcome, **{name: value for name, value in effects.items() if value}}
+        if self._work.steps:
             self._extra["steps"] = self._work.steps
         try:
             extra = {}
@@ -335,9 +335,9 @@ class ToolCall:
                 extra["extra"] = json_text(
                     self._extra, "the typed result and the context's changes"
                 )
-            self._permit.finish({**outcome, **extra}, newest)
+            self._permit.finish({**body, **extra})
         except (InvalidArgument, ValueError) as error:
-            self._permit.finish({**outcome, "result": self._unsaved(error)}, newest)
+            self._permit.finish({**body, "result": self._unsaved(error)})
         finally:
             self._work.finish()
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -11,10 +10,6 @@ from devart._core.attempt import Work
 from devart._core.backoff import delay_seconds
 from devart._core.errors import (
     BudgetRefused,
-    DevartError,
-    InvalidArgument,
-    StepRefused,
-    TaskFailed,
     TaskWaits,
     TooMany,
     Unavailable,
@@ -26,15 +21,6 @@ from devart._steps.durable import _leave, learn_naming
 from devart._steps.parallel import Busy, Pending
 
 _log = get_logger("devart.tools")
-
-_NEWER = "tools that wait, or whose types and context are replayed"
-_NEWEST = "comparing the contexts of tool calls, and tools that fail without an effect"
-_FILES = "warning approvers of files that a sandbox lacks"
-# The fields that a call can do without.
-_OPTIONAL = {
-    "full_arguments": "showing the defaults of Pydantic models to policies and approvers",
-    "identified_by": "the option identified_by of tools",
-}
 
 
 class Permit:
@@ -128,55 +114,28 @@ class Permit:
         if self._attempt.interruption is not None:
             raise self._attempt.interrupt(self._attempt.interruption)
 
-    def finish(self, outcome: Mapping[str, str], newest: Mapping[str, Any]) -> None:
+    def finish(self, outcome: Mapping[str, Any]) -> None:
         """Record the call's `result`, `error` and `extra`, its `context` and `had_no_effect`."""
-        self._send_newest(f"/{self.work.call_id}/finish", outcome, newest)
-
-    def _send_newest(self, path: str, body: Mapping[str, Any], newest: Mapping[str, Any]) -> Any:
-        """Send a request, with the fields of 0.7.0 unless the API is older."""
-        newest = {name: value for name, value in newest.items() if value}
-        if newest and self._attempt.compares_contexts:
-            try:
-                return self._send(path, {**body, **newest})
-            except InvalidArgument as refusal:
-                if not self._client._newer_api.lacks(_NEWEST, refusal):
-                    raise
-                self._attempt.compares_contexts = False
-        return self._send(path, body)
+        self._send(f"/{self.work.call_id}/finish", outcome)
 
     def _ask(self, *, in_place: bool) -> Any:
-        newer: dict[str, Any] = {} if self.replay else {"replay": False}
+        body = dict(self._request)
+        if not self.replay:
+            body["replay"] = False
         if in_place and not (self.task.should_stop or self._attempt.is_draining()):
-            newer["wait"] = self._wait
+            body["wait"] = self._wait
         if self.files:
-            newer["files"] = self.files if in_place else {**self.files, "patient": False}
+            body["files"] = self.files if in_place else {**self.files, "patient": False}
         if self.work.enclosing:
-            newer["within"] = [work.call_id or work.key for work in self.work.enclosing]
+            body["within"] = [work.call_id or work.key for work in self.work.enclosing]
         if self._attempt.replayed_steps:
-            newer["replayed_steps"] = self._attempt.replayed_steps[-1000:]
-        if not self._attempt.has_older_api:
-            try:
-                return self._send_newest("", {**self._request, **newer}, {"context": self.context})
-            except InvalidArgument as refusal:
-                if not self._client._newer_api.lacks(_NEWER, refusal):
-                    raise
-                self._attempt.has_older_api = True
-        if self._wait or not self.replay or "approver" in self._request:
-            raise self._attempt.interrupt(
-                StepRefused(
-                    f"tool {self.tool} has approver=, wait= or replay=False, which need "
-                    "devart 0.6.0 or later"
-                )
-            )
-        return self._send("", self._request)
+            body["replayed_steps"] = self._attempt.replayed_steps[-1000:]
+        if self.context:
+            body["context"] = self.context
+        return self._send("", body)
 
     def _yield(self) -> bool:
-        try:
-            self._send(f"/{self.work.call_id}/yield", {})
-        except DevartError as refusal:
-            if self._client._newer_api.lacks(_NEWER, refusal):
-                return False
-            raise
+        self._send(f"/{self.work.call_id}/yield", {})
         return True
 
     def _send(self, path: str, body: Mapping[str, Any]) -> Any:
@@ -187,25 +146,6 @@ class Permit:
             try:
                 learn_naming(self._client, self.task)
                 return self._client._call("POST", path, body)
-            except InvalidArgument as refusal:
-                lacking = [it for it in _OPTIONAL if f"unknown field `{it}`" in refusal.detail]
-                if lacking and lacking[0] in body:
-                    self._client._newer_api.lacks(_OPTIONAL[lacking[0]], refusal)
-                    body = {name: it for name, it in body.items() if name != lacking[0]}
-                    continue
-                if "files" in body and "unknown field `files`" in refusal.detail:
-                    if "digest" in self.files:
-                        problem = "workspaces need devart 0.9.0 or later on every server"
-                        raise self._attempt.interrupt(TaskFailed(problem)) from refusal
-                    self._client._newer_api.lacks(_FILES, refusal)
-                    body = {name: it for name, it in body.items() if name != "files"}
-                    continue
-                unknown = re.search("unknown field `(untrusted|question)`", refusal.detail)
-                if unknown is None:
-                    raise
-                option = "untrusted=True" if unknown[1] == "untrusted" else "question="
-                problem = f"tool {self.tool} has {option}, which needs devart 0.8.0 or later"
-                raise self._attempt.interrupt(StepRefused(problem)) from refusal
             except Unavailable as error:
                 _log.warning("could not record a call of tool %s, retrying: %s", self.tool, error)
                 if self.task.lease_lost.wait(delay_seconds(4)) or self.task.reported:

@@ -7,7 +7,6 @@ from typing import Any, Protocol, TypeVar
 
 from devart._core.models import Task
 from devart._core.task_in_hand import NoTask
-from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience
 
 _T = TypeVar("_T")
@@ -32,7 +31,6 @@ class Call(Protocol):
 class Calls:
     """Calls of the API, and threads to wait for them in. A part of `Client`."""
 
-    _newer_api: NewerApi
     _volatile: frozenset[str]
     _no_effect_errors: tuple[type[Exception], ...]
 

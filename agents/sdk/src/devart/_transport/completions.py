@@ -14,7 +14,6 @@ from devart._core.json_form import marked
 from devart._core.logs import get_logger
 from devart._core.models import TaskState
 from devart._transport.calls import Call
-from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience
 
 _log = get_logger("devart.completions")
@@ -24,7 +23,6 @@ _MAX_RESULT_BYTES = 64 * 1024
 _MAX_BATCH_BYTES = 512 * 1024
 # The previous request may be waiting for a lock, which must not hold up other tasks.
 _MAX_WAIT_SECONDS = 0.05
-_OLDER_API_SECONDS = 60.0
 _ONE_ATTEMPT = Patience(retry_seconds=0.0)
 _DONE = TaskState("DONE", None, None)
 
@@ -49,11 +47,9 @@ class Completions:
     safe because completing a task twice is accepted. An instance serves one process.
     """
 
-    def __init__(self, newer_api: NewerApi) -> None:
-        self._newer_api = newer_api
+    def __init__(self) -> None:
         self._lock = threading.Lock()
         self._last: _Batch | None = None
-        self._unsupported_until = 0.0
         self._gathered = threading.Event()
         self._gathered.set()
 
@@ -71,8 +67,7 @@ class Completions:
     ) -> TaskState:
         """Complete a task in a batch, or else by `alone`. The item must be in JSON form."""
         # A signal can interrupt the main thread, so no other thread may depend on it.
-        is_main = threading.current_thread() is threading.main_thread()
-        if is_main or time.monotonic() < self._unsupported_until:
+        if threading.current_thread() is threading.main_thread():
             return alone()
         size = 0 if item["result"] is None else len(exact_json.encode(item["result"]))
         if size > _MAX_RESULT_BYTES:
@@ -118,8 +113,6 @@ class Completions:
         try:
             completed: set[int] = call("POST", "/api/tasks/complete", body, _ONE_ATTEMPT, read=read)
         except DevartError as error:
-            if self._newer_api.lacks("completing tasks in batches", error):
-                self._unsupported_until = time.monotonic() + _OLDER_API_SECONDS
             _log.info("completing %d tasks one by one: %s", len(items), error)
             return set()
         return completed

@@ -89,7 +89,6 @@ class Worker:
         handler: Handler,
         source: TaskSource,
         *,
-        login: tuple[str, str] | None = None,  # unused; accepted for callers of 0.3.0
         max_tasks: int | None,
         concurrency: int,
         heartbeat_seconds: float,

@@ -8,7 +8,7 @@ from typing import Any
 
 from devart._core.attempt import Work
 from devart._core.backoff import delay_seconds
-from devart._core.errors import DevartError, StepRefused, Unavailable
+from devart._core.errors import Unavailable
 from devart._core.models import Task
 from devart._transport.calls import Calls
 from devart._transport.transfers import Download, Upload
@@ -33,15 +33,10 @@ class Store:
         self._task = task
         self._replayed: list[str] = []
         self._has_reported = False
-        try:
-            opened = self._post("open", {"path": path})
-        except DevartError as refusal:
-            if client._newer_api.lacks("workspaces", refusal):
-                raise StepRefused("workspaces need devart 0.9.0 or later") from refusal
-            raise
+        opened = self._post("open", {"path": path})
         self.path: str = opened["path"]
         self.steps: dict[str, list[str]] = opened["steps"]
-        self.unrecorded_steps: list[str] = opened.get("unrecorded_steps", [])
+        self.unrecorded_steps: list[str] = opened["unrecorded_steps"]
         self.room: int = opened["room_bytes"]
 
     def save(self, archive: Path, files: list[Any], owners: list[Work]) -> str:

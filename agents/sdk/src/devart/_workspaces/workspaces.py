@@ -43,7 +43,7 @@ class Workspaces(TaskLogs):
             task: None for the running handler's task.
 
         Raises:
-            StepRefused: a tool or step is running, or the API is older than 0.9.0.
+            StepRefused: a tool or step is running.
             TaskStopped: an earlier attempt or a fork still uses the folder. Let it propagate.
         """
         patterns, task = checked_options(setup, exclude), given_or_in_hand(task)

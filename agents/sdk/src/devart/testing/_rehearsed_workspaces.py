@@ -25,7 +25,12 @@ class RehearsedWorkspaces:
         if action == "open":
             self._path = self._path or body["path"]
             self._steps = {key: it for key, it in self._steps.items() if key in self._finished}
-            return {"path": self._path, "steps": self._steps, "room_bytes": room}
+            return {
+                "path": self._path,
+                "steps": self._steps,
+                "unrecorded_steps": [],
+                "room_bytes": room,
+            }
         if action == "archives":
             self._archives.append(body["archive"])
             return {"id": str(len(self._archives) - 1)}
