@@ -118,8 +118,7 @@ class Attempt(_Numbering):
         if not all(work.call_id for work in in_the_way):
             return False  # A step cannot yield.
         for work in in_the_way:
-            if not work.send_yield():
-                return False
+            work.send_yield()
             self.finished += 1
             self.running.discard(work)
         return bool(in_the_way)
@@ -143,7 +142,7 @@ class Work(_Numbering):
 
     Attributes:
         key: identifies it in every attempt.
-        send_yield: tells the API that a tool call yields, and returns whether it can.
+        send_yield: tells the API that a tool call yields.
         is_once: whether its effect is `once`.
         call_id: the id of a tool call that has begun.
         enclosing: the work that it is a part of.
@@ -162,7 +161,7 @@ class Work(_Numbering):
         self,
         attempt: Attempt,
         key: str,
-        send_yield: Callable[[], bool] = lambda: False,
+        send_yield: Callable[[], None] = lambda: None,
         *,
         is_once: bool = False,
     ) -> None:

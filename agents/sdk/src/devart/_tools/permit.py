@@ -134,9 +134,8 @@ class Permit:
             body["context"] = self.context
         return self._send("", body)
 
-    def _yield(self) -> bool:
+    def _yield(self) -> None:
         self._send(f"/{self.work.call_id}/yield", {})
-        return True
 
     def _send(self, path: str, body: Mapping[str, Any]) -> Any:
         """Outlast an outage of the API. Given an error, the model might call the tool again."""
