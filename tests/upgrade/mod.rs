@@ -7,6 +7,7 @@
 
 mod bodies;
 mod dumps;
+mod envelopes;
 mod from_0_10;
 mod from_0_11;
 mod from_0_5;

@@ -1,4 +1,3 @@
-import { hasStatus } from "./errors.js";
 import { encode } from "./json.js";
 import type { Lease } from "./lease.js";
 import type { Api } from "./schema.js";
@@ -10,7 +9,6 @@ const MAX_RESULT_CHARACTERS = 64_000;
 const MAX_BATCH_CHARACTERS = 300_000;
 // The previous request may be waiting for a lock, which must not hold up other tasks.
 const MAX_WAIT_MS = 50;
-const OLDER_API_MS = 60_000;
 
 interface Completion {
   lease: Lease;
@@ -31,15 +29,12 @@ interface Batch {
 export class Completions {
   #open: Batch | undefined;
   #previous: Promise<void> = Promise.resolve();
-  #unsupportedUntil = 0;
 
   constructor(private readonly api: Transport) {}
 
   async complete(lease: Lease, value: unknown): Promise<void> {
     const json = encode({ result: value });
-    if (json.length > MAX_RESULT_CHARACTERS || performance.now() < this.#unsupportedUntil) {
-      return sendAlone(lease, value);
-    }
+    if (json.length > MAX_RESULT_CHARACTERS) return sendAlone(lease, value);
     // A copy, since the application may change its object before the batch is sent.
     const { result } = JSON.parse(json) as { result?: unknown };
     // Parsing rounds a long number that was written with `JSON.rawJSON`.
@@ -83,8 +78,7 @@ export class Completions {
       const path = "/api/tasks/complete";
       const { items } = await this.api.request<Outcomes>("POST", path, body, { retrySeconds: 0 });
       return new Set(completions.filter((_, position) => items[position]?.status === "DONE"));
-    } catch (error) {
-      if (hasStatus(error, 404, 405)) this.#unsupportedUntil = performance.now() + OLDER_API_MS;
+    } catch {
       return new Set();
     }
   }

@@ -84,16 +84,6 @@ export function hasStatus(error: unknown, ...statuses: number[]): error is ApiEr
   return error instanceof ApiError && statuses.includes(error.status);
 }
 
-/** Returns whether an older API rejected a field of the request. */
-export function isUnknownField(error: unknown): boolean {
-  return hasStatus(error, 400, 422) && error.message.includes("unknown field");
-}
-
-/** For `catch`: returns undefined if an older API lacks the route, and throws any other error. */
-export function ignoreUnknownRoute(error: unknown): undefined {
-  if (!(hasStatus(error, 404) && error.detail.includes("nothing at this path"))) throw error;
-}
-
 /** Returns whether a request that needs a lease was rejected because the lease has ended. */
 export function isLeaseGone(error: unknown): error is ApiError {
   return hasStatus(error, 403, 404, 409);

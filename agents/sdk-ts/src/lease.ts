@@ -30,8 +30,6 @@ export class Lease {
   naming: Promise<void> | undefined;
   readonly replayedSteps: string[] = [];
   readonly contexts: ToolContexts;
-  /** False once the API has turned out to be older than 0.7.0. */
-  comparesContexts = true;
   /** An error from a tool that ends the attempt, even if a framework catches it. */
   interruption: Error | undefined;
   /** This attempt's key, once it was requested. */

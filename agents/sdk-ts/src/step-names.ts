@@ -1,5 +1,5 @@
 // The names by which every attempt finds its steps, waits and approvals.
-import { ignoreUnknownRoute, StepRefused } from "./errors.js";
+import { StepRefused } from "./errors.js";
 import { sha256 } from "./json.js";
 import type { Lease } from "./lease.js";
 import type { Work } from "./parallel.js";
@@ -65,7 +65,7 @@ export async function refuseRepeated(lease: Lease, key: string): Promise<never> 
 }
 
 async function send(lease: Lease, body: { repeated?: string }): Promise<void> {
-  const response = await lease.persist<Api["StepNaming"]>("step-names", body).catch(ignoreUnknownRoute);
-  if (response?.naming === "waiting") lease.leave("a user to see what ran before a repeated name");
-  lease.hasUniqueNames = response?.naming === "unique";
+  const { naming } = await lease.persist<Api["StepNaming"]>("step-names", body);
+  if (naming === "waiting") lease.leave("a user to see what ran before a repeated name");
+  lease.hasUniqueNames = naming === "unique";
 }

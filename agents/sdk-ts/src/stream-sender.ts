@@ -1,4 +1,4 @@
-import { ApiError, hasStatus } from "./errors.js";
+import { ApiError } from "./errors.js";
 import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
 import type { TaskStream } from "./task-stream.js";
@@ -44,8 +44,7 @@ export class StreamSender {
       if (error instanceof ApiError && error.transient && error.status !== 500) {
         await sleep(backoff(3));
       } else {
-        const detail = hasStatus(error, 404) ? "it needs devart 0.6.0 or later" : String(error);
-        for (const { stream } of batch) stream.refused("rejected", detail);
+        for (const { stream } of batch) stream.refused("rejected", String(error));
       }
     }
     // A stream with more to send goes behind the others.

@@ -10,14 +10,7 @@ import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { learnNaming } from "./step-names.js";
 import type { Task } from "./task.js";
-import {
-  beginCall,
-  finishCall,
-  type Newest,
-  type Permit,
-  type ToolRequest,
-  yieldCall,
-} from "./tool-api.js";
+import { beginCall, type Effects, finishCall, type Permit, type ToolRequest, yieldCall } from "./tool-api.js";
 import { OtherStart } from "./starting-values.js";
 import { contextIn } from "./tool-contexts.js";
 import {
@@ -30,7 +23,6 @@ import {
   restoreResult,
   type ToolRecord,
 } from "./tool-record.js";
-import { withoutDefaultTrust } from "./trust.js";
 import type { Class } from "./values.js";
 import { OnceWork, warnOfLostChanges } from "./workspace/once-work.js";
 import { OPEN_FIRST } from "./workspace/slot.js";
@@ -158,7 +150,7 @@ export class ToolCall {
       fieldsIn(call.replay ? context : undefined, volatile, classes, new Present(lease.started, { keepsDates: true }));
     this.#fields = this.#readFields();
     this.#request = {
-      ...withoutDefaultTrust(call),
+      ...call,
       approver: call.approval ? call.approver : undefined,
       arguments: text,
       identified_by: unlessEmpty([...identifiedBy]),
@@ -341,21 +333,21 @@ export class ToolCall {
     const changed = [...(patches ? this.#readFields() : [])].filter(
       ([name, [exact]]) => exact !== this.#fields.get(name)?.[0],
     );
-    const newest: Newest = { context: await digestsOf(changed) };
+    const effects: Effects = { context: await digestsOf(changed) };
     if (error) {
-      if (this.#work.isOnce && hadNoEffect(error, this.#noEffectErrors)) newest.had_no_effect = true;
+      if (this.#work.isOnce && hadNoEffect(error, this.#noEffectErrors)) effects.had_no_effect = true;
       // The tool's own error says more than a failure to record it.
       await this.#noteFailure(files).catch(() => undefined);
-      await this.#finish(record, newest).catch(() => undefined);
+      await this.#finish(record, effects).catch(() => undefined);
       throw record.error === error.message ? error : restoreError(record, this.#classes);
     }
-    await this.#finish(record, newest);
+    await this.#finish(record, effects);
     const isReplayed = this.#request.replay && record.extra.problem === undefined;
     return isReplayed ? restoreResult(record, this.#classes) : value;
   }
 
-  async #finish(record: ToolRecord, newest: Newest): Promise<void> {
-    const finish = () => finishCall(this.#lease, this.#work.key, record, newest);
+  async #finish(record: ToolRecord, effects: Effects): Promise<void> {
+    const finish = () => finishCall(this.#lease, this.#work.key, record, effects);
     await this.#lease.stream.flush();
     try {
       await finish();

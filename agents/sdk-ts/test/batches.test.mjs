@@ -57,8 +57,7 @@ describe("batches", { timeout: 240_000 }, () => {
 
   const failures = {
     "a lost response": (url, request) => fetch(url, request).then(() => new Response("", { status: 502 })),
-    // It takes "complete" for a task's id, and has no POST for that path.
-    "an older API": (url, request) => fetch(`${url}-unknown`, request),
+    "a refused batch": (url, request) => fetch(`${url}-unknown`, request),
   };
   for (const [name, sendBatch] of Object.entries(failures)) {
     test(`${name} loses no result`, async () => {

@@ -171,13 +171,6 @@ test("a clone is listed as left out", async (t) => {
   assert.deepEqual(repo.proposals[0].left_out, ["tool/"]);
 });
 
-test("an API without rules gets the same files as before", async (t) => {
-  const repo = await repository(t);
-  delete repo.source.generated_files;
-  const agent = "mkdir env x.egg-info; touch env/pyvenv.cfg x.egg-info/PKG-INFO; git add uv.lock";
-  assert.deepEqual(await proposedAfter(repo, "touch uv.lock .env", agent), ["uv.lock", "x.egg-info/PKG-INFO"]);
-});
-
 test("a checkout with a setup has the tags, the base branch and an unpublished change", async (t) => {
   const repo = await repository(t);
   Object.assign(repo.source, { base_ref: "master", base_commit: repo.source.commit });

@@ -384,25 +384,12 @@ describe("replayed values", SUITE, () => {
     ]);
   });
 
-  it("works with an API that has only the fields of 0.5.0", async () => {
-    const older = (url, init) => {
-      const body = init.body?.replace(/"(wait|replay|within|replayed_steps|extra)":/g, '"new_$1":');
-      return fetch(url, { ...init, body });
-    };
-    const work = async (agent) => {
-      const state = {};
-      return [await agent.tool("draw", () => (state.bytes = randomBytes(8)), { effect: "idempotent" })({}, state), state];
-    };
-    const { seen } = await twice(work, { fetch: older });
-    assert.deepEqual(seen[1], seen[0]);
-
-    const { agent, create, run } = await register({ fetch: older });
-    const id = await create();
-    await run(() => agent.tool("read", assert.fail, { effect: "idempotent", replay: false })().catch(String));
-    assert.match(
-      (await assertTask(id, { status: "FAILED" })).last_error,
-      /replay .* needs devart 0.6.0/,
-    );
+  it("finds a child again whether or not it says untrusted: false", async () => {
+    const child = { title: "Part", required_capabilities: ["none"] };
+    const work = async (_, task) => (await task.createChild(task.attempt === 1 ? child : { ...child, untrusted: false })).id;
+    const { seen } = await twice(work);
+    assert.equal(seen[1], seen[0]);
+    await admin("POST", `/tasks/${seen[0]}/cancel`, {});
   });
 
   it("refuses invalid options", async () => {
@@ -432,12 +419,6 @@ describe("replayed values", SUITE, () => {
 async function askedFields(id) {
   await assertTask(id, { status: "AWAITING_APPROVAL" });
   return (await pending(id)).detail.changed.map((it) => it.field);
-}
-
-/** A fetch to an API that does not know these fields. */
-function lacking(fields) {
-  const known = new RegExp(`"(${fields.join("|")})":`, "g");
-  return (url, init) => fetch(url, { ...init, body: init.body?.replace(known, '"new_$1":') });
 }
 
 describe("a context that differs", SUITE, () => {
@@ -608,20 +589,6 @@ describe("a context that differs", SUITE, () => {
       assert.deepEqual([read, warnings], [answer === "approve" ? [1, 2] : [1], []]);
     });
   }
-
-  it("keeps the features of 0.6.0 with an API that compares no contexts", async () => {
-    const work = async (agent, task) => {
-      const state = fresh();
-      await agent.tool("set", () => (state.number = Math.random()), { effect: "idempotent" })({}, state);
-      const refuse = () => Promise.reject(new NoEffect("closed"));
-      const error = await agent.tool("send", refuse, { effect: "once" })().catch(String);
-      const attempt = await agent.tool("read", () => task.attempt, { effect: "idempotent", replay: false })();
-      return [state.number, error, attempt];
-    };
-    const { id, seen } = await twice(work, { fetch: lacking(["context", "had_no_effect"]) });
-    await assertTask(id, { status: "DONE" });
-    assert.deepEqual(seen[1], [seen[0][0], "NoEffect: closed", 2]);
-  });
 });
 
 describe("the starting values of replayed changes", SUITE, () => {

@@ -131,24 +131,6 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
     });
   }
 
-  it("fails only an untrusted tool on an API that lacks the option", async () => {
-    const detail = "unknown field `untrusted`";
-    const headers = { "Content-Type": "application/problem+json" };
-    const olderApi = (url, init) =>
-      String(init.body).includes('"untrusted"')
-        ? new Response(JSON.stringify({ code: "invalid_argument", detail }), { status: 422, headers })
-        : fetch(url, init);
-    const { agent, create, run } = await register({ fetch: olderApi });
-    const id = await create();
-    await run(async (task) => {
-      const child = await task.createChild({ title: "Part", required_capabilities: ["none"], untrusted: false });
-      await admin("POST", `/tasks/${child.id}/cancel`, {});
-      await agent.tool("trusted", () => 1, { effect: "idempotent", untrusted: false, replay: false })();
-      await agent.tool("read_page", assert.fail, { effect: "idempotent", untrusted: true })().catch(String);
-    });
-    assert.match((await assertTask(id, { status: "FAILED" })).last_error, /read_page needs devart 0\.8/);
-  });
-
   it("refuses an approval inside a step", async () => {
     const { agent, create, run } = await register();
     const id = await create();

@@ -402,12 +402,6 @@ describe("a workspace's errors, which end the attempt even if they are caught", 
     await failed(/was not created by/);
     assert.deepEqual(readdirSync(path), ["kept"]);
   });
-
-  it("asks for an upgrade of an older server", async () => {
-    const { run, failed } = await coder({ fetch: refusing("/open", 404, "There is nothing at this path.") });
-    await run((task) => task.workspace().catch(String));
-    await failed(/upgrade the server/);
-  });
 });
 
 it("validates the options of a workspace", OPTIONS, async () => {

@@ -5,18 +5,6 @@ import type { Git } from "./git.js";
 
 type Rules = Api["GeneratedFiles"];
 
-// An API before 0.11.0 sends no rules. Do not add to these.
-const OLD_RULES: Rules = {
-  folders: ["node_modules", ".venv", "__pycache__", ".pytest_cache"],
-  markers: [{ folder: "*", file: "pyvenv.cfg" }],
-  lock_files: [
-    ...["package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "bun.lockb", "go.sum", "go.work.sum"],
-    ...["packages.lock.json", "gradle.lockfile", "Package.resolved"],
-    ..."bun yarn deno uv poetry pdm pixi Pipfile Cargo Gemfile composer mix pubspec flake".split(" ").map((it) => `${it}.lock`),
-  ],
-  vendored: [],
-};
-
 /** It stays in memory, where tools cannot change it. */
 export class Baseline {
   /** Git's patterns for dependencies, caches and the new files of the setup. */
@@ -28,17 +16,16 @@ export class Baseline {
   /** Whether the checkout has an earlier turn's change. */
   continues = false;
 
-  /** `rules` are the checkout's, if the API sends them. */
-  constructor(private readonly rules?: Rules | null) {}
+  constructor(private readonly rules: Rules) {}
 
   /** Returns whether a package manager writes the file. */
   isLockFile(path: string): boolean {
-    return (this.rules ?? OLD_RULES).lock_files.includes(path.slice(path.lastIndexOf("/") + 1));
+    return this.rules.lock_files.includes(path.slice(path.lastIndexOf("/") + 1));
   }
 
   /** Ignores the folders of dependencies and caches, unless the repository tracks them. */
   async ignoreGenerated(git: Git): Promise<void> {
-    for (const name of (this.rules ?? OLD_RULES).folders) {
+    for (const name of this.rules.folders) {
       if (!(await git.text("ls-files", `:(glob)**/${name}/**`))) this.#ignore(git, `${name}/\n`);
     }
   }
@@ -46,7 +33,7 @@ export class Baseline {
   /** Ignores each untracked file, except lock files and those of an earlier turn. */
   async ignoreNewFiles(git: Git, carried: Set<string>): Promise<void> {
     this.#ignore(git, await this.environments(git));
-    const { lock_files, vendored } = this.rules ?? OLD_RULES;
+    const { lock_files, vendored } = this.rules;
     const locks = [...lock_files.map((it) => `:(glob)**/${it}`), ...vendored.map((it) => `:(exclude,glob)**/${it}/**`)];
     const kept = new Set([...carried, ...(await untracked(git, ...locks))]);
     this.#ignore(git, patternsOf((await untracked(git)).filter((it) => !kept.has(it))));
@@ -55,7 +42,7 @@ export class Baseline {
   /** Returns patterns for the virtual environments and caches that the index does not have. */
   async environments(git: Git): Promise<string> {
     let patterns = "";
-    for (const { folder, file } of (this.rules ?? OLD_RULES).markers) {
+    for (const { folder, file } of this.rules.markers) {
       const found = await git.list("ls-files", "--others", "-z", `${folder}/${file}`);
       patterns += patternsOf(found.filter((it) => it.endsWith(file)).map((it) => it.slice(0, -file.length)));
     }
@@ -64,7 +51,7 @@ export class Baseline {
 
   /** Returns the new repositories, which git would refuse or take for submodules. */
   async nested(git: Git): Promise<string[]> {
-    return this.rules ? (await untracked(git)).filter((it) => it.endsWith("/")) : [];
+    return (await untracked(git)).filter((it) => it.endsWith("/"));
   }
 
   #ignore(git: Git, patterns: string): void {

@@ -140,10 +140,11 @@ export class Repository {
     return { parent, tree, files, ...(nested.length > 0 && { left_out: nested }) };
   }
 
-  async #source(): Promise<Api["Checkout"] & { commit: string }> {
+  async #source(): Promise<Api["Checkout"] & { commit: string; generated_files: Api["GeneratedFiles"] }> {
     for (const deadline = performance.now() + COMMIT_MS; performance.now() < deadline; ) {
       const source = await this.lease.send<Api["Checkout"]>("checkout", {});
-      if (source.commit) return { ...source, commit: source.commit };
+      const { commit, generated_files } = source;
+      if (commit && generated_files) return { ...source, commit, generated_files };
       await sleep(0.25, this.lease.signal);
     }
     throw new TaskStopped("the GitHub bridge has not reported the task's commit yet");

@@ -1,5 +1,5 @@
 // The stored changes of a task's workspace.
-import { hasStatus, ignoreUnknownRoute, StepRefused } from "../errors.js";
+import { hasStatus } from "../errors.js";
 import type { Lease } from "../lease.js";
 import type { Work } from "../parallel.js";
 import type { Api } from "../schema.js";
@@ -16,10 +16,8 @@ const TRANSFER_SECONDS = 600;
 const MAX_LISTED_FILES = 1000;
 
 /** Returns the task's record of its workspace. `path` counts only in the first attempt. */
-export async function openRecord(lease: Lease, path: string): Promise<Api["OpenWorkspace"]> {
-  const record = await lease.persist<Api["OpenWorkspace"]>(`${ROUTE}/open`, { path }).catch(ignoreUnknownRoute);
-  if (record) return record;
-  throw new StepRefused("a workspace needs devart 0.9.0 or later: upgrade the server");
+export function openRecord(lease: Lease, path: string): Promise<Api["OpenWorkspace"]> {
+  return lease.persist(`${ROUTE}/open`, { path });
 }
 
 export class Store {
