@@ -12,8 +12,7 @@ from pathlib import Path
 import httpx
 import pytest
 
-from devart import AgentSDK, CommandResult, InvalidArgument, NotFound
-from devart.sandbox import Sandbox
+from devart import AgentSDK, CommandResult, InvalidArgument, NotFound, Sandbox
 
 DISK_MIB = 16
 

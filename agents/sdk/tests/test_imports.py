@@ -1,13 +1,10 @@
-"""The SDK's modules and folders import one another in one direction, and public paths stay."""
+"""The SDK's modules and folders import one another in one direction."""
 
 from __future__ import annotations
 
 import ast
-import importlib
 from graphlib import TopologicalSorter
 from pathlib import Path
-
-import pytest
 
 import devart
 
@@ -44,32 +41,3 @@ def test_folders_have_no_import_cycle() -> None:
             path.parent, *{_MODULES[other].parent for other in _imports(module)} - {path.parent}
         )
     folders.prepare()
-
-
-@pytest.mark.parametrize(
-    "path",
-    [
-        "agent.AgentSDK",
-        "approvals.Approval",
-        "async_agent.AsyncAgentSDK",
-        "client.Client",
-        "errors.BudgetRefused",
-        "handler.Handler",
-        "heartbeat.Heartbeat",
-        "json_form.json_form",
-        "knowledge.Passage",
-        "lost_lease.LostLease",
-        "models.Task",
-        "pull_request.PullRequest",
-        "sandbox.Sandbox",
-        "spend.Spend",
-        "steps.Step",
-        "stops.Stop",
-        "task_in_hand.NO_TASK",
-        "task_threads.TaskThreads",
-        "worker.Worker",
-    ],
-)
-def test_a_public_name_is_importable_from_its_module_of_0_3_0(path: str) -> None:
-    module, name = path.split(".")
-    assert getattr(importlib.import_module(f"devart.{module}"), name) is getattr(devart, name)

@@ -14,8 +14,8 @@ from programs.checkpoint_recipe import run_or_resume
 from world import World
 
 from devart import TaskFailed, TaskStopped
+from devart._core.task_in_hand import task_in_hand
 from devart.langchain import invoke
-from devart.task_in_hand import task_in_hand
 from devart.testing import Rehearsal
 
 

@@ -17,16 +17,7 @@ from devart._application.connections import Connection, Connections
 from devart._application.events import Question, StreamEvent
 from devart._application.tasks import TaskHandle, Tasks
 from devart._application.workflows import WorkflowRun, Workflows
-from devart._github.proposals import Checkout
-from devart._money.gateway import GatewayOptions
-from devart._turns.files import TaskFile
-from devart._turns.turns import Turn
-from devart._workspaces.disk.scanner import DEFAULT_EXCLUDE
-from devart.agent import AgentSDK
-from devart.approvals import Approval
-from devart.async_agent import AsyncAgentSDK
-from devart.client import Client
-from devart.errors import (
+from devart._core.errors import (
     BudgetRefused,
     Conflict,
     DevartError,
@@ -48,12 +39,9 @@ from devart.errors import (
     Unauthorized,
     Unavailable,
 )
-from devart.handler import Handler
-from devart.heartbeat import Heartbeat
-from devart.json_form import json_form
-from devart.knowledge import Passage
-from devart.lost_lease import LostLease
-from devart.models import (
+from devart._core.json_form import json_form
+from devart._core.lost_lease import LostLease
+from devart._core.models import (
     Charge,
     Child,
     Event,
@@ -64,22 +52,34 @@ from devart.models import (
     TaskRecord,
     TaskState,
 )
-from devart.pull_request import (
+from devart._core.pull_request import (
     ChangedFile,
     PatchLine,
     PullRequest,
     PullRequestFiles,
     ReviewComment,
 )
-from devart.sandbox import CommandResult, Sandbox
-from devart.spend import Spend
-from devart.steps import Step
-from devart.stops import Stop
-from devart.task_in_hand import NO_TASK
+from devart._core.stops import Stop
+from devart._core.task_in_hand import NO_TASK
+from devart._core.version import VERSION as __version__
+from devart._github.proposals import Checkout
+from devart._money.gateway import GatewayOptions
+from devart._money.spend import Spend
+from devart._sandbox.sandbox import CommandResult, Sandbox
+from devart._steps.approvals import Approval
+from devart._steps.steps import Step
+from devart._turns.files import TaskFile
+from devart._turns.turns import Turn
+from devart._worker.handler import Handler
+from devart._worker.heartbeat import Heartbeat
+from devart._worker.worker import Worker
+from devart._workspaces.disk.scanner import DEFAULT_EXCLUDE
+from devart.agent import AgentSDK
+from devart.async_agent import AsyncAgentSDK
+from devart.client import Client
+from devart.knowledge import Passage
 from devart.task_logs import TaskLogHandler
 from devart.task_threads import TaskThreads
-from devart.version import VERSION as __version__
-from devart.worker import Worker
 
 __all__ = [
     "DEFAULT_EXCLUDE",

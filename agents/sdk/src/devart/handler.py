@@ -1,5 +1,0 @@
-"""The type of a task handler."""
-
-from devart._worker.handler import Handler
-
-__all__ = ["Handler"]
