@@ -99,8 +99,8 @@ suites! {
         "sdk" ["tests/test_task_logs.py"]
     the_sdk_detects_stops:
         "sdk" ["tests/test_should_stop.py"]
-    the_sdk_bounds_its_calls:
-        "sdk" ["tests/test_deadline.py"]
+    the_sdk_bounds_its_calls_and_refuses_an_older_server:
+        "sdk" ["tests/test_deadline.py", "tests/test_server_version.py"]
     the_sdk_passes_traces_on:
         "sdk" ["tests/test_tracing.py"]
     the_sdk_parses_responses_and_errors_exactly:

@@ -43,7 +43,7 @@ async fn succeeds(what: &str, command: &mut Command) -> Result<()> {
 
 #[tokio::test]
 async fn the_typescript_sdk_passes_its_tests() -> Result<()> {
-    let names = "sdk workflow tools batches replay application chat proposals";
+    let names = "sdk workflow tools batches replay application chat proposals version";
     passes(names, &[]).await
 }
 

@@ -1,7 +1,8 @@
-import { ApiError } from "./errors.js";
+import { ApiError, TRANSIENT_STATUSES } from "./errors.js";
 import { decodeExactly, encode } from "./json.js";
 import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
+import { type Document, DOCUMENT_PATH, VersionCheck } from "./server-version.js";
 
 export interface RequestOptions {
   /** Makes a retry return the first response of a request that cannot be applied twice. */
@@ -25,6 +26,8 @@ interface Exchange<T> {
   /** The content type of a successful response. */
   type: string;
   read: (response: Response) => T | Promise<T>;
+  /** Returns the result in place of an error that a retry would repeat. */
+  ifRefused?: () => T;
 }
 
 /**
@@ -36,6 +39,7 @@ export class Transport {
   readonly #credential: Record<string, string>;
   readonly #retrySeconds: number;
   readonly #fetch: typeof fetch;
+  readonly #versionCheck: VersionCheck | undefined;
 
   constructor(url: string, key: string, retrySeconds: number, send: typeof fetch, project?: string) {
     if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
@@ -53,6 +57,8 @@ export class Transport {
     }
     this.#retrySeconds = retrySeconds;
     this.#fetch = (...parameters) => send(...parameters);
+    // A browser's token is for one task's routes, and comes from a backend that has checked.
+    if (!key.startsWith("dvb_")) this.#versionCheck = new VersionCheck(this.#url);
   }
 
   /** Returns what another program needs to request a path. */
@@ -107,7 +113,13 @@ export class Transport {
     for (let attempt = 0; ; attempt++) {
       options.signal?.throwIfAborted();
       try {
-        return await this.#attempt(exchange, init, options);
+        if (this.#versionCheck?.isDue) {
+          await this.#versionCheck.run(() => this.#readDocument());
+          options.signal?.throwIfAborted();
+        }
+        const result = await this.#attempt(exchange, init, options);
+        this.#versionCheck?.accept();
+        return result;
       } catch (error) {
         options.signal?.throwIfAborted();
         const secondsLeft = (deadline - performance.now()) / 1000;
@@ -118,8 +130,14 @@ export class Transport {
     }
   }
 
+  #readDocument(): Promise<Document> {
+    const read = (it: Response) => it.json() as Promise<Document>;
+    const exchange = { method: "GET", path: DOCUMENT_PATH, type: "application/json", read, ifRefused: () => undefined };
+    return this.#attempt(exchange, { method: "GET", headers: new Headers(this.#credential), redirect: "manual" }, {});
+  }
+
   async #attempt<T>(
-    { path, content, type, read }: Exchange<T>,
+    { path, content, type, read, ifRefused }: Exchange<T>,
     init: RequestInit,
     { timeoutSeconds = 15, signal }: RequestOptions,
   ): Promise<T> {
@@ -136,6 +154,7 @@ export class Transport {
       const has = (it: string) => response.headers.get("Content-Type")?.startsWith(it);
       if (response.status === 204 || (response.ok && has(type))) return await read(response);
       const text = await response.text();
+      if (ifRefused && !TRANSIENT_STATUSES.includes(response.status)) return ifRefused();
       const isProblem = !response.ok && has("application/problem+json");
       throw rejection(response, isProblem ? (JSON.parse(text) as Api["Problem"]) : undefined);
     } catch (error) {

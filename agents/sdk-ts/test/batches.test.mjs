@@ -91,6 +91,7 @@ describe("batches", { timeout: 240_000 }, () => {
     let extensions = 0;
     // The leases are made up. The real API checks the large heartbeats and refuses the lost lease.
     const send = async (url, request) => {
+      if (request.method === "GET") return fetch(url, request);
       const { detail, lease_token } = JSON.parse(request.body);
       if (!detail) {
         extensions++;

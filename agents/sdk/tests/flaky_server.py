@@ -10,6 +10,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from devart import __version__
+
 
 @dataclass(frozen=True)
 class Answer:
@@ -44,6 +46,7 @@ class FlakyServer:
     """Gives the answers in their order, the last one over and over, and keeps what was asked.
 
     Heartbeats, which come at any moment from their own thread, are answered well and not counted.
+    So is the check of the version.
     """
 
     def __init__(self, answers: list[Answer]) -> None:
@@ -66,6 +69,8 @@ class FlakyServer:
         body = request.rfile.read(int(request.headers.get("Content-Length", 0)))
         if request.path == "/api/agents/heartbeat":
             return _HEARTBEAT
+        if request.path == "/api/openapi.json":
+            return Answer(200, json.dumps({"info": {"version": __version__}}).encode())
         self.bodies.append(body)
         self.headers.append(dict(request.headers.items()))
         return self._answers[min(len(self.bodies), len(self._answers)) - 1]
@@ -80,6 +85,9 @@ def flaky_server(*answers: Answer) -> Iterator[tuple[str, FlakyServer]]:
         protocol_version = "HTTP/1.1"
         # Else the body waits until the client has acknowledged the headers, after 40 ms.
         disable_nagle_algorithm = True
+
+        def do_GET(self) -> None:
+            flaky.serve(self)
 
         def do_POST(self) -> None:
             flaky.serve(self)

@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 
 from flaky_server import Answer, problem
 
+from devart import __version__
 from devart._core import exact_json
 
 
@@ -31,12 +32,15 @@ class StandIn:
     """Hands out the tasks of `offer`, and answers all else as devart does when all is well.
 
     `script(action, *answers)` puts answers before that, one for each request; the action is the
-    last part of the path. Leases in `lost` are lost, and heartbeats tell of `stops`.
+    last part of the path. Leases in `lost` are lost, and heartbeats tell of `stops`. Checks of
+    the version get `document`, and are counted apart from `requests`.
     """
 
     def __init__(self) -> None:
         self.url = ""
         self.requests: list[Request] = []
+        self.document = json_answer(info={"version": __version__})
+        self.version_checks = 0
         self.lost: set[str] = set()
         self.stops: list[dict[str, Any]] = []
         self.hold_claims = threading.Event()
@@ -158,7 +162,11 @@ def stand_in(api: StandInT) -> Iterator[StandInT]:
             is_json = self.headers.get("Content-Type") == "application/json"
             body = exact_json.decode(content) if content and is_json else content or None
             action = self.path.split("?")[0].rsplit("/", 1)[-1]
-            answer = api.answer(Request(action, self.path, dict(self.headers.items()), body))
+            if action == "openapi.json":
+                api.version_checks += 1
+                answer = api.document
+            else:
+                answer = api.answer(Request(action, self.path, dict(self.headers.items()), body))
             self.send_response(answer.status or 500)
             for name, value in answer.all_headers().items():
                 self.send_header(name, value)

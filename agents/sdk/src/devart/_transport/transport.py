@@ -22,6 +22,7 @@ from devart._transport.answer_size import read_limited, save_limited
 from devart._transport.answers import read_answer
 from devart._transport.connections import Connections
 from devart._transport.proxies import is_loopback, proxy_variables
+from devart._transport.server_version import DOCUMENT_PATH, VersionCheck
 from devart._transport.transfers import Download, Upload
 
 _log = get_logger("devart.transport")
@@ -79,6 +80,7 @@ class Transport:
         }
         if project is not None:
             self._headers["X-Devart-Project"] = project
+        self.version_check = VersionCheck(api_url)
         self._hook = hook
         self._closed = False
         self._connections = Connections(self._connect)
@@ -167,6 +169,23 @@ class Transport:
         with self._of_this_process().in_use() as pool, pool.borrow() as http:
             return self._until_answered(http, request, patience, read, download)
 
+    def check_version(self) -> None:
+        """Try the version check once, before a request that does not go through `request`."""
+        with self._of_this_process().in_use() as pool, pool.borrow() as http:
+            self._check_version(http, Patience.answer_seconds)
+
+    def _check_version(self, http: httpx.Client, seconds: float) -> None:
+        def read_document() -> Any:
+            request = {"method": "GET", "url": DOCUMENT_PATH, "headers": {}}
+            try:
+                return _attempt(http, request, seconds, None)
+            except DevartError as error:
+                if error.status is None or error.status in _RETRIED_STATUSES:
+                    raise
+                return None
+
+        self.version_check.run(read_document, seconds)
+
     def _until_answered(
         self,
         http: httpx.Client,
@@ -179,7 +198,11 @@ class Transport:
         attempt = 0
         while True:
             try:
-                return read_answer(read, _attempt(http, request, patience.answer_seconds, download))
+                if self.version_check.is_due:
+                    self._check_version(http, patience.answer_seconds)
+                answer = _attempt(http, request, patience.answer_seconds, download)
+                self.version_check.accept()
+                return read_answer(read, answer)
             except DevartError as error:
                 error.path = request["url"]
                 left = give_up_at - time.monotonic()

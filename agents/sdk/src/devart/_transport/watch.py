@@ -48,13 +48,16 @@ class Watch(ABC, Generic[_T]):
         with httpx.Client(**self._transport.client_options()) as http:
             while not self.is_done:
                 time.sleep(self._pause)
-                with self._retrying(), http.stream("GET", **self.request()) as response:
-                    if not response.is_success:
-                        response.read()
-                    check_response(response, self.media_type)
-                    for data in response.iter_bytes():
-                        yield from self._parse(data)
-                    yield from self._parse(b"")
+                with self._retrying():
+                    if self._transport.version_check.is_due:
+                        self._transport.check_version()
+                    with http.stream("GET", **self.request()) as response:
+                        if not response.is_success:
+                            response.read()
+                        check_response(response, self.media_type)
+                        for data in response.iter_bytes():
+                            yield from self._parse(data)
+                        yield from self._parse(b"")
 
     async def run_async(self) -> AsyncGenerator[_T, None]:
         """Async `run`."""
@@ -62,6 +65,8 @@ class Watch(ABC, Generic[_T]):
             while not self.is_done:
                 await asyncio.sleep(self._pause)
                 with self._retrying():
+                    if self._transport.version_check.is_due:
+                        await asyncio.to_thread(self._transport.check_version)
                     async with http.stream("GET", **self.request()) as response:
                         if not response.is_success:
                             await response.aread()
@@ -73,6 +78,7 @@ class Watch(ABC, Generic[_T]):
                             yield item
 
     def _parse(self, data: bytes) -> list[_T]:
+        self._transport.version_check.accept()
         items = read_answer(self.feed, data)
         self._failures, self._give_up_at = 0, math.inf
         return items

@@ -15,6 +15,9 @@ from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler
 from typing import Any
 
+from devart._core.version import VERSION
+from devart._transport.server_version import DOCUMENT_PATH
+
 KEY = "dva_offline"
 
 Responder = Callable[[str, bytes], tuple[str, bytes]]
@@ -80,6 +83,10 @@ def _refuse(path: str, _: bytes) -> tuple[str, bytes]:
     )
 
 
+def _document(_path: str, _body: bytes) -> tuple[str, bytes]:
+    return "application/json", json.dumps({"info": {"version": VERSION}}).encode()
+
+
 class _Handler(BaseHTTPRequestHandler):
     """Uses HTTP/1.0, so that a shared async client keeps no connection of a closed event loop."""
 
@@ -87,8 +94,9 @@ class _Handler(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        respond = _document if self.path == DOCUMENT_PATH else self.server.respond
         try:
-            status, (kind, content) = 200, self.server.respond(self.path, body)
+            status, (kind, content) = 200, respond(self.path, body)
         except Exception as error:
             # The SDK reads `detail` and model clients read `error`. Neither retries a 400.
             text = str(error)
