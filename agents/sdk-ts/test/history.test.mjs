@@ -7,7 +7,6 @@ import { createOpenAI } from "@ai-sdk/openai";
 import { jsonSchema, stepCountIs, streamText } from "ai";
 import { Devart, TaskFailed } from "devart";
 import { modelMessages, uiMessages } from "devart/ai-sdk";
-import { leaseOf } from "../dist/task.js";
 import { admin, register } from "./support.mjs";
 
 const account = { name: `ts-${randomUUID()}`, role: "supervisor", scopes: ["tasks"] };

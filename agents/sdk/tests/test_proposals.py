@@ -84,7 +84,9 @@ class Repository(StandIn):
             row["content_type"] = "text/plain"
             return json_answer(**row, size=0, items=[{**row, "size": len(patch)}], next_cursor=None)
         if request.action in ("open", "changes"):
-            return json_answer(path=request.body.get("path"), steps={}, room_bytes=9999)
+            return json_answer(
+                path=request.body.get("path"), steps={}, unrecorded_steps=[], room_bytes=9999
+            )
         if request.action == "patch":
             return Answer(200, patch, {"Content-Type": "application/octet-stream"})
         return super().answer(request)
