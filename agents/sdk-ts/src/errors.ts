@@ -1,6 +1,3 @@
-/** The statuses after which the same request may succeed later. */
-export const TRANSIENT_STATUSES: readonly number[] = [0, 408, 425, 429, 500, 502, 503, 504];
-
 /** The API rejected a request or did not respond. */
 export class ApiError extends Error {
   override name = "ApiError";
@@ -22,7 +19,7 @@ export class ApiError extends Error {
   /** Whether the same request may succeed later. */
   get transient(): boolean {
     if (this.code === "no_gateway") return false; // A missing setting, although its status is 503.
-    return TRANSIENT_STATUSES.includes(this.status);
+    return [0, 408, 425, 429, 500, 502, 503, 504].includes(this.status);
   }
 }
 

@@ -3,12 +3,11 @@ import { ApiError } from "./errors.js";
 
 /** The version in package.json. */
 export const VERSION = "0.12.0";
-/** The OpenAPI document, whose `info.version` is the server's. */
-export const DOCUMENT_PATH = "/api/openapi.json";
+export const CHECK_PATH = "/healthz";
+// With a request id, it identifies a response that has no version as the API's.
+const PERMISSIONS_POLICY = "camera=(), display-capture=(), geolocation=(), microphone=(), payment=(), usb=()";
 
-export type Document = { info?: { version?: unknown } } | null | undefined;
-
-// The document is large, so a process reads it once for all its clients of a URL.
+// A process checks a URL once for all its clients.
 const accepted = new Set<string>();
 
 /** Remembers only a success, so that a client works once its server is back or upgraded. */
@@ -22,30 +21,33 @@ export class VersionCheck {
     return !accepted.has(this.url);
   }
 
-  /** Compares the versions, and throws if the server is older. A document without one leaves the check due. */
-  run(readDocument: () => Promise<Document>): Promise<void> {
-    return (this.#running ??= readDocument()
-      .then((it) => this.#compare(String(it?.info?.version)))
+  /** Compares the versions, and throws if the server is older. A response that does not tell leaves the check due. */
+  run(readHeaders: () => Promise<Headers>): Promise<void> {
+    return (this.#running ??= readHeaders()
+      .then((it) => this.#compare(it))
       .finally(() => (this.#running = undefined)));
   }
 
-  /** Ends the check. A server that responds behind a proxy that hides the document passes. */
+  /** Ends the check. A server that responds behind a proxy that hides the version passes. */
   accept(): void {
     accepted.add(this.url);
   }
 
-  #compare(version: string): void {
-    const [[major, minor], [ownMajor, ownMinor]] = [release(version), release(VERSION)];
-    if (Number.isNaN(major)) return;
-    if ((major - ownMajor || minor - ownMinor) < 0) {
-      const cause = `the server at ${this.url} has devart ${version}, which is older than this SDK, ${VERSION}`;
-      throw new ApiError("server_too_old", 501, `${cause}: upgrade the server first`);
+  #compare(headers: Headers): void {
+    const version = headers.get("Devart-Version");
+    if (version === null) {
+      if (headers.get("Permissions-Policy") !== PERMISSIONS_POLICY || !headers.has("X-Request-Id")) return;
+    } else {
+      const [[major, minor], [ownMajor, ownMinor]] = [release(version), release(VERSION)];
+      if (Number.isNaN(major)) return;
+      if ((major - ownMajor || minor - ownMinor) >= 0) return this.accept();
     }
-    this.accept();
+    const versions = `its version is ${version ?? "0.11.0 or earlier"}, and this program's is ${VERSION}`;
+    throw new ApiError("server_too_old", 501, `upgrade the server first: ${versions}`);
   }
 }
 
 function release(version: string): [major: number, minor: number] {
-  const [, major, minor] = /^(\d+)\.(\d+)/.exec(version) ?? [];
+  const [, major, minor] = /^(\d+)\.(\d+)(?:\.|$)/.exec(version) ?? [];
   return [Number(major), Number(minor)];
 }

@@ -1,8 +1,8 @@
-import { ApiError, TRANSIENT_STATUSES } from "./errors.js";
+import { ApiError } from "./errors.js";
 import { decodeExactly, encode } from "./json.js";
 import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
-import { type Document, DOCUMENT_PATH, VersionCheck } from "./server-version.js";
+import { CHECK_PATH, VersionCheck } from "./server-version.js";
 
 export interface RequestOptions {
   /** Makes a retry return the first response of a request that cannot be applied twice. */
@@ -23,11 +23,9 @@ interface Exchange<T> {
   body?: object;
   /** Starts a streamed body, for each attempt. */
   content?: () => AsyncIterable<Uint8Array>;
-  /** The content type of a successful response. */
-  type: string;
+  /** The content type of a successful response. Without it, `read` gets every response. */
+  type?: string;
   read: (response: Response) => T | Promise<T>;
-  /** Returns the result in place of an error that a retry would repeat. */
-  ifRefused?: () => T;
 }
 
 /**
@@ -114,7 +112,7 @@ export class Transport {
       options.signal?.throwIfAborted();
       try {
         if (this.#versionCheck?.isDue) {
-          await this.#versionCheck.run(() => this.#readDocument());
+          await this.#versionCheck.run(() => this.#readHeaders());
           options.signal?.throwIfAborted();
         }
         const result = await this.#attempt(exchange, init, options);
@@ -130,14 +128,14 @@ export class Transport {
     }
   }
 
-  #readDocument(): Promise<Document> {
-    const read = (it: Response) => it.json() as Promise<Document>;
-    const exchange = { method: "GET", path: DOCUMENT_PATH, type: "application/json", read, ifRefused: () => undefined };
+  #readHeaders(): Promise<Headers> {
+    const read = (it: Response) => it.arrayBuffer().then(() => it.headers);
+    const exchange = { method: "GET", path: CHECK_PATH, read };
     return this.#attempt(exchange, { method: "GET", headers: new Headers(this.#credential), redirect: "manual" }, {});
   }
 
   async #attempt<T>(
-    { path, content, type, read, ifRefused }: Exchange<T>,
+    { path, content, type, read }: Exchange<T>,
     init: RequestInit,
     { timeoutSeconds = 15, signal }: RequestOptions,
   ): Promise<T> {
@@ -152,9 +150,8 @@ export class Transport {
       const streamed = body && ({ body, duplex: "half", redirect: "error", window: null } as const);
       const response = await this.#fetch(this.#url + path, { ...init, ...streamed, signal: request.signal });
       const has = (it: string) => response.headers.get("Content-Type")?.startsWith(it);
-      if (response.status === 204 || (response.ok && has(type))) return await read(response);
+      if (!type || response.status === 204 || (response.ok && has(type))) return await read(response);
       const text = await response.text();
-      if (ifRefused && !TRANSIENT_STATUSES.includes(response.status)) return ifRefused();
       const isProblem = !response.ok && has("application/problem+json");
       throw rejection(response, isProblem ? (JSON.parse(text) as Api["Problem"]) : undefined);
     } catch (error) {

@@ -34,6 +34,7 @@ def problem(status: int, code: str = "some_code", **headers: str) -> Answer:
 
 
 BROKEN_OFF = Answer(None)
+HEALTHY = Answer(200, b'{"status":"ok"}', {"Devart-Version": __version__})
 
 _HEARTBEAT = Answer(
     200,
@@ -69,8 +70,8 @@ class FlakyServer:
         body = request.rfile.read(int(request.headers.get("Content-Length", 0)))
         if request.path == "/api/agents/heartbeat":
             return _HEARTBEAT
-        if request.path == "/api/openapi.json":
-            return Answer(200, json.dumps({"info": {"version": __version__}}).encode())
+        if request.path == "/healthz":
+            return HEALTHY
         self.bodies.append(body)
         self.headers.append(dict(request.headers.items()))
         return self._answers[min(len(self.bodies), len(self._answers)) - 1]

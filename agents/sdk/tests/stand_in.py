@@ -12,9 +12,8 @@ from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, TypeVar
 
-from flaky_server import Answer, problem
+from flaky_server import HEALTHY, Answer, problem
 
-from devart import __version__
 from devart._core import exact_json
 
 
@@ -33,13 +32,13 @@ class StandIn:
 
     `script(action, *answers)` puts answers before that, one for each request; the action is the
     last part of the path. Leases in `lost` are lost, and heartbeats tell of `stops`. Checks of
-    the version get `document`, and are counted apart from `requests`.
+    the version get `health`, and are counted apart from `requests`.
     """
 
     def __init__(self) -> None:
         self.url = ""
         self.requests: list[Request] = []
-        self.document = json_answer(info={"version": __version__})
+        self.health = HEALTHY
         self.version_checks = 0
         self.lost: set[str] = set()
         self.stops: list[dict[str, Any]] = []
@@ -162,9 +161,12 @@ def stand_in(api: StandInT) -> Iterator[StandInT]:
             is_json = self.headers.get("Content-Type") == "application/json"
             body = exact_json.decode(content) if content and is_json else content or None
             action = self.path.split("?")[0].rsplit("/", 1)[-1]
-            if action == "openapi.json":
+            if action == "healthz":
                 api.version_checks += 1
-                answer = api.document
+                answer = api.health
+                if answer.status is None:
+                    self.close_connection = True
+                    return
             else:
                 answer = api.answer(Request(action, self.path, dict(self.headers.items()), body))
             self.send_response(answer.status or 500)

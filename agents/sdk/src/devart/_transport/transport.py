@@ -22,7 +22,7 @@ from devart._transport.answer_size import read_limited, save_limited
 from devart._transport.answers import read_answer
 from devart._transport.connections import Connections
 from devart._transport.proxies import is_loopback, proxy_variables
-from devart._transport.server_version import DOCUMENT_PATH, VersionCheck
+from devart._transport.server_version import CHECK_PATH, VersionCheck
 from devart._transport.transfers import Download, Upload
 
 _log = get_logger("devart.transport")
@@ -175,16 +175,17 @@ class Transport:
             self._check_version(http, Patience.answer_seconds)
 
     def _check_version(self, http: httpx.Client, seconds: float) -> None:
-        def read_document() -> Any:
-            request = {"method": "GET", "url": DOCUMENT_PATH, "headers": {}}
+        def read_headers() -> httpx.Headers:
+            timeout = httpx.Timeout(seconds, connect=_CONNECT_SECONDS)
+            deadline = time.monotonic() + seconds
             try:
-                return _attempt(http, request, seconds, None)
-            except DevartError as error:
-                if error.status is None or error.status in _RETRIED_STATUSES:
-                    raise
-                return None
+                with http.stream("GET", CHECK_PATH, timeout=timeout) as response:
+                    read_limited(response, deadline)
+            except (httpx.RequestError, httpx.InvalidURL) as error:  # the URL of a redirect
+                raise no_response(error) from error
+            return response.headers
 
-        self.version_check.run(read_document, seconds)
+        self.version_check.run(read_headers, seconds)
 
     def _until_answered(
         self,

@@ -16,7 +16,7 @@ from http.server import BaseHTTPRequestHandler
 from typing import Any
 
 from devart._core.version import VERSION
-from devart._transport.server_version import DOCUMENT_PATH
+from devart._transport.server_version import CHECK_PATH
 
 KEY = "dva_offline"
 
@@ -83,8 +83,8 @@ def _refuse(path: str, _: bytes) -> tuple[str, bytes]:
     )
 
 
-def _document(_path: str, _body: bytes) -> tuple[str, bytes]:
-    return "application/json", json.dumps({"info": {"version": VERSION}}).encode()
+def _health(_path: str, _body: bytes) -> tuple[str, bytes]:
+    return "application/json", b'{"status":"ok"}'
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -94,7 +94,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        respond = _document if self.path == DOCUMENT_PATH else self.server.respond
+        respond = _health if self.path == CHECK_PATH else self.server.respond
         try:
             status, (kind, content) = 200, respond(self.path, body)
         except Exception as error:
@@ -104,6 +104,7 @@ class _Handler(BaseHTTPRequestHandler):
             status, kind, content = 400, "application/problem+json", json.dumps(problem).encode()
         with contextlib.suppress(ConnectionError):  # A client may cancel its request.
             self.send_response(status)
+            self.send_header("Devart-Version", VERSION)
             self.send_header("Content-Type", kind)
             self.send_header("Content-Length", str(len(content)))
             self.end_headers()
