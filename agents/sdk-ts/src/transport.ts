@@ -112,7 +112,7 @@ export class Transport {
       options.signal?.throwIfAborted();
       try {
         if (this.#versionCheck?.isDue) {
-          await this.#versionCheck.run(() => this.#readHeaders());
+          await this.#versionCheck.run(() => this.#readHeaders(), options.signal);
           options.signal?.throwIfAborted();
         }
         const result = await this.#attempt(exchange, init, options);

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { Agent, Devart } from "devart";
 import { openTask } from "devart/browser";
 import { VERSION } from "../dist/server-version.js";
+import { Transport } from "../dist/transport.js";
 
 const [MAJOR, MINOR] = VERSION.split(".").map(Number);
 const OLDER = "0.9.7";
@@ -91,6 +92,21 @@ test("a proxy may hide the version", async () => {
     await app.emitEvent("b");
     assert.deepEqual([api.checks, api.calls], [1, 2]);
   }
+});
+
+test("a signal ends one call's wait for the check", { timeout: 5000 }, async () => {
+  let respond;
+  const api = mock(() => new Promise((resolve) => (respond = resolve)));
+  const transport = new Transport(api.options.apiUrl, "dvs_key", 0, api.options.fetch);
+  const controller = new AbortController();
+  const [aborted, other] = [controller.signal, undefined].map((signal) =>
+    transport.request("GET", "/api/tasks", undefined, { signal }),
+  );
+  controller.abort();
+  await assert.rejects(aborted, { name: "AbortError" });
+  respond(health(VERSION)());
+  await other;
+  assert.deepEqual([api.checks, api.calls], [1, 1]);
 });
 
 test("a browser leaves the check to its backend", async () => {
