@@ -39,7 +39,7 @@ from devart._core.errors import (
     Unauthorized,
     Unavailable,
 )
-from devart._core.json_form import json_form
+from devart._core.json_form import Hook, json_form
 from devart._core.lost_lease import LostLease
 from devart._core.models import (
     Charge,
@@ -48,9 +48,11 @@ from devart._core.models import (
     HeartbeatAnswer,
     Hold,
     Settlement,
+    StepPermit,
     Task,
     TaskRecord,
     TaskState,
+    Units,
 )
 from devart._core.pull_request import (
     ChangedFile,
@@ -60,7 +62,7 @@ from devart._core.pull_request import (
     ReviewComment,
 )
 from devart._core.stops import Stop
-from devart._core.task_in_hand import NO_TASK
+from devart._core.task_in_hand import NO_TASK, NoTask
 from devart._core.version import VERSION as __version__
 from devart._github.proposals import Checkout
 from devart._money.gateway import GatewayOptions
@@ -108,11 +110,13 @@ __all__ = [
     "Heartbeat",
     "HeartbeatAnswer",
     "Hold",
+    "Hook",
     "InvalidArgument",
     "LeaseLost",
     "LostLease",
     "NoEffect",
     "NoResult",
+    "NoTask",
     "NotFound",
     "Passage",
     "PatchLine",
@@ -125,6 +129,7 @@ __all__ = [
     "Settlement",
     "Spend",
     "Step",
+    "StepPermit",
     "StepRefused",
     "Stop",
     "StreamEvent",
@@ -146,6 +151,7 @@ __all__ = [
     "Turn",
     "Unauthorized",
     "Unavailable",
+    "Units",
     "Worker",
     "WorkflowRun",
     "Workflows",
