@@ -2,6 +2,7 @@ import { ApiError } from "./errors.js";
 import { decodeExactly, encode } from "./json.js";
 import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
+import { CHECK_PATH, VersionCheck } from "./server-version.js";
 
 export interface RequestOptions {
   /** Makes a retry return the first response of a request that cannot be applied twice. */
@@ -22,8 +23,8 @@ interface Exchange<T> {
   body?: object;
   /** Starts a streamed body, for each attempt. */
   content?: () => AsyncIterable<Uint8Array>;
-  /** The content type of a successful response. */
-  type: string;
+  /** The content type of a successful response. Without it, `read` gets every response. */
+  type?: string;
   read: (response: Response) => T | Promise<T>;
 }
 
@@ -36,6 +37,7 @@ export class Transport {
   readonly #credential: Record<string, string>;
   readonly #retrySeconds: number;
   readonly #fetch: typeof fetch;
+  readonly #versionCheck: VersionCheck | undefined;
 
   constructor(url: string, key: string, retrySeconds: number, send: typeof fetch, project?: string) {
     if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
@@ -53,6 +55,8 @@ export class Transport {
     }
     this.#retrySeconds = retrySeconds;
     this.#fetch = (...parameters) => send(...parameters);
+    // A browser's token is for one task's routes, and comes from a backend that has checked.
+    if (!key.startsWith("dvb_")) this.#versionCheck = new VersionCheck(this.#url);
   }
 
   /** Returns what another program needs to request a path. */
@@ -107,7 +111,13 @@ export class Transport {
     for (let attempt = 0; ; attempt++) {
       options.signal?.throwIfAborted();
       try {
-        return await this.#attempt(exchange, init, options);
+        if (this.#versionCheck?.isDue) {
+          await this.#versionCheck.run(() => this.#readHeaders(), options.signal);
+          options.signal?.throwIfAborted();
+        }
+        const result = await this.#attempt(exchange, init, options);
+        this.#versionCheck?.accept();
+        return result;
       } catch (error) {
         options.signal?.throwIfAborted();
         const secondsLeft = (deadline - performance.now()) / 1000;
@@ -116,6 +126,12 @@ export class Transport {
         await sleep(Math.min(seconds, secondsLeft), options.signal);
       }
     }
+  }
+
+  #readHeaders(): Promise<Headers> {
+    const read = (it: Response) => it.arrayBuffer().then(() => it.headers);
+    const exchange = { method: "GET", path: CHECK_PATH, read };
+    return this.#attempt(exchange, { method: "GET", headers: new Headers(this.#credential), redirect: "manual" }, {});
   }
 
   async #attempt<T>(
@@ -134,7 +150,7 @@ export class Transport {
       const streamed = body && ({ body, duplex: "half", redirect: "error", window: null } as const);
       const response = await this.#fetch(this.#url + path, { ...init, ...streamed, signal: request.signal });
       const has = (it: string) => response.headers.get("Content-Type")?.startsWith(it);
-      if (response.status === 204 || (response.ok && has(type))) return await read(response);
+      if (!type || response.status === 204 || (response.ok && has(type))) return await read(response);
       const text = await response.text();
       const isProblem = !response.ok && has("application/problem+json");
       throw rejection(response, isProblem ? (JSON.parse(text) as Api["Problem"]) : undefined);

@@ -10,6 +10,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from devart import __version__
+
 
 @dataclass(frozen=True)
 class Answer:
@@ -32,9 +34,12 @@ def problem(status: int, code: str = "some_code", **headers: str) -> Answer:
 
 
 BROKEN_OFF = Answer(None)
+HEALTHY = Answer(200, b'{"status":"ok"}', {"Devart-Version": __version__})
 
 _HEARTBEAT = Answer(
-    200, b'{"status":"BUSY","leases_extended":1,"active_task_count":1,"stop":false}'
+    200,
+    b'{"status":"BUSY","leases_extended":1,"active_task_count":1,"stop":false,'
+    b'"queues":["tasks.todo"]}',
 )
 
 
@@ -42,6 +47,7 @@ class FlakyServer:
     """Gives the answers in their order, the last one over and over, and keeps what was asked.
 
     Heartbeats, which come at any moment from their own thread, are answered well and not counted.
+    So is the check of the version.
     """
 
     def __init__(self, answers: list[Answer]) -> None:
@@ -64,6 +70,8 @@ class FlakyServer:
         body = request.rfile.read(int(request.headers.get("Content-Length", 0)))
         if request.path == "/api/agents/heartbeat":
             return _HEARTBEAT
+        if request.path == "/healthz":
+            return HEALTHY
         self.bodies.append(body)
         self.headers.append(dict(request.headers.items()))
         return self._answers[min(len(self.bodies), len(self._answers)) - 1]
@@ -78,6 +86,9 @@ def flaky_server(*answers: Answer) -> Iterator[tuple[str, FlakyServer]]:
         protocol_version = "HTTP/1.1"
         # Else the body waits until the client has acknowledged the headers, after 40 ms.
         disable_nagle_algorithm = True
+
+        def do_GET(self) -> None:
+            flaky.serve(self)
 
         def do_POST(self) -> None:
             flaky.serve(self)

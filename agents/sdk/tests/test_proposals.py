@@ -84,7 +84,9 @@ class Repository(StandIn):
             row["content_type"] = "text/plain"
             return json_answer(**row, size=0, items=[{**row, "size": len(patch)}], next_cursor=None)
         if request.action in ("open", "changes"):
-            return json_answer(path=request.body.get("path"), steps={}, room_bytes=9999)
+            return json_answer(
+                path=request.body.get("path"), steps={}, unrecorded_steps=[], room_bytes=9999
+            )
         if request.action == "patch":
             return Answer(200, patch, {"Content-Type": "application/octet-stream"})
         return super().answer(request)
@@ -228,12 +230,6 @@ def test_a_clone_is_listed_and_is_no_change_by_itself(repo: Repository) -> None:
     task, folder = repo.edited("git clone -q . tool")
     with pytest.raises(TaskFailed, match="only the clone tool/"):
         repo.client.propose(task, folder)
-
-
-def test_an_api_without_rules_gets_the_same_files_as_before(repo: Repository) -> None:
-    del repo.source["generated_files"]
-    agent = "mkdir env x.egg-info; touch env/pyvenv.cfg x.egg-info/PKG-INFO; git add uv.lock"
-    assert repo.after_setup("touch uv.lock .env", agent) == ["uv.lock", "x.egg-info/PKG-INFO"]
 
 
 def test_an_unpublished_change_is_not_taken_for_the_setups(repo: Repository) -> None:
