@@ -42,3 +42,23 @@ CREATE  FUNCTION devart_private."goal_problem"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'goal_problem_wrapper';
+
+-- The schema's triggers still use these. sql/incremental/1300_obsolete.drops.sql drops them.
+ALTER EXTENSION pg_devart DROP FUNCTION devart_private."tasks_before_edit"();
+ALTER EXTENSION pg_devart DROP FUNCTION devart_private."tasks_before_insert"();
+ALTER EXTENSION pg_devart DROP FUNCTION devart_private."tasks_before_requeue"();
+
+CREATE FUNCTION devart_private."after_task_update"()
+	RETURNS TRIGGER
+	LANGUAGE c
+	AS 'MODULE_PATHNAME', 'after_task_update_wrapper';
+
+CREATE FUNCTION devart_private."before_task_insert"()
+	RETURNS TRIGGER
+	LANGUAGE c
+	AS 'MODULE_PATHNAME', 'before_task_insert_wrapper';
+
+CREATE FUNCTION devart_private."before_task_update"()
+	RETURNS TRIGGER
+	LANGUAGE c
+	AS 'MODULE_PATHNAME', 'before_task_update_wrapper';

@@ -919,6 +919,21 @@ STRICT VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'wake_wrapper';
 
+CREATE FUNCTION devart_private."after_task_update"()
+	RETURNS TRIGGER
+	LANGUAGE c
+	AS 'MODULE_PATHNAME', 'after_task_update_wrapper';
+
+CREATE FUNCTION devart_private."before_task_insert"()
+	RETURNS TRIGGER
+	LANGUAGE c
+	AS 'MODULE_PATHNAME', 'before_task_insert_wrapper';
+
+CREATE FUNCTION devart_private."before_task_update"()
+	RETURNS TRIGGER
+	LANGUAGE c
+	AS 'MODULE_PATHNAME', 'before_task_update_wrapper';
+
 CREATE FUNCTION devart_private."check_row_by_hand"()
 	RETURNS TRIGGER
 	LANGUAGE c
@@ -938,21 +953,6 @@ CREATE FUNCTION devart_private."tasks_after_status_change"()
 	RETURNS TRIGGER
 	LANGUAGE c
 	AS 'MODULE_PATHNAME', 'tasks_after_status_change_wrapper';
-
-CREATE FUNCTION devart_private."tasks_before_edit"()
-	RETURNS TRIGGER
-	LANGUAGE c
-	AS 'MODULE_PATHNAME', 'tasks_before_edit_wrapper';
-
-CREATE FUNCTION devart_private."tasks_before_insert"()
-	RETURNS TRIGGER
-	LANGUAGE c
-	AS 'MODULE_PATHNAME', 'tasks_before_insert_wrapper';
-
-CREATE FUNCTION devart_private."tasks_before_requeue"()
-	RETURNS TRIGGER
-	LANGUAGE c
-	AS 'MODULE_PATHNAME', 'tasks_before_requeue_wrapper';
 
 CREATE FUNCTION devart_private."wake_listeners"()
 	RETURNS TRIGGER

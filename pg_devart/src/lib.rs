@@ -20,7 +20,8 @@
 //! - Only `pg` contains unsafe or version-dependent code.
 //! - Native code bypasses row-level security, so it must check the caller and the project itself.
 //! - Rows are locked in the order listed in ARCHITECTURE.md.
-//! - The extension is upgraded before the schema, so it must tolerate an older schema.
+//! - Native code needs the schema of its own version. With an older one it raises 55000 (`retired`,
+//!   `pg/relations.rs`, `pg/columns.rs`).
 
 mod agents;
 mod api_keys;

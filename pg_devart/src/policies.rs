@@ -13,7 +13,7 @@ use crate::pg::raw_json::RawJsonb;
 /// The limit of one definition.
 const MAX_DEFINITION_BYTES: usize = 32 * 1024;
 
-pub fn read_facts(plain: &RawJsonb, arguments: &str) -> Result<Facts, Error> {
+fn read_facts(plain: &RawJsonb, arguments: &str) -> Result<Facts, Error> {
     let plain = json::read("facts", plain, MAX_READABLE_BYTES + MAX_TASK_BYTES)?;
     let Value::Object(plain) = plain else {
         return Err(Error::invalid("facts", "must be an object"));
@@ -23,11 +23,7 @@ pub fn read_facts(plain: &RawJsonb, arguments: &str) -> Result<Facts, Error> {
     Ok(facts)
 }
 
-pub fn verdict(
-    history: &mut History,
-    definition: &Value,
-    with_values: bool,
-) -> Result<Value, Error> {
+fn verdict(history: &mut History, definition: &Value, with_values: bool) -> Result<Value, Error> {
     let look = || {
         check_for_interrupts!();
     };

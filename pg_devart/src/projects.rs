@@ -32,18 +32,9 @@ const RUNS: Index = Index {
     name: c"workflow_runs_pkey",
 };
 
-/// Whether the database has the columns and functions of projects. Until it is migrated to 0.5.0,
-/// everything is in the project `default`.
-pub fn exist() -> bool {
-    LANES.exists()
-}
-
 /// The project of a row that a scan has found.
 pub fn of_found(row: &Found) -> Uuid {
-    match exist() {
-        true => row.required(c"project_id"),
-        false => default(),
-    }
+    row.required(c"project_id")
 }
 
 pub fn of_agent(session: &Session, agent_id: Uuid) -> Option<Uuid> {

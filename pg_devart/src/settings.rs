@@ -13,6 +13,7 @@ use rust_decimal::Decimal;
 use crate::pg::cached;
 use crate::pg::index::{Index, Key};
 use crate::pg::raw_json::RawJsonb;
+use crate::pg::relations;
 use crate::pg::spi::Session;
 
 const SETTINGS: Index = Index {
@@ -69,25 +70,15 @@ pub fn current(session: &Session) -> Rc<Settings> {
             base_seconds: number(session, "retry_base_seconds"),
             max_seconds: number(session, "retry_max_seconds"),
         },
-        max_hold_seconds: number_or(session, "max_hold_seconds", LONGEST_SECONDS),
+        max_hold_seconds: number(session, "max_hold_seconds"),
         // The maximum value means that there is no limit.
-        limits_held_usd: number_or(session, "max_held_usd_per_agent", LONGEST_SECONDS)
-            < LONGEST_SECONDS,
+        limits_held_usd: number(session, "max_held_usd_per_agent") < LONGEST_SECONDS,
         max_held_share: max_held_share(session),
         task_messages: topics(session).contains("rabbitmq.task"),
         check_runs: topics(session).contains("github.check"),
         announces_finished_tasks: topics(session).contains("notify.webhook")
             || topics(session).contains("notify.trace"),
     })
-}
-
-/// Reads a numeric setting, or returns `unknown` if the schema is too old to have it.
-fn number_or(session: &Session, key: &str, unknown: f64) -> f64 {
-    let is_set = SETTINGS.any(session, &[Key::equals(key)]);
-    match is_set || default_of::<RawJsonb>(session, key, c"value").is_some() {
-        true => number(session, key),
-        false => unknown,
-    }
 }
 
 fn number(session: &Session, key: &str) -> f64 {
@@ -102,7 +93,7 @@ fn number(session: &Session, key: &str) -> f64 {
 }
 
 fn max_held_share(session: &Session) -> Option<Decimal> {
-    let percent = number_or(session, "max_held_percent", 100.0);
+    let percent = number(session, "max_held_percent");
     (percent < 100.0).then(|| Decimal::try_from(percent / 100.0).ok())?
 }
 
@@ -125,7 +116,9 @@ fn sensible<T>(session: &Session, key: &str, read: impl Fn(&RawJsonb) -> Option<
     }
     let default = default_of::<RawJsonb>(session, key, c"value");
     let default = default.and_then(|value| read(&value));
-    default.unwrap_or_else(|| no_default(key))
+    default.unwrap_or_else(|| {
+        relations::refuse_older_schema(&format!("the setting {key} has no default"))
+    })
 }
 
 /// Reads a column of a setting's default. Returns `None` before `devart migrate` has created it.
@@ -133,17 +126,5 @@ fn default_of<T>(session: &Session, key: &str, column: &'static CStr) -> Option<
 where
     T: FromDatum + IntoDatum,
 {
-    if !DEFAULTS.has_table() {
-        return None;
-    }
     DEFAULTS.first(session, &[Key::equals(key)], |found| found.required(column))
-}
-
-fn no_default(key: &str) -> ! {
-    ereport!(
-        ERROR,
-        PgSqlErrorCode::ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-        format!("the setting {key} has no default"),
-        "The database is older than the extension's library. Run: devart migrate"
-    );
 }

@@ -3,19 +3,13 @@
 use devart_core::tool_call;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::error::Error;
 use crate::json;
 use crate::pg::raw_json::RawJsonb;
 
-pub const MAX_FACTS_BYTES: usize = 64 << 20;
-
-pub fn decide(facts: Value) -> Result<RawJsonb, ErrorReport> {
-    let facts = serde_json::from_value(facts);
-    let facts = facts.map_err(|problem| Error::invalid("facts", problem.to_string()))?;
-    Ok(RawJsonb::of(&json!(tool_call::decide(&facts))))
-}
+const MAX_FACTS_BYTES: usize = 64 << 20;
 
 #[pg_schema]
 mod devart_private {
@@ -24,6 +18,8 @@ mod devart_private {
     /// Returns the `tool_call::Decision` for `tool_call::Facts`.
     #[pg_extern(immutable, parallel_safe)]
     fn judge_tool_facts(facts: RawJsonb) -> Result<RawJsonb, ErrorReport> {
-        decide(json::read("facts", &facts, MAX_FACTS_BYTES)?)
+        let facts = serde_json::from_value(json::read("facts", &facts, MAX_FACTS_BYTES)?);
+        let facts = facts.map_err(|problem| Error::invalid("facts", problem.to_string()))?;
+        Ok(RawJsonb::of(&json!(tool_call::decide(&facts))))
     }
 }

@@ -15,7 +15,7 @@ const PASSWORD: &str = "correct horse battery staple";
 
 async fn account(db: &Database, email: &str) -> Result<Uuid> {
     Ok(
-        sqlx::query_scalar("select devart_private.bootstrap_admin($1, $2)")
+        sqlx::query_scalar("select devart_private.put_user($1, $2, 'admin')")
             .bind(email)
             .bind(password::hash(PASSWORD)?)
             .fetch_one(&db.owner)

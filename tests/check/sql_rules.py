@@ -14,7 +14,7 @@
   cannot be told without a database; the pinned path bounds what else they could be.)
 - Each `update` and `delete` has a `where`: Supabase refuses others in the sessions of
   `authenticator`, within functions too. (Released files run in no such session.)
-- `replay/` and `policies/` use no function of `tools/`.
+- An idempotent file drops no function, and only `tasks.sql` has triggers on updates of tasks.
 """
 
 from __future__ import annotations
@@ -71,6 +71,10 @@ _CHANGE = re.compile(
     r"\b(?:update\s+(?:only\s+)?\w+\.\w+\s+(?:as\s+)?(?:\w+\s+)?set"
     r"|delete\s+from\s+(?:only\s+)?\w+\.\w+)\b"
 )
+_DROP_FUNCTION = re.compile(r"\bdrop\s+(?:function|procedure)\b")
+_TASK_TRIGGER = re.compile(
+    r"\btrigger\s+(\w+)\s+(?:before|after)\b([^;]*?)\bon\s+devart\.tasks\b([^;]*)"
+)
 # What a comment names in backticks is put before the statement by the code beside it.
 _SAID = re.compile(r"--[^\n]*`(\w+)`")
 _TRANSITION = re.compile(r"\b(?:new|old)\s+table\s+(?:as\s+)?(\w+)")
@@ -84,9 +88,27 @@ def in_file(path: str, sql: str) -> Iterator[Finding]:
     if not path.startswith(_RELEASED):
         yield from _width(path, sql)
         yield from _changes(path, blanked)
+    if path.startswith("sql/idempotent/"):
+        yield from _misplaced(path, blanked)
     yield from _keywords(path, blanked)
     yield from _functions(path, sql, blanked)
     yield from _relations(path, sql, blanked)
+
+
+def _misplaced(path: str, blanked: str) -> Iterator[Finding]:
+    for match in _DROP_FUNCTION.finditer(blanked):
+        line = blanked.count("\n", 0, match.start()) + 1
+        yield Finding(path, line, "drop it once, in sql/incremental/NNNN_name.drops.sql")
+    for match in _TASK_TRIGGER.finditer(blanked):
+        name, events, rest = match.groups()
+        is_dispatcher = name in {"tasks_before_update", "tasks_after_update"}
+        if "update" in events and not is_dispatcher:
+            problem = "call its function from pg_devart/src/tasks/update.rs instead"
+        elif "delete" not in events and re.search(r"\bwhen\b", rest):
+            problem = "every task would pay for its condition"
+        else:
+            continue
+        yield Finding(path, blanked.count("\n", 0, match.start()) + 1, f"{name}: {problem}")
 
 
 def _width(path: str, sql: str) -> Iterator[Finding]:
@@ -227,19 +249,6 @@ def in_rust(path: str, text: str) -> Iterator[Finding]:
             )
 
 
-def in_layers(lower: str, upper: str) -> Iterator[Finding]:
-    """Find where the files of one folder use a function of the folder that depends on it."""
-    defined = {
-        name
-        for path in files(f"{upper}*.sql")
-        for name in _CREATE_FUNCTION.findall(read(path) or "")
-    }
-    for path in files(f"{lower}*.sql"):
-        for number, line in enumerate((read(path) or "").splitlines(), 1):
-            for name in defined.intersection(re.findall(r"[\w.]+", line)):
-                yield Finding(path, number, f"{name} is in {upper}, which depends on this folder")
-
-
 def findings() -> Iterator[Finding]:
     """Find what breaks a rule in the SQL of the product and in its native functions."""
     # Statements of benchmarks are measured bare, and a program of theirs reads them.
@@ -247,8 +256,6 @@ def findings() -> Iterator[Finding]:
         yield from in_file(path, read(path) or "")
     for path in files("pg_devart/src/*.rs"):
         yield from in_rust(path, read(path) or "")
-    yield from in_layers("sql/idempotent/replay/", "sql/idempotent/tools/")
-    yield from in_layers("sql/idempotent/policies/", "sql/idempotent/tools/")
 
 
 if __name__ == "__main__":

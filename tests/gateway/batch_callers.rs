@@ -82,7 +82,8 @@ const FINISH: &str = r#"
     select devart_private.finish_model_calls(
         array_agg(id), array_agg('{"input_token": 4900, "output_token": 100}'::jsonb),
         array_agg('{"outcome": "succeeded", "estimated": false, "cut_by_cap": false}'::jsonb),
-        array_fill(0, array[2 * count(*)::int]), '{}', '{}', '{}', '{}')
+        array_fill(0, array[2 * count(*)::int]), '{}', '{}', '{}', '{}',
+        '{}', '{}', '{}', '{}', '{}')
     from devart.model_calls"#;
 
 const COUNTED: &str = "

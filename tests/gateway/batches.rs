@@ -54,7 +54,8 @@ impl World {
                 array_agg(case when c > 0 then jsonb_build_object('input_token', c * 10000) end),
                 array_agg(jsonb_build_object('estimated', false, 'cut_by_cap', false, 'outcome',
                     case when c > 0 then 'succeeded' else 'provider_error' end)),
-                array_fill(0, array[2 * cardinality($1)]), '{}', '{}', '{}', '{}')))::int
+                array_fill(0, array[2 * cardinality($1)]), '{}', '{}', '{}', '{}',
+        '{}', '{}', '{}', '{}', '{}')))::int
             from unnest($2) c";
         let finish = sqlx::query_scalar(finish).bind(ids).bind(cents);
         Ok(finish.fetch_all(&self.db.owner).await?)

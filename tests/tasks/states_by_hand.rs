@@ -156,7 +156,7 @@ async fn wait_or_approval_cannot_be_deleted_without_its_task() -> Result<()> {
             "approvals_next_mover",
             "budget_waits_next_mover",
             "task_waits_next_mover",
-            "tasks_after_status_change",
+            "tasks_after_update",
         ]
     );
     Ok(())

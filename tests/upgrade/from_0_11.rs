@@ -48,6 +48,10 @@ const RENEW_RUNS: &str = "
 #[tokio::test]
 async fn open_campaigns_continue_to_their_ends() -> Result<()> {
     let db = keeps_each_value("0.11.0").await?;
+    let misnamed = "select count(*) from devart.tasks t where t.kind::text <> case
+        when t.required_capabilities = '{devart:assignment}' then 'assignment'
+        when t.payload ->> 'event' = 'work' then 'turn' else 'task' end";
+    assert_eq!(value(&db, misnamed).await?, 0);
     // No bridge to Telegram runs, so updates of its messages would stay in the outbox.
     sql(&db, "delete from devart_private.telegram_questions").await?;
     sql(&db, RENEW_REQUESTS).await?;

@@ -233,6 +233,22 @@ async fn an_agent_at_work_goes_on_with_the_lease_token_that_it_has() -> Result<(
     Ok(())
 }
 
+#[tokio::test]
+async fn no_task_changes_before_the_migration() -> Result<()> {
+    let db = Database::empty().await?;
+    install(&mut db.session().await?, "0.11.0").await?;
+    for change in [
+        "select devart.create_task('new')",
+        "update devart.tasks set title = 'edited'",
+        "update devart.tasks set max_retries = 1",
+    ] {
+        let error = sqlx::raw_sql(change).execute(&db.owner).await;
+        let error = error.expect_err(change).to_string();
+        assert!(error.contains("Run devart migrate"), "{error}");
+    }
+    migrate(&db.url()).await.map(drop)
+}
+
 /// Requests go on meanwhile, and they are not less bound than before and after.
 #[tokio::test]
 async fn triggers_are_there_while_migrate_waits_between_tables_and_functions() -> Result<()> {

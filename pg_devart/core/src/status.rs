@@ -147,6 +147,15 @@ sql_enums! {
         External = "external",
     }
 
+    /// What a task is.
+    TaskKind of "task_kind" {
+        Task = "task",
+        /// A coding agent's work on an issue or an assignment.
+        Turn = "turn",
+        /// The parent of turns, which no agent claims.
+        Assignment = "assignment",
+    }
+
     /// An irreversible external action of an agent.
     OutsideAct of "outside_act" {
         /// An irreversible step, which runs at most once.

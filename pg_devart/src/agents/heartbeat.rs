@@ -10,24 +10,11 @@ use crate::error::Error;
 use crate::json;
 use crate::pg::raw_json::RawJsonb;
 use crate::pg::spi::{self, statement};
-use crate::{projects, settings};
+use crate::settings;
 
 statement!(
     HEARTBEAT,
-    concat!(
-        include_str!("heartbeat.sql"),
-        "devart_private.queues_of(a.project_id, a.capabilities))"
-    ),
-    [UUIDOID, JSONBOID, FLOAT8OID]
-);
-statement!(
-    HEARTBEAT_BEFORE_PROJECTS,
-    concat!(
-        include_str!("heartbeat.sql"),
-        "(select jsonb_agg(
-              'tasks.' || devart_private.task_routing_key(l.required_capabilities) order by l.id)
-          from devart_private.lanes l where l.required_capabilities <@ a.capabilities))"
-    ),
+    include_str!("heartbeat.sql"),
     [UUIDOID, JSONBOID, FLOAT8OID]
 );
 
@@ -55,12 +42,8 @@ fn agent_heartbeat(
         check_detail(detail)?;
     }
     let agent_id = caller::reporting_agent(agent_id)?;
-    let heartbeat = match projects::exist() {
-        true => &HEARTBEAT,
-        false => &HEARTBEAT_BEFORE_PROJECTS,
-    };
     let answer = spi::connect(|session| {
-        heartbeat.with(|statement| {
+        HEARTBEAT.with(|statement| {
             let lease_seconds = settings::current(session).lease_seconds;
             let arguments = [agent_id.into(), detail.into(), lease_seconds.into()];
             let rows = statement.rows(session, &arguments);

@@ -33,10 +33,6 @@ pub fn waits_until(service_id: Uuid) -> Option<TimestampWithTimeZone> {
 }
 
 fn read(session: &Session) -> Deferrals {
-    // During an upgrade, the older schema may not have this index yet.
-    if !DEFERRED.exists() {
-        return Deferrals::new([]);
-    }
     Deferrals::new(DEFERRED.all_by_now(session, deferred))
 }
 

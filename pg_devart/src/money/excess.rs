@@ -7,7 +7,6 @@ use super::ledger::Place;
 use super::payer::Payer;
 use super::usd;
 use crate::caller;
-use crate::pg::relations;
 use crate::pg::spi::{Session, statement};
 
 statement!(
@@ -25,8 +24,6 @@ statement!(
 pub fn is_excess(session: &Session, payer: &Payer, amount: Decimal) -> bool {
     let arguments = [payer.project_id.into(), usd::datum(amount).into()];
     !caller::is_operator()
-        // The extension is upgraded before the schema.
-        && relations::find(c"devart_private", c"provider_objects").is_some()
         && EXCEEDS.with(|statement| !statement.rows(session, &arguments).is_empty())
 }
 

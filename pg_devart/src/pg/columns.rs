@@ -53,7 +53,8 @@ pub unsafe fn number<T: IntoDatum>(descriptor: pg_sys::TupleDesc, column: &'stat
         }
         let number = pg_sys::SPI_fnumber(descriptor, column.as_ptr());
         if number <= 0 {
-            refuse_older_schema((*descriptor).tdtypeid, column);
+            let (table, column) = (name_of(row_type), column.to_string_lossy());
+            super::relations::refuse_older_schema(&format!("{table} has no column {column}"));
         }
         let found = (*attribute(descriptor, number)).atttypid;
         refuse_unless_fits(row_type, column, wanted, found);
@@ -85,17 +86,6 @@ unsafe fn is_as_known(
                 && CStr::from_ptr((*attribute).attname.data.as_ptr()) == column
         }
     }
-}
-
-/// Raises 55000, naming table and column.
-fn refuse_older_schema(row_type: pg_sys::Oid, column: &CStr) -> ! {
-    let (table, column) = (name_of(row_type), column.to_string_lossy());
-    ereport!(
-        ERROR,
-        PgSqlErrorCode::ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-        format!("{table} has no column {column}: its schema is older than pg_devart's library"),
-        "Run devart migrate."
-    );
 }
 
 /// Raises 42804, naming table and column.

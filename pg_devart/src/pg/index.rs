@@ -233,16 +233,6 @@ impl Index {
         }
     }
 
-    /// Whether the table exists. An older schema may not have it yet.
-    pub fn has_table(&self) -> bool {
-        relations::find(self.schema, self.table).is_some()
-    }
-
-    /// Whether the index exists. An older schema may not have it yet.
-    pub fn exists(&self) -> bool {
-        relations::find(self.schema, self.name).is_some()
-    }
-
     fn oid_of(&self, relation: &'static CStr) -> pg_sys::Oid {
         relations::oid(self.schema, relation)
     }
@@ -434,12 +424,6 @@ impl Found<'_> {
     pub fn get<T: FromDatum + IntoDatum>(&self, column: &'static CStr) -> Option<T> {
         // SAFETY: the slot holds a row of the table.
         unsafe { columns::get(self.scan.found, column) }
-    }
-
-    /// Whether the table has this column. An older schema may not have it yet.
-    pub fn has_column(&self, column: &CStr) -> bool {
-        // SAFETY: the slot belongs to the open table, so its descriptor is valid.
-        unsafe { pg_sys::SPI_fnumber((*self.scan.found).tts_tupleDescriptor, column.as_ptr()) > 0 }
     }
 
     /// Returns the row's `ctid`, which is stable while the row is locked and not updated.

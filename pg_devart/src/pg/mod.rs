@@ -8,7 +8,7 @@
 //!   rolls back part of the work.
 //! - Rows without SQL: `index` reads and locks them, and `append` inserts them. They use `columns`,
 //!   `labels`, `relations`, `usable` and `partition`.
-//! - Triggers: `new_row` and `transition`.
+//! - Triggers: `new_row`, `transition` and `trigger_call`.
 //! - Session state: `cached`, `memo`, `snapshot`, `session_user`, `transaction` and `clock`.
 //! - Other processes: `shared_memory`, `worker`, `latch`, `notify`, `database`, `table_lock` and
 //!   `private_lock`.
@@ -46,5 +46,6 @@ pub mod subtransaction;
 pub mod table_lock;
 pub mod transaction;
 pub mod transition;
+pub mod trigger_call;
 mod usable;
 pub mod worker;

@@ -8,10 +8,11 @@ use pgrx::{AllocatedByPostgres, PgTupleDesc};
 
 use crate::pg::{columns, labels};
 
-/// A trigger's row. Reads return the original values, and [`NewRow::finish`] applies all changes.
+/// A trigger's row. Reads see a change only after [`NewRow::apply`].
 pub struct NewRow {
     tuple: pg_sys::HeapTuple,
     /// The same row as a slot, which is deformed once. A tuple is deformed again for each read.
+    /// Null once the row has been changed.
     slot: *mut pg_sys::TupleTableSlot,
     descriptor: pg_sys::TupleDesc,
     owner: pg_sys::Oid,
@@ -99,11 +100,43 @@ impl NewRow {
     }
 
     fn value<T: FromDatum>(&self, number: i32) -> Option<T> {
+        // SAFETY: the callers have checked the column's type.
+        unsafe { T::from_datum(self.datum(number)?, false) }
+    }
+
+    fn datum(&self, number: i32) -> Option<pg_sys::Datum> {
         let mut is_null = false;
         // SAFETY: the slot has the columns of the descriptor; both live while the trigger runs.
         unsafe {
-            let datum = pg_sys::slot_getattr(self.slot, number, &mut is_null);
-            T::from_datum(datum, is_null)
+            let datum = match self.slot.is_null() {
+                true => pg_sys::SPI_getbinval(self.tuple, self.descriptor, number, &mut is_null),
+                false => pg_sys::slot_getattr(self.slot, number, &mut is_null),
+            };
+            (!is_null).then_some(datum)
+        }
+    }
+
+    /// Whether the column is stored differently in the other row. That is cheap for a large value,
+    /// but can also be true for an equal one.
+    pub fn may_differ<T: IntoDatum>(&self, other: &NewRow, column: &'static CStr) -> bool {
+        let number = self.number::<T>(column);
+        let (one, two) = (self.datum(number), other.datum(number));
+        let (Some(one), Some(two)) = (one, two) else {
+            return one != two;
+        };
+        // SAFETY: both are values of this column. One that is passed by reference points to as many
+        // bytes as its type or its header says.
+        unsafe {
+            let column = &*columns::attribute(self.descriptor, number);
+            if column.attbyval {
+                return one != two;
+            }
+            let bytes = |it: pg_sys::Datum| {
+                let size = usize::try_from(column.attlen)
+                    .unwrap_or_else(|_| pgrx::varlena::varsize_any(it.cast_mut_ptr()));
+                std::slice::from_raw_parts(it.cast_mut_ptr::<u8>(), size)
+            };
+            bytes(one) != bytes(two)
         }
     }
 
@@ -139,35 +172,47 @@ impl NewRow {
         self.set(column, self.label_oid(column, label));
     }
 
-    /// The row with its changes, for the trigger to return.
-    pub fn finish<'t>(mut self) -> PgHeapTuple<'t, AllocatedByPostgres> {
+    /// Applies the changes, so that reads return them.
+    pub fn apply(&mut self) {
         if self.changed.is_empty() {
-            // SAFETY: the original tuple matches the descriptor.
-            return unsafe { self.tuple_of(self.tuple) };
+            return;
         }
         let mut nulls = vec![false; self.values.len()];
         // SAFETY: the three arrays have the same length, and the numbers and values match this
         // table's columns.
-        unsafe {
-            let changed = pg_sys::heap_modify_tuple_by_cols(
+        let changed = unsafe {
+            pg_sys::heap_modify_tuple_by_cols(
                 self.tuple,
                 self.descriptor,
                 self.changed.len() as i32,
                 self.changed.as_mut_ptr(),
                 self.values.as_mut_ptr(),
                 nulls.as_mut_ptr(),
-            );
-            self.tuple_of(changed)
+            )
+        };
+        self.changed.clear();
+        self.values.clear();
+        self.replace_tuple(changed);
+    }
+
+    pub(super) fn tuple(&self) -> pg_sys::HeapTuple {
+        self.tuple
+    }
+
+    /// The tuple must be a row of the same table.
+    pub(super) fn replace_tuple(&mut self, tuple: pg_sys::HeapTuple) {
+        if tuple != self.tuple {
+            (self.tuple, self.slot) = (tuple, std::ptr::null_mut());
         }
     }
 
-    unsafe fn tuple_of<'t>(
-        &self,
-        tuple: pg_sys::HeapTuple,
-    ) -> PgHeapTuple<'t, AllocatedByPostgres> {
-        // SAFETY: the caller passes a tuple of this descriptor, which lives while the trigger runs.
+    /// The row with its changes, for the trigger to return.
+    pub fn finish<'t>(mut self) -> PgHeapTuple<'t, AllocatedByPostgres> {
+        self.apply();
+        // SAFETY: the tuple matches the descriptor, which lives while the trigger runs.
         unsafe {
-            PgHeapTuple::from_heap_tuple(PgTupleDesc::from_pg_unchecked(self.descriptor), tuple)
+            let descriptor = PgTupleDesc::from_pg_unchecked(self.descriptor);
+            PgHeapTuple::from_heap_tuple(descriptor, self.tuple)
         }
     }
 }

@@ -17,7 +17,7 @@ thread_local! {
 }
 
 /// The relation's OID, if there is one of this name.
-pub fn find(schema: &'static CStr, name: &'static CStr) -> Option<pg_sys::Oid> {
+fn find(schema: &'static CStr, name: &'static CStr) -> Option<pg_sys::Oid> {
     let changes = cached::changes();
     if AS_OF.replace(changes) != changes {
         FOUND.with(Memo::clear);
@@ -31,12 +31,20 @@ pub fn find(schema: &'static CStr, name: &'static CStr) -> Option<pg_sys::Oid> {
     })
 }
 
-/// Like `find`, but raises 42P01 if the relation does not exist.
+/// Like `find`, but raises 55000 if the relation does not exist.
 pub fn oid(schema: &'static CStr, name: &'static CStr) -> pg_sys::Oid {
     find(schema, name).unwrap_or_else(|| {
-        let message = format!("relation {name:?} does not exist in {schema:?}");
-        ereport!(ERROR, PgSqlErrorCode::ERRCODE_UNDEFINED_TABLE, message);
+        refuse_older_schema(&format!("relation {name:?} does not exist in {schema:?}"))
     })
+}
+
+/// Raises 55000 for something that `devart migrate` has yet to create.
+pub fn refuse_older_schema(symptom: &str) -> ! {
+    ereport!(
+        ERROR,
+        PgSqlErrorCode::ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+        format!("{symptom}: the schema is older than pg_devart's library. Run devart migrate")
+    );
 }
 
 fn look_up(schema: &CStr, name: &CStr) -> Option<pg_sys::Oid> {

@@ -13,7 +13,6 @@ use crate::pg::cached;
 use crate::pg::index::{Found, Index};
 use crate::pg::spi::{self, statement};
 use crate::pg::{labels, table_lock};
-use crate::projects;
 
 const STOPS: Index = Index {
     schema: c"devart",
@@ -89,10 +88,6 @@ pub struct InForce {
 /// Returns the latest committed stops, even under REPEATABLE READ, so that an old snapshot cannot
 /// start stopped work.
 pub fn current() -> Rc<InForce> {
-    // The schema is older than the library.
-    if !STOPS.has_table() {
-        return Rc::default();
-    }
     cached::get_by(&STOPS, "stops", || {
         let stops = spi::connect(|session| STOPS.all_by_now(session, read));
         InForce::of(stops)
@@ -101,9 +96,7 @@ pub fn current() -> Rc<InForce> {
 
 /// Locks the table so that the stops cannot change until this transaction ends, and returns them.
 pub fn at_commit() -> Rc<InForce> {
-    if STOPS.has_table() {
-        table_lock::row_share(&STOPS);
-    }
+    table_lock::row_share(&STOPS);
     current()
 }
 
@@ -111,9 +104,7 @@ fn read(found: &Found) -> Stop {
     Stop {
         scope: scope(found),
         scope_id: found.get(c"scope_id"),
-        project_id: projects::exist()
-            .then(|| found.get::<Uuid>(c"project_id"))
-            .flatten(),
+        project_id: found.get(c"project_id"),
         reason: found.get(c"reason"),
     }
 }

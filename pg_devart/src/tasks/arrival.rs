@@ -1,8 +1,6 @@
-//! The BEFORE triggers on tasks, which fill in the derived columns of a new, requeued or edited
-//! task.
+//! Fills in the derived columns of a new, requeued or edited task, before it is written.
 //!
-//! They are native because they run for every task. In PL/pgSQL they would cost more than the
-//! insert.
+//! This is native because it runs for every task. In PL/pgSQL it would cost more than the insert.
 
 use devart_core::moment;
 use devart_core::runnable::{Check, check};
@@ -43,11 +41,6 @@ statement!(
      from devart_private.canonical_capabilities($1) c",
     [TEXTARRAYOID, UUIDOID]
 );
-statement!(
-    LANE_BEFORE_PROJECTS,
-    "select c, devart_private.lane_of(c) from devart_private.canonical_capabilities($1) c",
-    [TEXTARRAYOID]
-);
 
 #[pg_schema]
 mod devart_private {
@@ -59,7 +52,7 @@ mod devart_private {
     /// Errors: 22023 a timestamp out of range, 55000 status WAITING, or IN_PROGRESS without a
     /// lease.
     #[pg_trigger]
-    fn tasks_before_insert<'a>(
+    fn before_task_insert<'a>(
         trigger: &'a PgTrigger<'a>,
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByPostgres>>, ErrorReport> {
         let mut row = NewRow::of(trigger);
@@ -77,79 +70,65 @@ mod devart_private {
         trust::inherit(trigger, &mut row);
         Ok(Some(row.finish()))
     }
+}
 
-    /// Before update of status on devart.tasks, for each row: queues a task that becomes runnable,
-    /// or gives it the waiting status that applies. Claims and completions fire this trigger too,
-    /// so do not add work for them.
-    ///
-    /// Errors: 55000 IN_PROGRESS without a lease, or WAITING without a wait.
-    #[pg_trigger]
-    fn tasks_before_requeue<'a>(
-        trigger: &'a PgTrigger<'a>,
-    ) -> Result<Option<PgHeapTuple<'a, AllocatedByPostgres>>, ErrorReport> {
-        let mut row = NewRow::of(trigger);
-        let (from, to) = (status_of(&NewRow::replaced(trigger)), status_of(&row));
-        if to == TaskStatus::InProgress && from != to {
-            refuse_without_lease(&row);
-        }
-        let check = check(from, to);
-        match check {
-            Check::Question => ask_something(trigger, &mut row, from),
-            Check::Wait if !was_left(trigger, &row, from) => refuse_without_wait(),
-            Check::Wait => (),
-            Check::Nothing => (),
-            Check::Place | Check::PlaceAgain => {
-                requeue(trigger, &mut row, check == Check::Place);
-                concurrency_keys::park(&mut row);
-            }
-            Check::Votes | Check::VotesAgain => {
-                let may_be_approved = check == Check::Votes;
-                if runnable::needs_votes(trigger, &row, may_be_approved) {
-                    runnable::await_votes(&mut row);
-                }
-            }
-        }
-        Ok(Some(row.finish()))
+/// Queues a task that becomes runnable, or gives it the waiting status that applies. Claims and
+/// completions call this too, so do not add work for them.
+///
+/// Errors: 55000 IN_PROGRESS without a lease, or WAITING without a wait.
+pub fn change_status(trigger: &PgTrigger, old: &NewRow, row: &mut NewRow) {
+    let (from, to) = (status_of(old), status_of(row));
+    if to == TaskStatus::InProgress && from != to {
+        refuse_without_lease(row);
     }
-
-    /// Before update of the columns that affect a task's queue or approval, for each row:
-    /// recomputes the lane and status of an edited task, and rounds its estimate up. Users edit
-    /// these columns. Claims and completions do not.
-    ///
-    /// Errors: 22023 `run_at` is out of range, 55000 `needs_approval` is turned off.
-    #[pg_trigger]
-    fn tasks_before_edit<'a>(
-        trigger: &'a PgTrigger<'a>,
-    ) -> Result<Option<PgHeapTuple<'a, AllocatedByPostgres>>, ErrorReport> {
-        let mut row = NewRow::of(trigger);
-        let replaced = NewRow::replaced(trigger);
-        if run_at(&row) != run_at(&replaced) {
-            check_run_at(&row);
+    let check = check(from, to);
+    match check {
+        Check::Question => ask_something(trigger, row, from),
+        Check::Wait if !was_left(trigger, row, from) => refuse_without_wait(),
+        Check::Wait => (),
+        Check::Nothing => (),
+        Check::Place | Check::PlaceAgain => {
+            requeue(trigger, row, check == Check::Place);
+            concurrency_keys::park(row);
         }
-        let needs_approval = |row: &NewRow| row.get::<bool>(c"needs_approval").unwrap_or(false);
-        if needs_approval(&replaced) && !needs_approval(&row) {
-            Error::wrong_state("needs_approval", "cannot be turned off once it is set").raise();
-        }
-        estimate::round_up(&mut row);
-        project::check_edit(trigger, &row, &replaced);
-        let required = |row: &NewRow| row.get::<Vec<String>>(c"required_capabilities");
-        let changes_lane = required(&row) != required(&replaced);
-        if changes_lane {
-            let is_parked = concurrency_keys::is_parked(&replaced);
-            set_lane(trigger, &mut row, project::of(&replaced), is_parked);
-        }
-        if waits_for_a_worker(status_of(&row)) {
-            let place = |row: &NewRow| {
-                let run_at = row.get::<TimestampWithTimeZone>(c"run_at").map(i64::from);
-                (row.get::<pg_sys::Oid>(c"priority"), run_at)
-            };
-            if changes_lane || place(&row) != place(&replaced) {
-                requeue(trigger, &mut row, true);
-            } else {
-                runnable::settle(trigger, &mut row, true);
+        Check::Votes | Check::VotesAgain => {
+            let may_be_approved = check == Check::Votes;
+            if runnable::needs_votes(trigger, row, may_be_approved) {
+                runnable::await_votes(row);
             }
         }
-        Ok(Some(row.finish()))
+    }
+}
+
+/// Recomputes the lane and status of an edited task, and rounds its estimate up.
+///
+/// Errors: 22023 `run_at` is out of range, 55000 `needs_approval` is turned off.
+pub fn edit(trigger: &PgTrigger, old: &NewRow, row: &mut NewRow) {
+    if run_at(row) != run_at(old) {
+        check_run_at(row);
+    }
+    let needs_approval = |row: &NewRow| row.get::<bool>(c"needs_approval").unwrap_or(false);
+    if needs_approval(old) && !needs_approval(row) {
+        Error::wrong_state("needs_approval", "cannot be turned off once it is set").raise();
+    }
+    estimate::round_up(row);
+    project::check_edit(trigger, row, old);
+    let required = |row: &NewRow| row.get::<Vec<String>>(c"required_capabilities");
+    let changes_lane = required(row) != required(old);
+    if changes_lane {
+        let is_parked = concurrency_keys::is_parked(old);
+        set_lane(trigger, row, project::of(old), is_parked);
+    }
+    if waits_for_a_worker(status_of(row)) {
+        let place = |row: &NewRow| {
+            let run_at = row.get::<TimestampWithTimeZone>(c"run_at").map(i64::from);
+            (row.get::<pg_sys::Oid>(c"priority"), run_at)
+        };
+        if changes_lane || place(row) != place(old) {
+            requeue(trigger, row, true);
+        } else {
+            runnable::settle(trigger, row, true);
+        }
     }
 }
 
@@ -275,10 +254,7 @@ fn general_lane(project: Uuid) -> Option<i32> {
 
 fn lane_of(required: Vec<String>, project: Uuid) -> (Vec<String>, i32) {
     spi::connect(|session| {
-        let rows = match projects::exist() {
-            true => LANE.with(|it| it.rows(session, &[required.into(), project.into()])),
-            false => LANE_BEFORE_PROJECTS.with(|it| it.rows(session, &[required.into()])),
-        };
+        let rows = LANE.with(|it| it.rows(session, &[required.into(), project.into()]));
         let row = rows.first().expect("a function in FROM gives one row");
         (row.required(1), row.required(2))
     })
@@ -316,7 +292,7 @@ fn waits_for_a_worker(status: TaskStatus) -> bool {
     )
 }
 
-fn status_of(row: &NewRow) -> TaskStatus {
+pub fn status_of(row: &NewRow) -> TaskStatus {
     row.required::<Label>(c"status").parse()
 }
 

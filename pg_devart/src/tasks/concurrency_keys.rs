@@ -59,13 +59,8 @@ statement!(
     [UUIDOID, INT4ARRAYOID]
 );
 
-/// Whether the database has been migrated to a version with concurrency keys.
-pub fn exist() -> bool {
-    QUEUE.exists()
-}
-
 fn key_of(row: &NewRow) -> Option<String> {
-    exist().then(|| row.get(c"concurrency_key")).flatten()
+    row.get(c"concurrency_key")
 }
 
 pub fn has_key(row: &NewRow) -> bool {
@@ -73,7 +68,7 @@ pub fn has_key(row: &NewRow) -> bool {
 }
 
 pub fn found_has_key(task: &Found) -> bool {
-    exist() && task.get::<String>(c"concurrency_key").is_some()
+    task.get::<String>(c"concurrency_key").is_some()
 }
 
 pub fn task_has_key(session: &Session, task_id: Uuid) -> bool {
@@ -83,7 +78,7 @@ pub fn task_has_key(session: &Session, task_id: Uuid) -> bool {
 /// Checks the key and the limit of a new task, and fills in the default limit. Returns whether it
 /// has a key.
 pub fn prepare(row: &mut NewRow) -> bool {
-    let has_key = exist() && check(row);
+    let has_key = check(row);
     if has_key && row.get::<i32>(c"concurrency_limit").is_none() {
         row.set(c"concurrency_limit", 1_i32);
     }
@@ -92,9 +87,6 @@ pub fn prepare(row: &mut NewRow) -> bool {
 
 /// Checks an update that did not come from devart's functions. Only the limit may change.
 pub fn check_direct_update(old: &NewRow, new: &NewRow) {
-    if !exist() {
-        return;
-    }
     if key_of(old) != key_of(new) {
         Error::wrong_state("concurrency_key", "cannot be changed").raise();
     }

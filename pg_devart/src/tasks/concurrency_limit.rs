@@ -30,12 +30,6 @@ const IN_PROGRESS: Index = Index {
     table: c"tasks",
     name: c"tasks_in_progress_idx",
 };
-/// Used with schemas up to 0.3.0, in which `IN_PROGRESS` has no trust column.
-const OLDER_EXTERNAL: Index = Index {
-    schema: c"devart",
-    table: c"tasks",
-    name: c"tasks_external_in_hand_idx",
-};
 /// The maximum number of agents whose counts a session caches.
 const MOST_AGENTS: usize = 1_000;
 
@@ -137,10 +131,6 @@ pub fn of(session: &Session, agent_id: Uuid) -> Vec<Uuid> {
 /// Whether any of the agent's running tasks is external.
 pub fn any_external(session: &Session, agent_id: Uuid) -> bool {
     IN_PROGRESS.scan(session, Purpose::Read, 2, |scan| {
-        // Check under the table lock, so that a migration cannot drop the index before it is used.
-        if OLDER_EXTERNAL.exists() {
-            return OLDER_EXTERNAL.any(session, &[Key::equals(agent_id)]);
-        }
         let trust = scan.enumeration_of(c"trust");
         let external = labels::oid(trust, TaskTrust::External.as_c_str());
         scan.seek(&[Key::equals(agent_id), Key::equals(external)]);

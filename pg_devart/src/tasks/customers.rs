@@ -34,18 +34,9 @@ statement!(
     [UUIDARRAYOID]
 );
 
-/// Whether the schema has the functions that this module calls, which the trigger's argument
-/// indicates. An older schema has separate triggers instead.
-pub fn are_handled_by(trigger: &PgTrigger) -> bool {
-    trigger.trigger().tgnargs > 0
-}
-
 /// Gives a task the customer of its run or its parent, and the concurrency key of its
 /// conversation. Returns whether it has a conversation.
 pub fn assign(trigger: &PgTrigger, row: &mut NewRow) -> bool {
-    if !are_handled_by(trigger) {
-        return false;
-    }
     let names = [c"customer", c"conversation"].map(|it| row.get::<String>(it));
     let above = [c"parent_task_id", c"workflow_run_id"].map(|it| row.get::<Uuid>(it));
     if names == [None, None] && above == [None, None] {

@@ -26,9 +26,6 @@ pub fn keeps(session: &Session, agent_id: Uuid, task_id: Uuid) -> bool {
 
 /// Returns the agent's currently declined tasks, up to [`TOO_MANY`].
 pub fn by(session: &Session, agent_id: Uuid) -> HashSet<Uuid> {
-    if !DECLINED.exists() {
-        return HashSet::new();
-    }
     DECLINED.scan(session, Purpose::Read, 2, |scan| {
         scan.seek(&[Key::equals(agent_id), Key::at_least(clock::now())]);
         let mut tasks = HashSet::new();

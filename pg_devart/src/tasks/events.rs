@@ -21,8 +21,7 @@ const IDS: Table = Table {
 /// A change of a task's status. `append` adds the time and the caller.
 pub struct Event {
     pub task_id: Uuid,
-    /// `None` in a database that has no projects yet.
-    pub project_id: Option<Uuid>,
+    pub project_id: Uuid,
     /// Values of devart.task_status. `from` is `None` for a new task.
     pub from: Option<pg_sys::Oid>,
     pub to: pg_sys::Oid,
@@ -37,9 +36,7 @@ pub fn append(events: &[Event]) {
     let now_us = clock::now_us();
     TASK_EVENTS.append(now_us, events, |event, row| {
         row.set(c"task_id", event.task_id);
-        if let Some(project_id) = event.project_id {
-            row.set(c"project_id", project_id);
-        }
+        row.set(c"project_id", event.project_id);
         row.set_next(c"id", &IDS);
         row.set(c"from_status", event.from);
         row.set(c"to_status", event.to);

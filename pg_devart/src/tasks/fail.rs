@@ -12,7 +12,6 @@ use super::outcome::{self, Outcome, changes_leased_task, outcome_columns};
 use super::trust;
 use crate::caller;
 use crate::error::{Error, given};
-use crate::pg::relations;
 use crate::pg::spi::{self, Session, statement};
 use crate::settings;
 
@@ -113,8 +112,6 @@ fn lock_failing(
 
 /// Requeues the task without using a retry, if a rate limit has refused a call of this attempt.
 fn requeue_rate_limited(session: &Session, task_id: Uuid) -> Option<Outcome> {
-    // The extension is upgraded before the schema.
-    relations::find(c"devart_private", c"rate_limited_requests")?;
     REQUEUE_RATE_LIMITED.with(|statement| {
         let rows = statement.rows(session, &[task_id.into()]);
         rows.first().map(|row| outcome::read(&row))

@@ -1,10 +1,10 @@
-//! The AFTER triggers on tasks, which write the history and apply the side effects of an insert or
-//! a status change in the same transaction.
+//! Writes the history of tasks, and applies the side effects of an insert or a status change in the
+//! same transaction.
 //!
-//! They are native because they run three times for every task. In PL/pgSQL they would cost more
-//! than the claim and the completion together.
+//! This is native because it runs three times for every task. In PL/pgSQL it would cost more than
+//! the claim and the completion together.
 
-use devart_core::status::TaskStatus;
+use devart_core::status::{TaskKind, TaskStatus};
 use devart_core::status_change::{Asking, Consequences, Dependents, Message, consequences};
 use pgrx::AllocatedByRust;
 use pgrx::datum::Uuid;
@@ -15,7 +15,7 @@ use pgrx::prelude::*;
 use super::events::{self, Event};
 use super::{
     batch, concurrency_keys, customers, dependents, descendants, finished, next_mover, reports,
-    runs, sandboxes, trust, waits,
+    runs, sandboxes, trust, update, waits,
 };
 use crate::direct_writes;
 use crate::money::retried;
@@ -23,7 +23,7 @@ use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{self, Session, statement};
 use crate::pg::transition;
-use crate::{projects, settings, wake};
+use crate::{settings, wake};
 
 statement!(
     INVITE_NEW,
@@ -77,36 +77,6 @@ statement!(
 mod devart_private {
     use super::*;
 
-    /// After update on devart.tasks, for each row. If the status changed, appends to the history
-    /// and applies the side effects. It wakes workers, unblocks dependents, advances the workflow
-    /// run, requests approval, writes push messages, ends sandboxes, releases holds and updates the
-    /// pull request's check run, as needed.
-    ///
-    /// Errors: 22023 a timestamp out of range, 23514 the task could never make progress.
-    #[pg_trigger]
-    fn tasks_after_status_change<'a>(
-        trigger: &'a PgTrigger<'a>,
-    ) -> Result<Option<PgHeapTuple<'a, AllocatedByRust>>, ErrorReport> {
-        direct_writes::check(trigger);
-        let (old, new) = (NewRow::replaced(trigger), NewRow::of(trigger));
-        let status_of = |row: &NewRow| row.required::<Label>(c"status").parse();
-        let (from, to): (TaskStatus, TaskStatus) = (status_of(&old), status_of(&new));
-        let lease = || new.get(c"lease_token").zip(new.get(c"lease_expires_at"));
-        let was_left = || spi::connect(|session| waits::any(session, new.required(c"id")));
-        next_mover::require(to, lease, || new.get(c"run_at"), was_left);
-        if batch::takes(&new, from, to) {
-            batch::add(event_of(&old, &new, to));
-        } else if from != to {
-            // Run as the owner, because a role that may update a task may lack privileges for the
-            // side effects.
-            spi::as_owner(trigger, || {
-                spi::connect(|session| follow_up(session, &old, &new, (from, to)));
-            });
-        }
-        follow_key(trigger, &old, &new, (from, to));
-        Ok(None)
-    }
-
     /// After insert on devart.tasks, once per statement so that bulk inserts stay fast. Writes the
     /// first history events, requests approvals, wakes workers and writes push messages.
     ///
@@ -128,6 +98,34 @@ mod devart_private {
         });
         Ok(None)
     }
+}
+
+/// If the status changed, appends to the history and applies the side effects. It wakes workers,
+/// unblocks dependents, advances the workflow run, requests approval, writes push messages, ends
+/// sandboxes, releases holds and updates the pull request's check run, as needed.
+pub fn follow_update(
+    trigger: &PgTrigger,
+    old: &NewRow,
+    new: &NewRow,
+    (from, to): (TaskStatus, TaskStatus),
+) {
+    direct_writes::check(trigger);
+    let lease = || new.get(c"lease_token").zip(new.get(c"lease_expires_at"));
+    let may_wait = || {
+        update::kind_of(new) == TaskKind::Assignment
+            || spi::connect(|session| waits::any(session, new.required(c"id")))
+    };
+    next_mover::require(to, lease, || new.get(c"run_at"), may_wait);
+    if batch::takes(new, from, to) {
+        batch::add(event_of(old, new, to));
+    } else if from != to {
+        // Run as the owner, because a role that may update a task may lack privileges for the side
+        // effects.
+        spi::as_owner(trigger, || {
+            spi::connect(|session| follow_up(session, old, new, (from, to)));
+        });
+    }
+    follow_key(trigger, old, new, (from, to));
 }
 
 /// Updates the queue of the task's concurrency key, and announces a task that this queue offers.
@@ -160,16 +158,13 @@ fn begin_history(
     trigger: &PgTrigger,
     of_customers: &mut customers::NewTasks,
 ) -> (Vec<Event>, Vec<Uuid>, Vec<Uuid>) {
-    let keys_exist = concurrency_keys::exist();
     let (mut children, mut with_key) = (Vec::new(), Vec::new());
     let tasks = transition::read_new(trigger, |row| {
-        if customers::are_handled_by(trigger) {
-            of_customers.add(row);
-        }
+        of_customers.add(row);
         if row.get::<Uuid>(c"parent_task_id").is_some() {
             children.push(row.required(c"id"));
         }
-        if keys_exist && row.get::<String>(c"concurrency_key").is_some() {
+        if row.get::<String>(c"concurrency_key").is_some() {
             with_key.push(row.required(c"id"));
         }
         let status: Label = row.required(c"status");
@@ -177,7 +172,7 @@ fn begin_history(
         next_mover::require(status.parse(), lease, || row.get(c"run_at"), || false);
         Event {
             task_id: row.required(c"id"),
-            project_id: projects::exist().then(|| row.required(c"project_id")),
+            project_id: row.required(c"project_id"),
             from: None,
             to: status.0,
             agent_id: row.get(c"agent_id"),
@@ -259,7 +254,7 @@ fn event_of(old: &NewRow, new: &NewRow, to: TaskStatus) -> Event {
     };
     Event {
         task_id: new.required(c"id"),
-        project_id: projects::exist().then(|| new.required(c"project_id")),
+        project_id: new.required(c"project_id"),
         from: Some(old.required::<Label>(c"status").0),
         to: new.required::<Label>(c"status").0,
         agent_id: new.get(c"agent_id").or_else(|| old.get(c"agent_id")),

@@ -35,10 +35,7 @@ pub fn of(session: &Session, project: Uuid) -> Rc<[Lane]> {
     if let Some(lanes) = known.borrow().get(&project) {
         return Rc::clone(lanes);
     }
-    let lanes = match projects::exist() {
-        true => read(session, &projects::LANES, &[Key::equals(project)]),
-        false => read(session, &ALL, &[]),
-    };
+    let lanes = read(session, &projects::LANES, &[Key::equals(project)]);
     // If a lane changed during the read, `known` is no longer the cached map.
     if !snapshot::is_for_the_whole_transaction() {
         known.borrow_mut().insert(project, Rc::clone(&lanes));

@@ -10,6 +10,7 @@
 //!   tasks through `queue`, leases them with `claim.sql`, and reserves their money through
 //!   `fail_unclaimable` and `money::claim`. `start` claims one task by id.
 //! - Under a lease: `lease`, `complete`, `fail` and `release`. `lease_refusal` explains a mismatch.
+//! - `update` has the two triggers of every update, and the order of their steps.
 //! - Before a write: `arrival` sets the lane and status, using `runnable`, `project` and `trust`.
 //! - After a write: `history` appends `events` and calls `dependents`, `runs`, `waits`, `sandboxes`
 //!   and `reports`. `batch` does this once for many simple tasks.
@@ -19,7 +20,8 @@
 //! - A task has at most one lease, and a worker needs its token to extend it or end the attempt.
 //! - Every status change writes its history event and side effects in the same transaction, even
 //!   for a direct update.
-//! - An IN_PROGRESS task has a lease, a SCHEDULED one has `run_at`, and a WAITING one has a wait.
+//! - An IN_PROGRESS task has a lease, a SCHEDULED one has `run_at`, and a WAITING one has a wait
+//!   or is an assignment.
 //! - A claim skips locked tasks. Other code locks tasks in id order.
 //! - Claims and completions are hot paths, so a side effect probes an index or a cached setting
 //!   before it runs a statement.
@@ -57,6 +59,7 @@ mod runnable;
 mod runs;
 mod sandboxes;
 mod start;
+mod update;
 mod waits;
 mod worker;
 

@@ -22,15 +22,11 @@ statement!(
 /// Returns the row's project, or the default one for a null, which the column's constraint rejects
 /// later.
 pub fn of(row: &NewRow) -> Uuid {
-    let project = projects::exist().then(|| row.get::<Uuid>(c"project_id"));
-    project.flatten().unwrap_or_else(projects::default)
+    row.get(c"project_id").unwrap_or_else(projects::default)
 }
 
 /// Sets and returns the project of a new task, and checks that the project accepts it.
 pub fn assign(trigger: &PgTrigger, row: &mut NewRow) -> Uuid {
-    if !projects::exist() {
-        return projects::default();
-    }
     let parent: Option<Uuid> = row.get(c"parent_task_id");
     let run: Option<Uuid> = row.get(c"workflow_run_id");
     let of_parent = parent.and_then(|id| spi::connect(|session| projects::of_task(session, id)));
@@ -66,7 +62,7 @@ fn refuse_parent(row: &mut NewRow, exists: bool) {
 /// Refuses an edit that names a service which the task's project cannot use.
 pub fn check_edit(trigger: &PgTrigger, row: &NewRow, replaced: &NewRow) {
     let service: Option<Uuid> = row.get(c"service_id");
-    if service != replaced.get::<Uuid>(c"service_id") && projects::exist() {
+    if service != replaced.get::<Uuid>(c"service_id") {
         let arguments = [of(row).into(), service.into()];
         spi::as_owner(trigger, || {
             spi::connect(|session| CHECK_SERVICE.with(|it| it.rows(session, &arguments).len()))

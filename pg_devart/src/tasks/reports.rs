@@ -43,13 +43,11 @@ pub fn tell(session: &Session, task: &NewRow) {
     if !settings::current(session).check_runs {
         return;
     }
-    // During an upgrade, the older schema may not have these indexes yet.
-    let is_linked =
-        |index: &Index, id: Uuid| index.exists() && index.any(session, &[Key::equals(id)]);
+    let is_linked = |index: &Index, id: Uuid| index.any(session, &[Key::equals(id)]);
     match task.get::<Uuid>(c"workflow_run_id") {
         // Leave the update to maintain(), so that concurrent claims in this run do not wait for
         // each other.
-        Some(run_id) if CHANGED_RUNS.exists() && is_linked(&RUNS, run_id) => {
+        Some(run_id) if is_linked(&RUNS, run_id) => {
             LEAVE_TO_MAINTAIN.with(|statement| statement.rows(session, &[run_id.into()]).len());
         }
         Some(_) => (),
@@ -64,7 +62,7 @@ pub fn tell(session: &Session, task: &NewRow) {
 
 /// Like `tell`, for many tasks that belong to no run.
 pub fn tell_of_each(session: &Session, task_ids: &[Uuid]) {
-    if settings::current(session).check_runs && TASKS.exists() {
+    if settings::current(session).check_runs {
         for id in TASKS.having(session, c"task_id", task_ids) {
             TELL.with(|statement| statement.rows(session, &[id.into()]).len());
         }

@@ -87,8 +87,7 @@ fn follow_turns(session: &Session, task: &NewRow, from: TaskStatus, to: TaskStat
 
 /// Whether any run is open, so that a task that ends could belong to one.
 pub fn any_is_open(session: &Session) -> bool {
-    // During an upgrade, the older schema may not have this index yet.
-    OPEN.exists() && OPEN.any(session, &[])
+    OPEN.any(session, &[])
 }
 
 /// Caches, for one scan of the queues, which runs and fan-outs have ended. Siblings share one
@@ -115,11 +114,10 @@ impl<'s> Over<'s> {
         };
         let session = self.session;
         *self.known.entry((run, template)).or_insert_with(|| {
-            // A template id of all zeros means the whole run. An older schema has no such table.
-            OVER.exists()
-                && [Uuid::from_bytes([0; 16]), template]
-                    .iter()
-                    .any(|&part| OVER.any(session, &[Key::equals(run), Key::equals(part)]))
+            // A template id of all zeros means the whole run.
+            [Uuid::from_bytes([0; 16]), template]
+                .iter()
+                .any(|&part| OVER.any(session, &[Key::equals(run), Key::equals(part)]))
         })
     }
 }

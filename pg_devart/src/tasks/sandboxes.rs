@@ -21,17 +21,14 @@ statement!(
 
 /// Ends the sandboxes of a task whose lease has ended.
 pub fn end(session: &Session, task_id: Uuid) {
-    // During an upgrade, the older schema may not have this index yet.
-    if LIVE.exists() && LIVE.any(session, &[Key::equals(task_id)]) {
+    if LIVE.any(session, &[Key::equals(task_id)]) {
         END.with(|statement| statement.rows(session, &[task_id.into()]).len());
     }
 }
 
 /// Like `end`, for many tasks.
 pub fn end_of_each(session: &Session, task_ids: &[Uuid]) {
-    if LIVE.exists() {
-        for task_id in LIVE.having(session, c"task_id", task_ids) {
-            end(session, task_id);
-        }
+    for task_id in LIVE.having(session, c"task_id", task_ids) {
+        end(session, task_id);
     }
 }

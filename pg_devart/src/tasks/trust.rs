@@ -19,7 +19,7 @@ const TASKS: Index = Index {
     table: c"tasks",
     name: c"tasks_pkey",
 };
-/// The external tasks, by parent. An older schema has neither this index nor the trust column.
+/// The external tasks, by parent.
 const CHILDREN: Index = Index {
     schema: c"devart",
     table: c"tasks",
@@ -63,24 +63,19 @@ pub fn of(session: &Session, task_id: Uuid) -> TaskTrust {
 
 /// Returns the trust of a task that a scan has found.
 pub fn of_found(task: &Found) -> TaskTrust {
-    match CHILDREN.exists() {
-        true => task.required::<Label>(c"trust").parse(),
-        false => TaskTrust::Internal,
-    }
+    task.required::<Label>(c"trust").parse()
 }
 
 /// Whether the task in a trigger is external.
 pub fn is_external(task: &NewRow) -> bool {
-    CHILDREN.exists()
-        && task.required::<Label>(c"trust").parse::<TaskTrust>() == TaskTrust::External
+    task.required::<Label>(c"trust").parse::<TaskTrust>() == TaskTrust::External
 }
 
 /// Marks a new task as external if its parent is. Also marks it if the agent that creates it may
 /// have read untrusted input since claiming the parent, because it could have copied that input.
 /// Agents cannot create tasks without a parent.
 pub fn inherit(trigger: &PgTrigger, row: &mut NewRow) {
-    let parent: Option<Uuid> = row.get(c"parent_task_id");
-    let Some(parent) = parent.filter(|_| CHILDREN.exists()) else {
+    let Some(parent) = row.get::<Uuid>(c"parent_task_id") else {
         return;
     };
     let is_agent = |caller: &Acting| matches!(caller.on(Some(parent)), Ok(Some(_)));
@@ -167,8 +162,7 @@ pub fn writing<R>(
 
 /// Marks the tasks as external if necessary, and returns the newly marked ones.
 fn mark_written(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> Vec<Uuid> {
-    // An older schema does not track trust.
-    if !CHILDREN.exists() || !reads_outside(session, agent, task_ids) {
+    if !reads_outside(session, agent, task_ids) {
         return Vec::new();
     }
     MARK_WRITTEN.with(|statement| {
@@ -181,9 +175,6 @@ fn mark_written(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> Ve
 /// could still write what it read, in the task or in its children's results, into its other tasks.
 /// This also applies if a task token ended the attempt.
 pub fn remember(session: &Session, task: &NewRow, to: TaskStatus) {
-    if !CHILDREN.exists() {
-        return;
-    }
     let task_id: Uuid = task.required(c"id");
     // If the agent completed a task with external children, the task is already marked as external.
     let has_children = || CHILDREN.any(session, &[Key::equals(task_id)]);

@@ -27,8 +27,7 @@ statement!(
 
 /// Whether the task has a registered wait.
 pub fn any(session: &Session, task_id: Uuid) -> bool {
-    // During an upgrade, the older schema may not have this index yet.
-    WAITS.exists() && WAITS.any(session, &[Key::equals(task_id)])
+    WAITS.any(session, &[Key::equals(task_id)])
 }
 
 /// Whether a waiting task's wait already fits its new status. Only the wait for a proposal changes

@@ -62,7 +62,7 @@ pub fn load(session: &Session, agent_id: Uuid) -> Result<Worker, Error> {
     let agent = AGENTS.first_by_now(session, &[Key::equals(agent_id)], |found| {
         (!agent_status::is_deactivated(found)).then(|| {
             let capabilities: Vec<String> = found.required(c"capabilities");
-            let takes_general = !found.has_column(TAKES_GENERAL) || found.required(TAKES_GENERAL);
+            let takes_general = found.required::<bool>(TAKES_GENERAL);
             (projects::of_found(found), capabilities, takes_general)
         })
     });

@@ -193,12 +193,6 @@ begin
 end
 $$;
 
-create or replace function devart_private.bootstrap_admin(email text, encrypted_password text)
-returns uuid language sql security definer
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.put_user(email, encrypted_password, 'admin')
-$$;
-
 -- Invites a user with this role. Replaces an earlier invitation, and any pending sign-up links for
 -- the address. token_sha256 is the hash of the emailed link's token, or null for no link (Supabase
 -- Auth sends its own).
@@ -295,7 +289,6 @@ $$;
 -- Lists all accounts and invitations, ordered by email address. A Supabase Auth account without an
 -- address shows its id instead. id is the account's or the invitation's. role is null for a user
 -- without one. known_at lists the linked external identities that can act for the account.
-drop function if exists devart_private.list_users();
 create or replace function devart_private.list_users()
 returns table (
     id uuid, email text, role devart.app_role, last_sign_in_at timestamptz,

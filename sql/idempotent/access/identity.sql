@@ -5,8 +5,6 @@
 -- parses and plans the body of a non-inlined SQL function in every statement, which cost a quarter
 -- of the time to create a task.
 
-drop function if exists devart_private.role_of_script;
-
 -- Returns the role of the calling service account, capped by the current role of the user who
 -- issued the presented key. The cap stops a demoted user from keeping their access through a
 -- service account. A key from another issuer restores the account's role.
@@ -39,9 +37,6 @@ begin
         devart_private.service_account_role(devart.my_account_id()));
 end
 $$;
-
--- Replaced by sees_project.
-drop function if exists devart_private.sees_all();
 
 -- Returns whether the caller can make changes in an area that require least_role or higher. Both
 -- policies and functions use this predicate. A service account also needs the area among its
@@ -79,10 +74,6 @@ begin
     return devart.may_write('people');
 end
 $$;
-
--- Drop the old overloads without an area, which would make calls ambiguous.
-drop function if exists devart_private.require_supervisor();
-drop function if exists devart_private.require_admin();
 
 -- Raises an error that names the required role and, for a service account, the required scope.
 -- Errors: 42501.

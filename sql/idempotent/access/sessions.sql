@@ -80,7 +80,6 @@ $$;
 
 -- Returns the account and password hash for an email address, and whether the user has signed in
 -- from this network address before.
-drop function if exists devart_private.authenticate_password_hash(text);
 create or replace function devart_private.authenticate_password_hash(
     email text, address text default null
 )

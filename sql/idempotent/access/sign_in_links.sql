@@ -7,16 +7,6 @@
 -- An email is written to the outbox in the transaction that causes it, and contains no secret. Its
 -- link's token is generated when the API sends it (write_letter). Until then, the pending action is
 -- stored under a placeholder hash that matches no token (docs/design/api.md).
---
--- The previous release's API calls post_letter and write_letter by name during a rolling upgrade.
-
-drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
-drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
-drop function if exists devart_private.sign_in_by_link(bytea, text, text, bytea, bytea, text);
-drop function if exists devart_private.change_account(
-    uuid, uuid, boolean, text, jsonb, text, bytea);
-drop function if exists devart_private.ask_for_email_change(uuid, text, text, bytea);
-drop function if exists devart_private.letter_of_sign_up(text, uuid);
 
 -- Queues an email for the API to send. letter names a template in services/kit/src/mail/templates.
 -- place is the link's final redirect target, or null if email is not configured. link is the id of

@@ -34,7 +34,6 @@ $$;
 -- The formats that are checked, each with its pattern and a hint for the customer. Seconds and the
 -- offset are optional, unlike in RFC 3339: browsers' inputs omit them, and Pydantic and Zod can
 -- accept that.
-drop function if exists devart_private.format_pattern(text);
 create or replace function devart_private.answer_formats()
 returns table (name text, pattern text, hint text) language sql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -75,7 +74,6 @@ $$;
 -- Returns the schema without the patterns that need backtracking. The result accepts every value
 -- that the original does, so a negation or a condition that has such a pattern is dropped as a
 -- whole. The formats in p_formats are added as patterns.
-drop function if exists devart_private.applied_answer_schema(jsonb, boolean);
 create or replace function devart_private.applied_answer_schema(p_schema jsonb, p_formats text[])
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$

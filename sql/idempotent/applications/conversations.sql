@@ -83,9 +83,6 @@ begin
     return new;
 end
 $$;
--- Triggers fire in name order, so this one runs after those that can change the status.
-create or replace trigger tasks_track_turn before update of status, lease_expires_at on devart.tasks
-    for each row when (new.conversation is not null) execute function devart_private.track_turn();
 
 -- The first unfinished turn. Null if there is none, or if the key is not a conversation's.
 create or replace function devart_private.current_turn(p_key_id uuid)

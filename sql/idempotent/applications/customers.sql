@@ -1,10 +1,6 @@
 -- The customer and the conversation of a task.
 
-drop trigger if exists tasks_assign_customer on devart.tasks;
-drop trigger if exists tasks_record_customer on devart.tasks;
-drop function if exists devart_private.assign_customer();
-
--- The customer and the conversation's concurrency key of a new task, for tasks_before_insert.
+-- The customer and the conversation's concurrency key of a new task, for before_task_insert.
 -- Errors: 22023.
 create or replace function devart_private.customer_of_new_task(
     p_customer text, p_conversation text, p_parent_task_id uuid, p_run_id uuid,
@@ -32,7 +28,8 @@ begin
         -- Only the turns that devart creates for an assignment have a parent.
         if num_nonnulls(p_concurrency_key, p_concurrency_limit) > 0
            or p_parent_task_id is not null and (devart_private.is_api_caller() or not exists (
-               select from devart_private.assignments a where a.task_id = p_parent_task_id)) then
+               select from devart.tasks t
+               where t.id = p_parent_task_id and t.kind = 'assignment')) then
             perform devart_private.refuse_argument('conversation',
                 'cannot be combined with parent_task_id, concurrency_key or concurrency_limit');
         end if;
@@ -60,22 +57,6 @@ begin
     end if;
 end
 $$;
-
--- Errors: 55000.
-create or replace function devart_private.keep_customer()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if (new.customer, new.conversation) is distinct from (old.customer, old.conversation) then
-        perform devart_private.refuse_argument(
-            'customer', 'and conversation cannot be changed', '55000');
-    end if;
-    return new;
-end
-$$;
-create or replace trigger tasks_keep_customer before update of customer, conversation
-    on devart.tasks for each row execute function devart_private.keep_customer();
-drop function if exists devart_private.record_customer();
 
 -- Whether a customer may be waiting for the task. Its model calls skip the gateway's pause.
 create or replace function devart_private.is_customers_task(p_task_id uuid)

@@ -1,9 +1,6 @@
 -- Hooks for creating, copying and deleting a task that handle its files, turn and stream.
 
 -- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
-drop function if exists devart.equip_new_task(uuid, numeric, uuid[]),
-    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int),
-    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int, boolean);
 create or replace function devart.equip_new_task(
     task_id uuid, budget_usd numeric, files uuid[], replaces uuid default null,
     on_question text default null, lease_seconds int default null, untrusted boolean default false,

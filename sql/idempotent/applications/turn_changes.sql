@@ -123,7 +123,6 @@ end
 $$;
 
 -- Errors: those of require_last_turn and replace_turns, 42501.
-drop function if exists devart_private.equip_new_turn(uuid, uuid, text, int);
 create or replace function devart_private.equip_new_turn(
     p_task_id uuid, p_replaces uuid, p_on_question text, p_lease_seconds int, p_last_turn uuid
 )

@@ -32,8 +32,6 @@ set search_path = pg_catalog, pg_temp as $$
         devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8)
 $$;
 
-drop function if exists devart_private.budget_question_ends(uuid);
-
 -- The expiry time of a budget request. The usual approval lifetime starts at the next reset of the
 -- limit that refused (a service or a budgets row), since the reset may make the request
 -- unnecessary.
@@ -46,13 +44,11 @@ set search_path = pg_catalog, pg_temp as $$
             union all
             select l.window_end from devart.budgets l
             where l.id = p_scope_id and l.window_end < 'infinity'))
-        + case when exists (select from devart_private.issue_turns u where u.task_id = p_task_id)
+        + case when exists (select from devart.tasks t where t.id = p_task_id and t.kind = 'turn')
             then devart_private.proposal_lifetime()
             else make_interval(
                 secs => devart_private.setting_number('approval_expiry_seconds')::float8) end
 $$;
-
-drop function if exists devart_private.approval_interested_budget(devart.approvals);
 
 -- The parties with a conflict of interest: those involved in the task, and the users whose own
 -- budget would be raised.
@@ -64,8 +60,6 @@ set search_path = pg_catalog, pg_temp as $$
     select b.user_id, 'infinity' from devart.budgets b
     where b.scope = 'user' and b.id = any (devart_private.budgets_of(null, p_approval.subject_id))
 $$;
-
-drop function if exists devart_private.raise_budgets_for(devart_private.budget_waits);
 
 -- Raises each hard limit that blocks p_wait by the missing amount, for the current window only. The
 -- caller has locked the limits. Eligibility to approve is checked in approval_deciders.sql.
@@ -106,8 +100,6 @@ begin
     end loop;
 end
 $$;
-
-drop function if exists devart_private.grant_budget(uuid, uuid);
 
 -- Reserves an approved amount for the task, so that other tasks cannot spend it. The hold waits one
 -- day for the claim, or for the refused call if p_for_call.

@@ -36,8 +36,6 @@ set search_path = pg_catalog, pg_temp as $$
     where k.agent_id = p_id and k.issued_by is not null
 $$;
 
-drop function if exists devart_private.approval_involved_task(devart.approvals);
-
 -- The parties involved in a task, and when they acted:
 -- - the task's requesters;
 -- - the creators and editors of the task and its ancestors, including deleted ancestors

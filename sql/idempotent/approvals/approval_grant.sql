@@ -155,8 +155,6 @@ set search_path = pg_catalog, pg_temp as $$
           and a.digest = sha256(devart_private.terms_of_grant(g)) and devart_private.has_votes(a))
 $$;
 
-drop function if exists devart_private.may_speak_for_strangers;
-
 -- Whether this task's requests may contain untrusted input: the task is external, or its agent may
 -- have read another task that is.
 create or replace function devart_private.may_have_untrusted_input(p_task devart.tasks)

@@ -139,12 +139,6 @@ set search_path = pg_catalog, pg_temp as $$
           and a.digest = devart_private.step_digest(s) and devart_private.still_counts(a))
 $$;
 
-drop function if exists
-    devart_private.approval_decisions_once(),
-    devart_private.approval_is_current_once(devart.approvals),
-    devart_private.approval_granted_once(devart.approvals, uuid),
-    devart_private.approval_rejected_once(devart.approvals, text);
-
 create or replace function devart_private.approval_decisions_step()
 returns text[] language sql immutable
 set search_path = pg_catalog, pg_temp as $$

@@ -125,6 +125,13 @@ create or replace function devart_private.tasks_after_content_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if (new.title::text, new.description::text, devart.readable_json(new.payload)::text,
+        new.service_id, new.estimated_cost_usd::text, new.required_capabilities::text[])
+       is not distinct from
+       (old.title::text, old.description::text, devart.readable_json(old.payload)::text,
+        old.service_id, old.estimated_cost_usd::text, old.required_capabilities::text[]) then
+        return null;
+    end if;
     insert into devart_private.task_editors (task_id, editor)
     select new.id, devart.my_id() where devart.my_id() is not null
     on conflict (task_id, editor) do update set edited_at = excluded.edited_at;
@@ -139,18 +146,6 @@ end
 $$;
 
 -- Compares as text, as content_digest does, so 1.0 differs from 1.
-create or replace trigger tasks_after_content_edit
-    after update of title, description, payload, service_id, estimated_cost_usd,
-        required_capabilities
-    on devart.tasks
-    for each row when (
-        (new.title::text, new.description::text, devart.readable_json(new.payload)::text,
-         new.service_id, new.estimated_cost_usd::text, new.required_capabilities::text[])
-        is distinct from
-        (old.title::text, old.description::text, devart.readable_json(old.payload)::text,
-         old.service_id, old.estimated_cost_usd::text, old.required_capabilities::text[])
-    )
-    execute function devart_private.tasks_after_content_edit();
 
 -- Expires the pending task approval. The history calls it for every task that leaves
 -- AWAITING_APPROVAL.
@@ -177,8 +172,6 @@ $$;
 
 create or replace trigger tasks_after_delete_asking after delete on devart.tasks
     for each row execute function devart_private.tasks_after_delete_asking();
-
-drop function if exists devart_private.approval_interested_task(devart.approvals);
 
 create or replace function devart_private.approval_decisions_task()
 returns text[] language sql immutable

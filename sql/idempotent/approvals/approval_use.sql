@@ -1,8 +1,6 @@
 -- Using an approval. An approved action runs once, and only as the approvers saw it. Call
 -- consume_approval in the transaction that performs the action.
 
-drop function if exists devart_private.is_same_life;
-
 -- Whether the task has not reached a final status since p_since.
 create or replace function devart_private.has_not_finished_since(
     p_task_id uuid, p_since timestamptz

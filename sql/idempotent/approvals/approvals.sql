@@ -44,7 +44,6 @@ end
 $$;
 
 -- The function that handles an event of this approval; null when there is none.
-drop function if exists devart_private.approval_handler(text, devart.approval_subject);
 create or replace function devart_private.approval_handler(
     p_event text, p_approval devart.approvals
 )
@@ -109,10 +108,6 @@ set search_path = pg_catalog, pg_temp as $$
     on conflict do nothing
     returning id
 $$;
-
--- Drops the older signatures without service_id or delegate_to, which would make calls ambiguous.
-drop function if exists
-    devart.decide_approval(uuid, text, text), devart.decide_approval(uuid, text, text, uuid);
 
 -- Votes on an approval. It is decided by one rejection, or by a quorum of votes for the same
 -- outcome. decision is approve, reject or delegate, and for some subjects revise or substitute:
@@ -232,7 +227,6 @@ end
 $$;
 
 -- The decisions that this approval allows, apart from delegate.
-drop function if exists devart_private.decisions_of(devart.approval_subject);
 create or replace function devart_private.decisions_of(p_approval devart.approvals)
 returns text[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -244,8 +238,6 @@ begin
     return v_decisions;
 end
 $$;
-
-drop function if exists devart_private.open_approval;
 
 -- Locks and returns the approval. Raises an error unless it still accepts votes and its subject is
 -- unchanged.
@@ -284,9 +276,6 @@ begin
     return v_approval;
 end
 $$;
-
-drop function if exists devart_private.conclude_approval(devart.approvals);
-drop function if exists devart_private.approval_is_current(devart.approvals);
 
 -- Closes the approval if the votes decide it, and calls the subject's handler. p_substitute is the
 -- fallback service that the latest vote chose, if any.
@@ -398,8 +387,6 @@ begin
         order by a.expires_at limit 1000));
 end
 $$;
-
-drop function if exists devart_private.cancel_waiting_task(uuid, text);
 
 -- The wake-up value for a task that is requeued with a decision (steps/waits.sql).
 create or replace function devart_private.decision_in_short(p_approval devart.approvals)

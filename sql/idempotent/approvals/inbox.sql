@@ -1,7 +1,5 @@
 -- The inbox: approvals and everything else that needs a user's attention.
 
-drop function if exists devart_private.troubles(uuid, int);
-
 -- The inbox items other than approvals and questions:
 -- - tasks and runs that failed permanently in the last week;
 -- - schedules that paused themselves;
@@ -21,7 +19,7 @@ set search_path = pg_catalog, pg_temp as $$
         select greatest(uuid_send(p_after), decode(lpad(to_hex((extract(
             epoch from now() - interval '30 days') * 1000)::bigint), 12, '0'), 'hex')) as after
     )
-    (select t.id, 'task', concat(case when t.required_capabilities = '{devart:assignment}'
+    (select t.id, 'task', concat(case when t.kind = 'assignment'
              then t.payload ->> 'repository' || ': ' end, t.title),
          t.last_error::text, t.finished_at
      from bounds b, unnest(enum_range(null::devart.task_priority)) p,
@@ -144,11 +142,6 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- Drops the older signatures.
-drop function if exists devart.inbox(uuid, int);
-drop function if exists devart.inbox(uuid, int, boolean);
-drop function if exists devart.inbox(uuid, int, boolean, text);
-
 -- Lists the inbox, oldest first: at most max_rows (1 to 1000) items after the id `after`. Snoozed
 -- items are listed only with snoozed, and only_kind filters by kind. Any caller who may see
 -- approvals may call it. Columns:
@@ -164,7 +157,7 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 --   questions about the same change of a request, a page has only the oldest.
 --
 -- Errors: 22023 max_rows out of range.
-create function devart.inbox(
+create or replace function devart.inbox(
     after uuid default null, max_rows int default 50, snoozed boolean default false,
     only_kind text default null
 )

@@ -292,18 +292,16 @@ begin
 end
 $$;
 
--- An assignment is WAITING whenever another task would be queued, so no agent can claim it. When it
--- ends, its result names its repository and pull request. Errors: 55000 an edit of those.
-create or replace function devart_private.hold_assignment()
+-- Notes a change of an assignment's status. When it ends, its result names its repository and pull
+-- request. Errors: 55000 an edit of those.
+create or replace function devart_private.follow_assignment()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue constant devart_private.issues := devart_private.issue_of_assignment(new.id);
 begin
-    if v_issue.id is null then
-        return new;
-    elsif (new.payload, new.required_capabilities, new.service_id)
-          is distinct from (old.payload, old.required_capabilities, old.service_id) then
+    if (new.payload, new.required_capabilities, new.service_id)
+       is distinct from (old.payload, old.required_capabilities, old.service_id) then
         perform devart_private.refuse_argument('task_id', 'The payload, capabilities and service '
             'of an assignment cannot be changed. Make a new assignment instead.', '55000');
     elsif new.status = old.status then
@@ -327,22 +325,10 @@ begin
         delete from devart_private.declined_keys d using devart_private.assignments a
         where old.result ->> 'outcome' = 'declined' and a.task_id = new.id and d.key = a.key;
     end if;
-    if new.status = 'TODO' then
-        insert into devart.task_waits (task_id, kind, expires_at, project_id, is_assignment)
-        values (new.id, 'time', '2999-01-01 00:00+00', new.project_id, true)
-        on conflict (task_id) do update set expires_at = excluded.expires_at;
-        new.status := 'WAITING';
-    end if;
     insert into devart_private.changed_assignments values (new.id);
     return new;
 end
 $$;
--- Triggers fire in name order, so this one runs after those that can queue the task.
-create or replace trigger tasks_wait_as_assignment
-    before update of status, title, description, priority, payload, service_id,
-        required_capabilities, run_at, estimated_cost_usd, needs_approval
-    on devart.tasks for each row when (old.required_capabilities = '{devart:assignment}')
-    execute function devart_private.hold_assignment();
 
 create or replace function devart_private.cancel_turns_of_assignment()
 returns trigger language plpgsql security definer
@@ -350,15 +336,10 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.cancel_turns(array(
         select u.task_id from devart_private.issue_of_assignment(new.id) i,
-            devart_private.open_turns(i.id) u), 'Its assignment was cancelled.')
-    where old.status = 'WAITING';
+            devart_private.open_turns(i.id) u), 'Its assignment was cancelled.');
     return null;
 end
 $$;
-create or replace trigger tasks_cancel_turns_of_assignment after update of status on devart.tasks
-    for each row
-    when (new.status = 'CANCELLED' and new.required_capabilities = '{devart:assignment}')
-    execute function devart_private.cancel_turns_of_assignment();
 
 -- It runs after task_dependencies_before_insert, which has locked the dependency. Errors: 22023.
 create or replace function devart_private.require_merged_dependency()
@@ -366,12 +347,12 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
-    if exists (select from devart_private.assignments a where a.task_id = new.depends_on) then
-        perform devart_private.refuse_argument('depends_on',
-            'A task cannot depend on an assignment that has ended without a merge.')
-        from devart.tasks t where t.id = new.depends_on and t.status <> 'CANCELLED'
-          and t.result ->> 'outcome' not in ('merged', 'not_needed');
-    end if;
+    perform devart_private.refuse_argument('depends_on',
+        'A task cannot depend on an assignment that has ended without a merge.')
+    from devart.tasks t
+    where t.id = new.depends_on and t.status <> 'CANCELLED'
+      and case when t.kind = 'assignment' then t.result ->> 'outcome' end
+          not in ('merged', 'not_needed');
     return new;
 end
 $$;

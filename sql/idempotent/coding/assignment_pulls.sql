@@ -49,8 +49,6 @@ create or replace trigger issues_note_pull_state after update of pull_state, is_
         and (new.pull_state, new.is_archived) is distinct from (old.pull_state, old.is_archived))
     execute function devart_private.note_pull_state();
 
-drop function if exists devart_private.pulls_to_check(float8, int);
-
 -- For the bridge: the pull requests that it has not asked about for this many seconds. A closed one
 -- can be reopened, so it is included for 30 days, and after the first day 30 times less often.
 create or replace function devart_private.pulls_to_check(seconds float8, max_rows int)

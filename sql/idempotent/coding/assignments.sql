@@ -2,7 +2,6 @@
 -- its other settings as the payload, so that an approval of the task covers them.
 
 -- Returns the environment to store, in the form of a parsed .github/devart.yml. Errors: 22023.
-drop function if exists devart_private.checked_environment(jsonb);
 create or replace function devart_private.checked_environment(p_environment jsonb, p_field text)
 returns jsonb language plpgsql strict
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -57,12 +56,13 @@ begin
     left join devart_private.assignments o on o.task_id = p_new.id;
     insert into devart.tasks (
         id, title, description, priority, payload, required_capabilities, max_retries, status,
-        trust, idempotency_key, request_digest, workflow_run_id)
+        trust, idempotency_key, request_digest, workflow_run_id, kind)
     values (
         v_id, p_new.title, p_new.description, p_new.priority, p_new.payload, '{devart:assignment}',
         0, case when p_new.needs_approval then 'AWAITING_APPROVAL' else 'BLOCKED' end
             ::devart.task_status,
-        p_new.trust, p_new.idempotency_key, p_new.request_digest, p_new.workflow_run_id);
+        p_new.trust, p_new.idempotency_key, p_new.request_digest, p_new.workflow_run_id,
+        'assignment');
     -- It only lowers what the turns may spend, so the project's limit for a task does not apply.
     insert into devart.budgets (
         project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)

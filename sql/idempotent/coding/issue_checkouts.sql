@@ -157,8 +157,6 @@ set search_path = pg_catalog, pg_temp as $$
     where u.task_id = p_task_id
 $$;
 
-drop function if exists devart.task_checkout(uuid, uuid);
-
 -- Without runs_goals, a turn with a goal is declined, and the result has only the reason, as
 -- `declined`. Errors: those of lock_lease.
 create or replace function devart.task_checkout(
@@ -232,15 +230,6 @@ begin
             devart_private.whole_turn(v_task), v_turn, v_patch is not null));
 end
 $$;
-
-drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
-drop function if exists devart_private.set_turn_commit(
-    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb);
-drop function if exists devart_private.set_turn_commit(
-    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
-
-drop function if exists
-    devart_private.identify_repository(devart_private.issue_turns, bigint, text);
 
 -- Stores the id and the current name that GitHub has for a turn's repository, since a name can
 -- redirect or be reused. Returns why the turn must not use that repository, or null.
@@ -344,8 +333,6 @@ set search_path = pg_catalog, pg_temp as $$
         k.secret || sha256('git'::bytea || k.secret || uuid_send(p_task.lease_token))), 'hex')
     from devart_private.lease_key k where p_task.status = 'IN_PROGRESS'
 $$;
-
-drop function if exists devart.git_ticket(uuid);
 
 -- The ticket of a submodule ends with its number, which git_source checks again. Errors: 42501.
 create or replace function devart.git_ticket(task_id uuid, submodule int default null)

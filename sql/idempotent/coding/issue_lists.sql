@@ -17,7 +17,6 @@ set max_parallel_workers_per_gather = 0 as $$
 $$;
 
 -- p_status is that of the current turn. p_assignment has a null id for an issue.
-drop function if exists devart_private.state_of_issue(text, devart.task_status, text);
 create or replace function devart_private.state_of_issue(
     p_pull_state text, p_status devart.task_status, p_proposal_state text,
     p_assignment devart.tasks
@@ -66,8 +65,6 @@ set search_path = pg_catalog, pg_temp as $$
     select (p_assignment.payload ? 'dry_run' or p_assignment.result ->> 'outcome' = 'not_needed')
         is true
 $$;
-
-drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();
 
 -- task_id is the current turn, or the assignment before its first turn. Assignments are listed only
 -- on request, because they have no number, and those of runs only if they had work for an agent.

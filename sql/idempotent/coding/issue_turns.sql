@@ -97,7 +97,7 @@ begin
     end if;
     insert into devart.tasks as t (
         title, description, priority, required_capabilities, payload, trust, repository,
-        project_id, conversation, parent_task_id)
+        project_id, conversation, parent_task_id, kind)
     values (
         left(format('%s%s: %s', v_issue.name, '#' || v_issue.number, v_issue.title), 500),
         p_turn ->> 'message', coalesce(v_parent.priority, v_rule.priority),
@@ -106,7 +106,7 @@ begin
             'source', 'github', 'event', 'work', 'kind', v_turn.kind, 'repository', v_issue.name,
             'issue_number', v_issue.number, 'url', v_issue.url, 'sender', v_turn.sender),
         'external', devart_private.github_name(v_issue.name), v_issue.project_id,
-        v_issue.conversation, v_parent.id)
+        v_issue.conversation, v_parent.id, 'turn')
     returning t.* into v_task;
     v_turn.task_id := v_task.id;
     v_turn.created_at := clock_timestamp();
@@ -153,7 +153,6 @@ end
 $$;
 
 -- Finds or begins the conversation of a message from request_turn. Null if it has ended.
-drop function if exists devart_private.issue_for_request(uuid, jsonb, text);
 create or replace function devart_private.issue_for_request(
     p_rule devart.github_rules, p_event jsonb, p_title text
 )
@@ -320,9 +319,7 @@ create or replace function devart_private.follow_issue_turn()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if new.status = old.status then
-        return null;
-    elsif old.status = any (devart_private.finished_statuses()) and exists (
+    if old.status = any (devart_private.finished_statuses()) and exists (
         select from devart_private.issue_turns u
         join devart_private.issue_turns l on l.issue_id = u.issue_id and l.created_at > u.created_at
         where u.task_id = new.id and l.commit_id is not null
@@ -334,8 +331,7 @@ begin
                 then 'Continue its assignment instead.'
                 else 'Comment /devart on the issue instead.' end, '55000');
     elsif old.status = any (devart_private.finished_statuses()) and exists (
-        select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-        where a.task_id = new.parent_task_id and t.status <> 'WAITING'
+        select from devart.tasks t where t.id = new.parent_task_id and t.status <> 'WAITING'
           and (t.status <> 'FAILED' or not devart_private.can_reopen(t))
     ) then
         perform devart_private.refuse_argument('task_id', format('The turn''s assignment has '
@@ -361,9 +357,6 @@ begin
     return null;
 end
 $$;
-create or replace trigger tasks_follow_issue_turn after update of status on devart.tasks
-    for each row when (new.conversation ^@ 'github:')
-    execute function devart_private.follow_issue_turn();
 
 -- A conversation is deleted with its last turn and assignment. A deleted assignment's turns end.
 create or replace function devart_private.forget_issue_turns()

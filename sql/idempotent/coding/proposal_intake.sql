@@ -56,9 +56,6 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
-drop function if exists devart.propose_change(uuid, uuid, text, text, jsonb, text, text),
-    devart_private.store_proposal(uuid, uuid, text, text, jsonb, text, text);
-
 -- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue, 42501 a
 -- verification from a task token.
 create or replace function devart.propose_change(

@@ -71,8 +71,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.store_proposal_diff(uuid, jsonb);
-
 -- files is the diff against GitHub's parent or the merged commit, as devart.proposal returns it.
 create or replace function devart_private.store_proposal_diff(
     id uuid, files jsonb, dropped_paths text[] default '{}'

@@ -15,8 +15,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.text_of_proposal;
-
 -- The default title of an assignment's change. The assignment's own title quotes its prompt.
 create or replace function devart_private.title_of_files(p_files jsonb)
 returns text language sql immutable

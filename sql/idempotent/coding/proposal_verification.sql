@@ -78,9 +78,6 @@ set search_path = pg_catalog, pg_temp as $$
         order by e.created_at desc limit 1), '{}') || p_new.verification
 $$;
 
-drop function if exists devart_private.commands_among, devart_private.commands_to_verify,
-    devart_private.why_not_verified;
-
 -- Whose commands a turn runs: those of the repository or of the assignment. Null without any.
 create or replace function devart_private.commands_from(p_task_id uuid)
 returns text language sql stable
@@ -113,8 +110,6 @@ set search_path = pg_catalog, pg_temp as $$
     join devart_private.issues i on i.id = u.issue_id
     where p.id = p_id
 $$;
-
-drop function if exists devart_private.verification_runs(jsonb, boolean);
 
 create or replace function devart_private.verification_runs(
     p_runs jsonb, p_has_output boolean, p_has_goal boolean default false

@@ -43,9 +43,6 @@ set search_path = pg_catalog, pg_temp as $$
         or ((devart_private.rule_of_repository(p_name, 'work')).project_id = p_project_id) is true
 $$;
 
-drop function if exists devart_private.require_known_exceptions(text, jsonb),
-    devart_private.unknown_exceptions(jsonb);
-
 -- The names without * in a selection's `except` that no listed repository has ever had, as far as
 -- this project may know. It may except a name that another project's rule takes out of its own.
 create or replace function devart_private.unknown_exceptions(p_selection jsonb, p_project_id uuid)
@@ -104,8 +101,6 @@ $$;
 -- null. A name without * is never left out, so that its assignment can fail with the cause. p_since
 -- is when the selection was first stored. Without p_sees_all, a repository that the project may not
 -- know counts as not listed. Errors: 55000 there is no list yet.
-drop function if exists devart_private.selected_repositories(uuid, jsonb),
-    devart_private.selected_repositories(uuid, jsonb, timestamptz);
 create or replace function devart_private.selected_repositories(
     p_project_id uuid, p_selection jsonb, p_since timestamptz default 'infinity',
     p_sees_all boolean default false

@@ -1,7 +1,5 @@
 -- The input files that the bridge gives a turn: the logs of failed checks, and pictures.
 
-drop function if exists devart_private.attach_log, devart_private.inherit_logs;
-
 -- p_file has a name, and either a text as content or bytes as base64.
 create or replace function devart_private.attach_input(p_task devart.tasks, p_file jsonb)
 returns void language plpgsql

@@ -43,8 +43,7 @@ declare
     v_mark constant text := devart_private.withheld_mark();
     v_cause constant text := left(split_part(new.last_error, e'\n', 1), 300);
 begin
-    if not exists (select from devart_private.issue_turns u where u.task_id = new.id)
-       or not devart_private.withholds_code(new.project_id) then
+    if not devart_private.withholds_code(new.project_id) then
         return new;
     end if;
     if old.status = 'IN_PROGRESS' and new.last_error <> v_cause
@@ -71,10 +70,6 @@ begin
 end
 $$;
 -- A fork or a replay of a turn has its repository, but no conversation.
-create or replace trigger tasks_withhold_outcome
-    before update of last_error, result on devart.tasks
-    for each row when (new.repository is not null)
-    execute function devart_private.withhold_outcome();
 
 -- A request for changes has the code of each line that it comments on.
 create or replace function devart_private.withhold_note()

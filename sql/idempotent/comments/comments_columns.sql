@@ -92,8 +92,8 @@ comment on column devart.github_rules.base is
     'For work, the branch that takes the place of the default branch.';
 comment on column devart.github_rules.branch_prefix is
     'For work, the text that comes before devart/ in the name of each new branch.';
-comment on column devart.task_waits.is_assignment is
-    'Whether the task is an assignment, which waits for its turns and its pull request.';
+comment on column devart.tasks.kind is
+    'task, turn for a coding agent''s work on an issue or an assignment, or assignment.';
 comment on column devart.github_rules.submodules is
     'For work, the private repositories that turns may fetch as submodules, in lowercase.';
 comment on column devart.github_rules.priority is

@@ -154,8 +154,6 @@ exception when data_exception or integrity_constraint_violation or no_data_found
 end
 $$;
 
-drop function if exists devart_private.write_config(jsonb, boolean);
-
 -- Applies the entries in rounds. Each round reads the state again, because earlier rounds create
 -- and remove the objects that it refers to.
 create or replace function devart_private.write_config(

@@ -1,12 +1,6 @@
 -- Aggregates of the ledger. The same functions add new rows to the summary tables of
 -- 0130_costs.sql, and compute at query time the part that those tables do not have yet.
 
-drop function if exists
-    devart_private.entries_between(uuid, uuid, date),
-    devart_private.usage_between(uuid, uuid, date),
-    devart_private.units_between(uuid, uuid, date),
-    devart_private.task_costs_between(uuid, uuid);
-
 -- The ledger rows after p_after and up to p_to, with the workflow and kind of their tasks. p_day
 -- and p_project_id are optional filters.
 create or replace function devart_private.entries_between(

@@ -1,8 +1,6 @@
 -- Flags tasks that cost far more than others of their kind in their project. The decision is
 -- made in pg_devart/core/src/outlier.rs.
 
-drop function if exists devart_private.ended_costs(text, devart_private.task_totals[]);
-
 -- The totals of the latest 10,000 tasks of a kind that finished in the last 30 days. p_live has
 -- current figures for the tasks whose outcome or full cost is not in task_totals yet.
 create or replace function devart_private.ended_costs(

@@ -113,11 +113,6 @@ begin
 end
 $$;
 
--- Drops obsolete signatures.
-drop function if exists
-    devart_private.take_github_event(text, jsonb, text),
-    devart_private.receive_github_delivery(text, text, jsonb);
-
 -- Processes a verified delivery. Returns status (accepted, duplicate, ignored), task_id and reason.
 -- problem is the reason why the payload could not be parsed. The payload is then null, or the
 -- available part as a JSON string.

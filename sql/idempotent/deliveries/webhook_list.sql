@@ -17,14 +17,11 @@ create or replace trigger deliveries_before_update before update of task_id, rep
     on devart_private.webhook_deliveries
     for each row execute function devart_private.deliveries_before_update();
 
--- Drops the function first, because its result columns differ in older versions.
-drop function if exists devart.webhook_deliveries(uuid, int);
-
 -- Lists the deliveries of the current project, newest first. In "default", admins of the
 -- installation see all. Returns at most max_rows (1 to 1000) with ids below before. reason explains
 -- why a delivery created no work, or adds a note about the work that it created.
 -- Errors: 22023 max_rows out of range.
-create function devart.webhook_deliveries(
+create or replace function devart.webhook_deliveries(
     before uuid default null, max_rows int default 50
 )
 returns table (
@@ -98,9 +95,6 @@ begin
     on conflict (guid) do update set asked_at = excluded.asked_at;
 end
 $$;
-
--- Drops an obsolete signature.
-drop function if exists devart_private.github_missed(text[]);
 
 -- Queues one redelivery request for each failed delivery that devart has not received. failed maps
 -- each guid to the number of an attempt. Queues nothing if maintain() has not run for a minute: the

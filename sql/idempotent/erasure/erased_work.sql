@@ -113,8 +113,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.erase_remarks;
-
 -- Deletes the recorded maintenance errors and the stops of these tasks or runs.
 create or replace function devart_private.erase_stops_and_errors(p_ids uuid[])
 returns void language plpgsql

@@ -13,54 +13,12 @@ end
 $$;
 
 -- The secret of a token whose requests may not make the provider reach other hosts. The gateway
--- knows it by its length, 48 bytes, which gateways before 0.10.0 reject. The ordinary secret cannot
--- be derived from it.
+-- knows it by its length, 48 bytes. The ordinary secret cannot be derived from it.
 create or replace function devart_private.no_fetch_token_secret(p_sealed_lease uuid)
 returns bytea language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return sha384(devart_private.gateway_token_secret(p_sealed_lease));
-end
-$$;
-
--- Returns the token with which a task calls the gateway. It is valid only there, and only until the
--- lease ends. Without provider_fetch, the gateway refuses its requests that ask the provider to
--- fetch a URL, search the web or call an MCP server. Returns null after it has declined a turn
--- whose goal the agent cannot run, since an SDK may call a model before it asks for the checkout.
--- Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
-drop function if exists devart.gateway_token(uuid, uuid);
-create or replace function devart.gateway_token(
-    task_id uuid, lease_token uuid, provider_fetch boolean default true
-)
-returns text language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_sealed uuid := devart_private.seal_lease_token(gateway_token.lease_token);
-    v_is_operator boolean := not devart_private.is_api_caller();
-begin
-    if not exists (
-        select from devart.tasks t
-        where t.id = gateway_token.task_id and t.lease_token = v_sealed
-          and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
-          and devart_private.in_project(t.project_id)
-    ) and (v_is_operator or devart.my_agent_id() is not null) then
-        perform devart_private.refuse_argument(
-            'lease_token', 'is not the current lease of the task', '55P03');
-    end if;
-    if not v_is_operator and not (
-        devart.is_my_task_in_progress(gateway_token.task_id) and exists (
-            select from devart.tasks t
-            where t.id = gateway_token.task_id and t.lease_token = v_sealed)
-    ) then
-        raise exception 'only the agent that works on the task may do this' using errcode = '42501';
-    end if;
-    if devart_private.decline_unless_goal_runs(task_id, lease_token) is not null then
-        return null;
-    end if;
-    return format('dvg_%s_%s', replace(gateway_token.task_id::text, '-', ''),
-        encode(case when gateway_token.provider_fetch
-            then devart_private.gateway_token_secret(v_sealed)
-            else devart_private.no_fetch_token_secret(v_sealed) end, 'hex'));
 end
 $$;
 
@@ -110,8 +68,6 @@ $$;
 -- key's owner. refusal explains why a valid key may call nothing. Locks the task, which comes first
 -- in the lock order. With p_skip_locked, the token of a task that is already locked is not
 -- accepted.
-drop function if exists devart_private.gateway_caller(uuid, text, bytea),
-    devart_private.gateway_caller(uuid, text, bytea, boolean);
 create or replace function devart_private.gateway_caller(
     p_task_id uuid, p_key_id text, p_secret bytea, p_skip_locked boolean default false,
     out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
@@ -238,7 +194,6 @@ $$;
 
 -- The model with this name, or else the longest pattern that matches it. Null if the project may
 -- not use that model: a broader pattern must not serve a model that is limited to other projects.
-drop function if exists devart_private.model_id_for(text);
 create or replace function devart_private.model_id_for(p_name text, p_project_id uuid)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -257,7 +212,6 @@ $$;
 -- The models that the caller may call, with the catalog's matches of each pattern, as an array; or
 -- only the one that serves p_name. Agents also get the patterns themselves. Null if the caller's
 -- key is not valid.
-drop function if exists devart_private.gateway_models(uuid, text, bytea);
 create or replace function devart_private.gateway_models(
     p_task_id uuid, p_key_id text, p_secret bytea, p_name text default null
 )

@@ -76,11 +76,7 @@ $$;
 --   p_groups   for a group, its parts as an array literal
 --   p_nested   whether it is inside a group
 --   p_counts   the number of messages from the start of the list to the end of the part
--- Gateways before 0.6.0 send only the first two.
 -- Errors: DV412 a part that was left out may be gone. The gateway then sends all of them.
-drop function if exists
-    devart_private.store_chain(date, uuid, uuid[], text[]),
-    devart_private.store_model_bodies(devart.model_calls[], int[], uuid[], text[], text[], text[]);
 create or replace function devart_private.store_model_bodies(
     p_calls devart.model_calls[], p_ends int[], p_digests uuid[], p_parts text[], p_groups text[],
     p_nested boolean[], p_counts int[], p_responses text[], p_streams text[],

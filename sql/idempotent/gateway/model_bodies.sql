@@ -70,7 +70,6 @@ end
 $$;
 
 -- The texts of expanded parts, separated by commas.
-drop function if exists devart_private.read_chain(date, uuid, uuid);
 create or replace function devart_private.read_parts(
     p_request devart_private.stored_requests, p_digests uuid[]
 )
@@ -117,7 +116,6 @@ $$;
 
 -- Searches a call's response, its messages from last to first, and the rest of its request, up to
 -- the first match. Returns the ids of the parts that it has read, and skips those in p_known.
-drop function if exists devart_private.model_call_parts(uuid, uuid[]);
 create or replace function devart_private.search_model_body(
     p_call_id uuid, p_phrase text, p_known uuid[], out excerpt text, out part_ids uuid[]
 )

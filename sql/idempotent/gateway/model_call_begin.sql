@@ -280,7 +280,7 @@ $$;
 -- Returns an object whose `verdict` is one of:
 -- - admitted: money is held. It has call_id, service_id, model, provider, upstream, output_cap
 --   (null: leave the request as it is), deployment_id, has_alternative (another deployment could
---   take over), pin (for finish_model_call), drops_thinking (the task or the turn before it
+--   take over), pin (for finish_model_calls), drops_thinking (the task or the turn before it
 --   needed the option to drop thinking blocks) and has_budget_cap.
 -- - replay: it has call_id, model, response and stream.
 -- - wait_for_holds: retry soon. Only if p_may_wait, or after a lost race.
@@ -289,9 +289,6 @@ $$;
 -- - count_input: retry after asking its provider and upstream to count the input.
 -- - send_request: retry with the request's text, which differs from the recorded one.
 -- - refused: it has code, and for budgets the fields that reserve_charge and dispatch_task return.
-drop function if exists devart_private.begin_model_call(
-    uuid, text, bytea, text, text, boolean, uuid, text, bigint, int, int, int, jsonb, uuid[],
-    boolean, float8);
 create or replace function devart_private.begin_model_call(
     p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
     p_digest uuid, p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int,

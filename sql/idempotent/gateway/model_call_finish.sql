@@ -133,13 +133,10 @@ $$;
 -- requests and responses (see store_model_bodies). A result is an Ending
 -- (services/gateway/src/ending.rs). Returns the costs in US dollars, in the order of p_ids. Calling
 -- it again changes nothing; a call that was presumed spent is corrected.
-drop function if exists devart_private.finish_model_calls(
-    uuid[], jsonb[], jsonb[], int[], uuid[], text[], text[], text[]);
 create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
-    p_parts text[], p_responses text[], p_streams text[], p_groups text[] default null,
-    p_nested boolean[] default null, p_counts int[] default null,
-    p_deflated_responses bytea[] default null, p_deflated_streams bytea[] default null
+    p_parts text[], p_responses text[], p_streams text[], p_groups text[], p_nested boolean[],
+    p_counts int[], p_deflated_responses bytea[], p_deflated_streams bytea[]
 )
 returns numeric[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -253,24 +250,6 @@ begin
     perform devart_private.end_limited_calls(v_ending, p_usages, p_results);
     perform devart_private.record_model_calls(v_ending, p_usages, p_results, v_settled, v_balanced);
     return v_costs::numeric(18, 6)[];
-end
-$$;
-
--- For gateways of 0.4.0, which end one call at a time.
-drop function if exists devart_private.finish_model_call(
-    uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
-create or replace function devart_private.finish_model_call(
-    p_id uuid, p_usage jsonb, p_result jsonb, p_member_digests uuid[], p_members text[],
-    p_message_digests uuid[], p_messages text[], p_response text, p_stream text default null
-)
-returns numeric language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (devart_private.finish_model_calls(
-        array[p_id], array[p_usage], array[p_result],
-        array[cardinality(p_members), cardinality(p_members) + cardinality(p_messages)],
-        p_member_digests || p_message_digests, p_members || p_messages, array[p_response],
-        array[p_stream]))[1];
 end
 $$;
 

@@ -1,8 +1,7 @@
 -- The record of calls that devart refuses, bounded so that a client in a loop cannot fill the disk.
 
 -- Notes a refused call, and deletes all but the latest 100 of its agent or key.
-drop function if exists devart_private.bound_refused_calls(uuid, uuid);
-create function devart_private.bound_refused_calls(p_call_id uuid, p_caller_id uuid)
+create or replace function devart_private.bound_refused_calls(p_call_id uuid, p_caller_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     insert into devart_private.refused_calls values (p_call_id, p_caller_id);

@@ -29,7 +29,6 @@ $$;
 
 -- Whether a hard limit applies to a call to this model. A member's or a customer's default budget
 -- is created first, as for a hold.
-drop function if exists devart_private.hard_limits_of_call(devart.model_calls, uuid);
 create or replace function devart_private.has_hard_limit(p_call devart.model_calls, p_model_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -153,11 +152,6 @@ $$;
 -- margin for the most that the input can cost. If the provider can count the input, the verdict is
 -- count_input instead where that margin is a whole context window, or does not fit. The hold is
 -- tried first even then, so that a stopped or paused call sends nothing to the provider.
-drop function if exists
-    devart_private.hold_margin(devart.model_calls, uuid, devart.models, jsonb, text),
-    devart_private.hold_unsized_call(
-        devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, boolean,
-        float8, boolean);
 create or replace function devart_private.hold_unsized_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,

@@ -308,9 +308,7 @@ begin
 end
 $$;
 
--- Drops an obsolete signature. The function below reports the state of work that could not be
--- reported while the App's installation was inactive.
-drop function if exists devart_private.tell_missed_checks(bigint);
+-- Reports the state of work that could not be reported while the App's installation was inactive.
 create or replace function devart_private.tell_missed_checks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -232,8 +232,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.check_verdict;
-
 -- Whether the caller may post something that GitHub counts toward a merge. An agent may not if its
 -- task has untrusted input and no approval to publish.
 create or replace function devart_private.may_allow_merge(p_task_id uuid)
@@ -300,9 +298,6 @@ set search_path = pg_catalog, pg_temp as $$
         when p_kind = p_link.kind then p_kind
         else p_kind || coalesce(substring(p_link.kind from '^devart/code-review(/.+)$'), '') end
 $$;
-
-drop function if exists devart_private.say_conclusion(
-    devart_private.github_links, devart_private.pull_requests, jsonb);
 
 -- Builds the bridge's check message, in the format of say_check, for a link or for a caller without
 -- a task. Errors: 22023 with the path of the field.
@@ -388,10 +383,6 @@ begin
     return v_messages;
 end
 $$;
-
--- Drops the signature without approved, which would make calls ambiguous.
-drop function if exists
-    devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid);
 
 -- Posts feedback on a pull request. At least one of comment, check and review is required. An agent
 -- posts for a task that it has claimed, on the pull request of that task or its run. A supervisor

@@ -47,8 +47,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.valid_words;
-
 -- Filters dead-lettered messages before a retry: deletes the superseded ones and returns the rest.
 -- A superseded review is still posted, but as a COMMENT without its verdict.
 create or replace function devart_private.discard_superseded_posts(p_ids bigint[])

@@ -1,12 +1,6 @@
 -- Tracks pull requests, ordering events by GitHub's timestamps: their heads, their repository's
 -- name, and the changes that make earlier reviews obsolete.
 
--- Drops functions that predate links (github_review_per_head.sql).
-drop function if exists
-    devart_private.create_review_task(jsonb), devart_private.workflow_of_repository(text),
-    devart_private.begin_review(jsonb), devart_private.cancel_reviews(uuid[], text),
-    devart_private.github_time(jsonb), devart_private.follow_pull_request(jsonb);
-
 -- The part of a pull request that a reviewing agent starts from. head_repository is null once a
 -- fork was deleted.
 create or replace function devart_private.github_task_payload(p_payload jsonb)
@@ -253,11 +247,6 @@ set search_path = pg_catalog, pg_temp as $$
       and p.number = devart_private.github_name(p_number #>> '{}')
     for no key update
 $$;
-
--- Drops obsolete signatures.
-drop function if exists
-    devart_private.take_github_comment(jsonb, text),
-    devart_private.ask_once_more(devart_private.pull_requests, text, text, text);
 
 -- Handles a comment. A user with write access requests another review with a comment whose first
 -- line is /review. The event proves write access only for the owner: members may be read-only, and

@@ -18,8 +18,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.report_repositories(jsonb, bigint[]);
-
 -- For the bridge: replaces the list, which took these seconds to read. Each element is {id, name,
 -- default_branch, topics, is_archived, is_fork, is_read_only, installation_id}. The rows of
 -- failed_installations, which could not be listed, stay.

@@ -1,10 +1,5 @@
 -- Reads the comments, reviews and conclusions in the results of a review's tasks.
 
-drop function if exists
-    devart_private.summary_of_work, devart_private.results_of_work,
-    devart_private.check_of_results, devart_private.words_of_result,
-    devart_private.say_results(devart_private.github_links, jsonb[]);
-
 -- Returns the JSON object that ends a text, or null. It must begin a line, and may be in a code
 -- fence. An object with text after it is not read, because it may be a quotation.
 create or replace function devart_private.final_json_object(p_text text)

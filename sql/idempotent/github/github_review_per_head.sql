@@ -14,11 +14,6 @@ set search_path = pg_catalog, pg_temp as $$
         else coalesce(p_rule.trust, 'external') end
 $$;
 
--- Drops obsolete functions.
-drop function if exists
-    devart_private.create_review_task(devart.github_rules, jsonb, devart.task_trust),
-    devart_private.start_review_run(devart.github_rules, jsonb, devart.task_trust);
-
 -- Creates the task for an event. p_about is its payload.
 create or replace function devart_private.create_github_task(
     p_rule devart.github_rules, p_title text, p_about jsonb, p_trust devart.task_trust

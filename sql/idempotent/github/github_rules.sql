@@ -5,9 +5,6 @@ create or replace trigger github_rules_audit after insert or update or delete
     on devart.github_rules
     for each row execute function devart_private.audit();
 
--- Drops an obsolete signature.
-drop function if exists devart_private.rule_of_repository(text, text);
-
 -- Returns the most specific rule for a repository: owner/name, then owner/*, then *. Within each, a
 -- rule for this action takes precedence over one for the whole event.
 create or replace function devart_private.rule_of_repository(
@@ -82,17 +79,6 @@ $$;
 -- a rule gives its project access to the repository.
 -- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow, 23505
 -- another project has this rule, 42501.
-drop function if exists
-    devart.set_github_rule(text, text, text, text[], devart.task_priority, devart.task_trust);
-drop function if exists devart.set_github_rule(
-    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
-    boolean);
-drop function if exists devart.set_github_rule(
-    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
-    boolean, text[]);
-drop function if exists devart.set_github_rule(
-    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
-    boolean, text[], boolean);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default null,

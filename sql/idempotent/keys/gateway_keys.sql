@@ -94,9 +94,6 @@ begin
 end
 $$;
 
-drop function if exists devart.create_gateway_key(
-    text, boolean, numeric, devart.budget_period, text[], text[], timestamptz, boolean);
-
 -- Errors: 22023, 23505 the name is taken, 42501, 53400 too many keys, 55000 an archived project or
 -- a viewer who needs a budget.
 create or replace function devart.create_gateway_key(

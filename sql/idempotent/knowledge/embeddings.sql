@@ -139,9 +139,7 @@ $$;
 -- A model change recreates all vectors in the background, and searches use the old ones until then
 -- (renew_vectors). Rejected texts are retried once, since a wrong setting may have been the cause.
 -- Errors: 42501 another login, 55000 it would replace the vectors of another model.
-drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric),
-    devart_private.use_embedder(text, text[], text[], text, numeric, text[]);
-create function devart_private.use_embedder(
+create or replace function devart_private.use_embedder(
     model text, models text[], free_models text[], service text, usd_per_token numeric,
     replaces text[] default null
 )
@@ -219,8 +217,6 @@ begin
     return v_answer;
 end
 $$;
-
-drop function if exists devart_private.hold_for_embedding(text, bigint);
 
 -- Reserves money for a batch. Returns null for a free model. A refusal pauses paid embedding for 30
 -- seconds, in this project or in all.
@@ -410,8 +406,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.store_embeddings(text, bytea[], real[], uuid, bigint);
-
 -- Stores the outcome of a batch in one transaction.
 -- - digests, vectors: the embedded texts, with 1536 numbers for each.
 -- - tokens: the usage of the whole batch. Null if unknown: the hold is then presumed spent when it
@@ -470,9 +464,6 @@ begin
     end if;
 end
 $$;
-
-drop function if exists devart_private.return_embeddings(
-    text, bytea[], text, boolean, float8, boolean);
 
 -- Releases texts that could not be embedded.
 -- - is_final: they failed permanently. Otherwise they are retried with exponential backoff.
@@ -661,7 +652,6 @@ begin
         select from devart.knowledge_base k where k.input_sha256 = e.input_sha256);
 end
 $$;
-drop function if exists devart_private.forget_texts(bytea[], uuid);
 
 -- Deletes queries after a week, or after an hour if they have no vector. Deletes texts that no
 -- passage uses after 30 days if they have no vector, else after retention_days_vectors, so that

@@ -28,8 +28,6 @@ set search_path = pg_catalog, pg_temp as $$
         || convert_to(p_text, 'UTF8'))
 $$;
 
-drop function if exists devart_private.passage_digest(text, text, text);
-
 -- Returns the key under which a passage's vector is looked up. The key of a short passage includes
 -- its title and headings, which carry much of its meaning. The key of a long one does not, so a new
 -- title does not cost a new embedding.
@@ -108,8 +106,6 @@ begin
     return v_found;
 end
 $$;
-
-drop function if exists devart.add_knowledge(text, text, jsonb, text, devart.task_trust);
 
 -- Adds a document and returns its row. It replaces a document with the same source, or without a
 -- source one with the same title and content, and keeps that id. Keyword search finds it

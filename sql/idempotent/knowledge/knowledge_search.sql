@@ -35,14 +35,6 @@ declare
         select n.nspname from pg_extension e join pg_namespace n on n.oid = e.extnamespace
         where e.extname = 'vector');
 begin
-    -- Drop the older version, which has no model column.
-    if exists (
-        select from pg_proc p
-        where p.pronamespace = 'devart'::regnamespace and p.proname = 'match_knowledge'
-          and p.proargnames[array_upper(p.proargnames, 1)] <> 'model'
-    ) then
-        drop function devart.match_knowledge;
-    end if;
     execute format($sql$
 create or replace function devart.match_knowledge(
     query_embedding %1$I.vector, match_threshold float8 default -1, match_count int default 10,

@@ -29,8 +29,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.install_workflow(devart.marketplace_items);
-
 -- Creates a workflow under the item's name, as its newest version, and activates it. Each item
 -- version gets its own workflow version, even if the manifest is the same, so that their statistics
 -- stay separate.
@@ -80,8 +78,6 @@ begin
         'api_key', v_agent -> 'api_key', 'configuration', v_configuration);
 end
 $$;
-
-drop function if exists devart.install_item(text, text, text, jsonb);
 
 -- Installs a marketplace item. A null version selects the one in the view devart.marketplace. A
 -- workflow is created as owner/name and can be started. For an agent, the result has the API key,

@@ -113,8 +113,6 @@ set search_path = pg_catalog, pg_temp as $$
     select lpad((1e15 - p_uses)::bigint::text, 16, '0') || ' '
 $$;
 
-drop function if exists devart.search_marketplace(text, text, devart.item_type, boolean);
-
 -- Searches the marketplace. Every word of query must occur in the name, description or tags,
 -- ignoring case. place is the sort key: the name, preceded with by_use by the rank of its uses in
 -- the last 30 days. Returns at most max_rows (1 to 1000, or null for all) whose place follows

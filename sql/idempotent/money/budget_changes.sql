@@ -2,8 +2,6 @@
 -- budgets. Direct writes are governed by privileges/policies.sql and privileges/grants.sql, and
 -- increases by approval are in approvals/approvals.sql.
 
-drop function if exists devart_private.check_amount(text, numeric, numeric);
-
 -- Rejects NaN, infinity, and amounts that reach p_too_much when rounded to p_decimals. Table
 -- constraints reject negative amounts. Errors: 22023.
 create or replace function devart_private.check_amount(

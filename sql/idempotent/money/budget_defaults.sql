@@ -23,9 +23,6 @@ begin
 end
 $$;
 
-drop trigger if exists tasks_get_budgets on devart.tasks;
-drop function if exists devart_private.budget_new_tasks();
-
 -- Creates the budgets of new tasks without a parent, and of their customers, for
 -- tasks_after_insert. A copy gets the budget that the original was given, up to the default. An
 -- assignment gets none, because each of its turns does.
@@ -39,8 +36,7 @@ begin
     for v_task in
         select t.id, t.project_id, t.customer, t.replay_of, p.task_budget_usd as usd
         from devart.tasks t join devart.projects p on p.id = t.project_id
-        where t.id = any (p_task_ids) and (t.required_capabilities <> '{devart:assignment}'
-            or not exists (select from devart_private.assignments a where a.task_id = t.id))
+        where t.id = any (p_task_ids) and t.kind <> 'assignment'
         order by t.customer
     loop
         perform devart_private.customer_budget(v_task.project_id, v_task.customer);

@@ -18,8 +18,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
-
 -- Adds p_by to a task's spending in these windows. The caller has locked them and their limits. It
 -- then takes back revoked raises. An increase can trigger alerts and suspensions. A decrease can
 -- end a suspension and resume tasks that wait for budget.
@@ -54,8 +52,6 @@ set search_path = pg_catalog, pg_temp as $$
     select sum(c.amount_usd) from devart.charges c
     where c.id = p_charge_id or c.corrects = p_charge_id
 $$;
-
-drop function if exists devart_private.said_amount;
 
 -- Validates an amount that a user entered, and rounds it up to a millionth. Errors: 22023.
 create or replace function devart_private.validated_amount(p_field text, p_amount numeric)

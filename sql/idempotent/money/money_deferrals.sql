@@ -165,8 +165,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.put_service_off;
-
 -- Sets the end of a service's deferral, or ends it if p_until is null. It defers the first 100
 -- queued tasks. maintain() defers the rest, and later requeues them all.
 create or replace function devart_private.set_service_deferral(

@@ -55,12 +55,6 @@ $$;
 --   or the agent must change.
 -- - the work is stopped or paused, or the service is deferred. No approval would help.
 -- - an approver sent back the same request. The reason has their comment.
---
--- The older signatures without ttl or dispatched are dropped, since they would make calls
--- ambiguous.
-drop function if exists
-    devart.dispatch_task(uuid, numeric, jsonb, uuid, uuid, text, boolean),
-    devart.dispatch_task(uuid, numeric, jsonb, uuid, uuid, text, boolean, interval);
 create or replace function devart.dispatch_task(
     service_id uuid,
     estimate_usd numeric default null,
@@ -92,10 +86,6 @@ begin
         dispatch_task.task_id, v_agent_id, dispatch_task.service_id, dispatch_task.usage, v_answer);
 end
 $$;
-
-drop function if exists
-    devart_private.free_granted_holds(uuid, uuid),
-    devart_private.free_granted_holds(uuid, uuid, uuid);
 
 -- Releases a task's approved holds. Its agent reserves the money again in the same transaction, or
 -- else the release is undone (pg_devart/src/money/reserve.rs). The caller has locked the holds. It

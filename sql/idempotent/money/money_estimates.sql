@@ -1,8 +1,6 @@
 -- Estimates from the recent costs of calls, for reservations that give no estimate. maintain()
 -- refreshes them, so a reservation never computes one.
 
-drop function if exists devart_private.cost_kind(uuid, int);
-
 -- The kinds of task whose calls predict the cost of a call for this task, best first: tasks of its
 -- template, then tasks that require the same capabilities. Without a task it returns '', which
 -- stands for all calls.

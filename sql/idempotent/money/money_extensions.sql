@@ -185,8 +185,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.extend_hold(uuid, numeric, jsonb, jsonb, int);
-
 -- Extends a hold that the caller has locked by p_more US dollars, and makes it last at least
 -- p_ttl_seconds from now, up to max_hold_seconds. p_most is the upper bound of the added cost,
 -- p_usage the added usage (null if not given), and p_all_usage the hold's new total usage. Returns

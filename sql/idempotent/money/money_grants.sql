@@ -1,8 +1,6 @@
 -- Revokes a task's approved budget increase (approvals/approval_budget.sql): its holds, and the
 -- raises of its limits (money_raises.sql).
 
-drop function if exists devart_private.void_grants(uuid);
-
 -- Locks and returns these tasks' claim holds and approved holds that no call has used and no lease
 -- keeps alive.
 create or replace function devart_private.lock_unused_holds(p_task_ids uuid[])

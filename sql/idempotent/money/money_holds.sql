@@ -120,10 +120,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.tell_of_windows(uuid[]);
-
-drop function if exists devart_private.tell_of_windows;
-
 -- Triggers the alerts and suspensions that are due after spending in these windows, if they are
 -- still open. Budgets come before services, and the caller has locked both. p_hold_ids are the
 -- holds that were presumed spent, if any. A service's alert names the agent of the largest one.
@@ -143,8 +139,6 @@ begin
     where s.window_id = any (p_window_ids) and s.spent_usd >= s.next_alert_usd;
 end
 $$;
-
-drop function if exists devart_private.unhold(uuid[]);
 
 -- Subtracts these holds from held_usd in their windows, open or closed. If p_spent, it also adds
 -- the upper bound of their cost to spent_usd. The caller has locked all of the rows.
@@ -175,8 +169,6 @@ begin
     where w.id = f.window_id;
 end
 $$;
-
-drop function if exists devart_private.expire_holds_of(uuid[], uuid[]);
 
 -- Releases the expired holds of these services and budgets, because a reservation needs the money
 -- now. It considers only holds that were not dispatched, since the others free no money. It never
@@ -220,8 +212,6 @@ begin
     return devart_private.do_rows('expire_these_holds', v_due);
 end
 $$;
-
-drop function if exists devart_private.keep_holds_of_live_leases(int);
 
 -- The latest time until which a lease can keep a hold alive: max_hold_seconds after the hold was
 -- made, or after the claim if that is later, as it is for an approved hold.

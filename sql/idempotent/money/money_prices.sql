@@ -1,8 +1,6 @@
 -- Setting, ending and correcting prices. A new price ends the previous one. Charges made at a wrong
 -- price are corrected separately, with correct_charge.
 
-drop function if exists devart_private.check_price(numeric);
-
 -- Validates a price. It rejects one that is missing, not a number, negative or too large, or that
 -- is positive but rounds to zero, since paid usage must never be free. It also rejects a threshold
 -- that is incomplete or negative, or that makes large calls cheaper. Errors: 22023.
@@ -34,9 +32,6 @@ begin
     end if;
 end
 $$;
-
-drop function if exists devart_private.keep_prices_of_holds(uuid, text);
-drop function if exists devart_private.price_json(numeric, numeric, numeric);
 
 -- The price of one unit, in the format that devart_core::price::Prices reads. It sets no
 -- search_path, so that Postgres inlines it: every reservation runs a statement that calls it.
@@ -115,9 +110,6 @@ $$;
 -- Errors: P0002 no such service; 22023 effective_from is out of range or not after the previous
 -- price, the unit is missing, or the price or threshold is missing or invalid; 23514 invalid unit
 -- name; 42501 not an admin.
---
--- The older signature without a threshold is dropped, since it would make calls ambiguous.
-drop function if exists devart.set_service_price(uuid, text, numeric, timestamptz);
 create or replace function devart.set_service_price(
     service_id uuid, unit text, usd_per_unit numeric, effective_from timestamptz default null,
     above_units numeric default null, usd_per_unit_above numeric default null
@@ -215,9 +207,6 @@ $$;
 -- the new start. Existing holds keep the price that they were made with.
 -- Errors: P0002 no such price; 22023 nothing to correct, an invalid price, threshold or time, or a
 -- start that is not between the previous price's start and this price's end; 42501 not an admin.
---
--- The older signature without a threshold is dropped, since it would make calls ambiguous.
-drop function if exists devart.correct_service_price(uuid, numeric, timestamptz);
 create or replace function devart.correct_service_price(
     price_id uuid, usd_per_unit numeric default null, effective_from timestamptz default null,
     above_units numeric default null, usd_per_unit_above numeric default null

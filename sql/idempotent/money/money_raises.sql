@@ -2,9 +2,6 @@
 -- revoked (money_grants.sql), the limit drops by the part that the task has not used: at once as
 -- far as money is free, and by the rest as more becomes free. The callers have locked the limits.
 
-drop function if exists devart_private.take_back_raises(uuid[]);
-drop function if exists devart_private.used_by_task(uuid, uuid, timestamptz);
-
 -- The window, raised amount and free amount of a service or a budgets row. Nulls if it was deleted.
 create or replace function devart_private.standing_of_limit(
     p_id uuid, out window_id uuid, out raised_usd numeric, out free_usd numeric

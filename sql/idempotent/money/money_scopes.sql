@@ -202,8 +202,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.lock_budgets(uuid[], boolean);
-
 -- Locks budgets in id order, opens a new window where the last one has ended, and returns them. If
 -- p_wait is false, it skips budgets that are already locked.
 create or replace function devart_private.lock_budgets(p_ids uuid[], p_wait boolean)
@@ -227,8 +225,6 @@ begin
     return query select b.* from devart.budgets b where b.id = any (v_locked) order by b.id;
 end
 $$;
-
-drop function if exists devart_private.lock_services(uuid[], boolean);
 
 -- Like lock_budgets, for services. Returns their ids.
 create or replace function devart_private.lock_services(p_ids uuid[], p_wait boolean)
@@ -335,8 +331,6 @@ set search_path = pg_catalog, pg_temp as $$
               and p.effective_from <= clock_timestamp()
               and coalesce(p.effective_to > clock_timestamp(), true)))
 $$;
-
-drop function if exists devart_private.service_room(uuid);
 
 -- The most that one request could reserve now on a service or one of its fallbacks, or null if none
 -- is active. A suspended service counts again once its window has ended. It ignores fallbacks that

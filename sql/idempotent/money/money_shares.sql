@@ -28,8 +28,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.lock_share_of_agent(uuid, boolean);
-
 -- Takes the lock for this agent's cap over all services, if there is a cap. It comes before budgets
 -- and services in the lock order. Returns false if another request holds it and p_wait is false.
 create or replace function devart_private.lock_share_of_agent(p_agent_id uuid, p_wait boolean)

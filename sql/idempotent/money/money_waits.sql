@@ -159,6 +159,10 @@ create or replace function devart_private.tasks_after_cost_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if (new.service_id, new.estimated_cost_usd)
+       is not distinct from (old.service_id, old.estimated_cost_usd) then
+        return null;
+    end if;
     perform devart_private.void_grants(array[new.id]);
     if new.status = 'AWAITING_APPROVAL'
         and exists (select from devart_private.budget_waits w where w.task_id = new.id) then
@@ -167,14 +171,6 @@ begin
     return null;
 end
 $$;
-
-create or replace trigger tasks_after_cost_edit after update of service_id, estimated_cost_usd
-    on devart.tasks
-    for each row when (
-        (new.service_id, new.estimated_cost_usd)
-        is distinct from (old.service_id, old.estimated_cost_usd)
-    )
-    execute function devart_private.tasks_after_cost_edit();
 
 -- Resumes these tasks, which wait for budget. Returns how many were requeued.
 create or replace function devart_private.resume_tasks(p_ids uuid[])
@@ -243,8 +239,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.room_of(uuid);
-
 -- The remainder of a service (with its fallbacks, see service_room) or of a budgets row. It is
 -- infinity without a limit, and null if no service is available.
 create or replace function devart_private.room_of(p_scope_id uuid, p_usage jsonb default null)
@@ -257,8 +251,6 @@ set search_path = pg_catalog, pg_temp as $$
         else coalesce((select devart_private.limit_room(devart_private.limit_of(b))
                        from devart.budgets b where b.id = p_scope_id), 'infinity') end
 $$;
-
-drop function if exists devart_private.budget_room(uuid);
 
 -- Opens new windows for these budgets where the last one has ended. Returns the number of ids.
 create or replace function devart_private.open_budget_windows(p_ids uuid[])

@@ -165,8 +165,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.alert_limit(devart_private.money_limit, int, boolean);
-
 -- Alerts that spending crossed a threshold (p_percent) or suspended a service. If both happen at
 -- once, there is one alert. For a service it names the agent whose charge caused it, if known,
 -- which helps to find a wrong charge.
@@ -198,8 +196,6 @@ set search_path = pg_catalog, pg_temp as $$
         p.id)
     from devart_private.project_of_limit(p_limit.id) p (id)
 $$;
-
-drop function if exists devart_private.limit_reached(devart_private.money_limit);
 
 -- Handles spending that has reached next_alert_usd: sends the alert, and suspends a service at a
 -- hard limit. Budgets of other scopes refuse at their limit, but are never suspended. The caller
@@ -423,15 +419,3 @@ $$;
 
 create or replace trigger budgets_before_delete before delete on devart.budgets
     for each row execute function devart_private.budgets_before_delete();
-
--- Drops the older per-table versions of these functions.
-drop function if exists
-    devart_private.next_alert(numeric, int[], int, boolean),
-    devart_private.reached_threshold(numeric, int[], int, numeric),
-    devart_private.alert_service(devart.service_registry, int, boolean),
-    devart_private.archive_window(devart.service_registry),
-    devart_private.archive_window(devart.budgets),
-    devart_private.open_service_window(uuid),
-    devart_private.open_budget_window(uuid),
-    devart_private.service_budget_before_write(),
-    devart_private.budgets_before_write();

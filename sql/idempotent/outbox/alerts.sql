@@ -5,7 +5,6 @@
 -- Alerts with the same key are delivered in order. The message is p_payload, a JSON object, plus
 -- the field kind. Invalid topics in the setting are ignored, so that a bad direct write cannot fail
 -- the charge that raised the alert. Alerts about the installation belong to the project "default".
-drop function if exists devart_private.alert(text, text, jsonb);
 create or replace function devart_private.alert(
     p_kind text, p_key text, p_payload jsonb, p_project_id uuid default devart.default_project()
 )

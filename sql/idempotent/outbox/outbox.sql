@@ -152,9 +152,7 @@ $$;
 -- Takes keyed rows that the caller has locked, returns those that can be leased, and parks the
 -- others. Skips a row if another transaction holds its key's lock. Waiting could deadlock, because
 -- that transaction may be waiting for one of these rows.
--- The function is dropped first because an older version may have another result type.
-drop function if exists devart_private.sift_outbox_keys(text, bigint[]);
-create function devart_private.sift_outbox_keys(
+create or replace function devart_private.sift_outbox_keys(
     p_topic text, p_ids bigint[], out first bigint[], out parked int, out skipped int
 )
 language plpgsql
@@ -193,7 +191,6 @@ $$;
 -- index entries of delivered rows, which a long transaction elsewhere can retain, but it also skips
 -- any row that has since become visible in that range.
 -- Errors: 42501 another bridge's topic, 22023 limit or lease out of bounds.
-drop function if exists devart_private.claim_outbox(text, int, interval);
 create or replace function devart_private.claim_outbox(
     p_topic text, p_limit int, p_lease interval, p_since timestamptz default null
 )
@@ -356,7 +353,6 @@ $$;
 
 -- Releases leases without counting an attempt, and returns how many. A row can be claimed
 -- immediately, unless it is deferred by a delay of up to a day in seconds, with a reason.
-drop function if exists devart_private.return_outbox(text, bigint[], uuid[]);
 create or replace function devart_private.return_outbox(
     p_topic text, p_ids bigint[], p_tokens uuid[], p_reasons text[] default null,
     p_delays float8[] default null

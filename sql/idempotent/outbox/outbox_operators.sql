@@ -34,8 +34,6 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     order by t.topic
 $$;
 
-drop function if exists devart_private.outbox_rows(text, boolean, int);
-
 -- Returns rows with ids above p_after, oldest first. A null p_topic matches all topics. due_at is
 -- null for a row that is parked behind another with the same key.
 create or replace function devart_private.outbox_rows(
@@ -108,8 +106,6 @@ begin
     return v_count;
 end
 $$;
-
-drop function if exists devart_private.purge_outbox(text, bigint[]);
 
 -- Deletes up to 1000 rows of p_topic (null for any). Without p_ids, deletes only dead-lettered
 -- rows. With p_ids, deletes those rows in any state unless p_only_buried is set. Returns how many.

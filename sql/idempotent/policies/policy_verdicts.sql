@@ -37,9 +37,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.earlier_results,
-    devart_private.policy_verdicts(devart.tool_calls, jsonb, timestamptz);
-
 -- The calls that these tasks had made before p_at, oldest first, as judge_policies takes them.
 -- These are the successful calls of p_tools, or all calls, with details, if p_tools is null. All
 -- results of a tool are null if together they exceed 4 MiB, and so are all details. task_ids has a

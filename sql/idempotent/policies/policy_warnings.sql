@@ -3,7 +3,6 @@
 -- The tools of the project's servers, and those among its latest 100,000 calls of the last 30 days.
 -- effect is that of the latest call that no approval made `once`, and null without such a call.
 -- last_id is the latest call that is not a replay.
-drop function if exists devart_private.known_tools(uuid);
 create or replace function devart_private.known_tools(p_project_id uuid)
 returns table (
     server text, tool text, effect devart.step_effect, first_at timestamptz, last_at timestamptz,

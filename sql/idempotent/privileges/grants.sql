@@ -318,7 +318,6 @@ $$;
 -- The bridge to RabbitMQ compares queues with lanes
 grant execute on function
     devart_private.task_lanes(float8), devart_private.invite_waiting_tasks(text[]),
-    devart_private.invite_waiting_tasks(text),
     devart_private.retired_lanes(), devart_private.forget_retired_lanes(text[])
     to devart_bridge_rabbitmq;
 
@@ -496,7 +495,7 @@ grant execute on function
     devart_private.begin_model_calls, devart_private.finish_model_calls,
     devart_private.missing_request_parts, devart_private.is_customers_task,
     devart_private.begin_model_call, devart_private.renew_model_calls,
-    devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
+    devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])
     to devart_gateway;
 

@@ -1,7 +1,5 @@
 -- Members of projects, and billing users.
 
-drop function if exists devart.set_project_member(text, text, devart.app_role);
-
 -- A null role removes the member. Returns whether the membership is pending, because no confirmed
 -- account has the address yet. Errors: 22023, 42501, P0002, 55000 the caller's own membership,
 -- 23505 the member has another role and overwrite is false.

@@ -96,20 +96,13 @@ create or replace function devart_private.tasks_after_edit_invite()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if devart_private.task_messages_wanted() then
+    if (old.lane_id, old.priority) is distinct from (new.lane_id, new.priority)
+       and devart_private.task_messages_wanted() then
         perform devart_private.send_task_messages('invite', array[new.id]);
     end if;
     return null;
 end
 $$;
-
-create or replace trigger tasks_after_edit_invite after update of priority, required_capabilities
-    on devart.tasks
-    for each row when (
-        old.status = 'TODO' and new.status = 'TODO'
-        and (old.lane_id, old.priority) is distinct from (new.lane_id, new.priority)
-    )
-    execute function devart_private.tasks_after_edit_invite();
 
 -- Returns each lane's routing key, and whether a task has waited in it for more than
 -- waiting_seconds. That is false while the outbox has a backlog as old, which may contain the
@@ -175,7 +168,6 @@ $$;
 
 -- Sends a notification for every queued task, or for those of the given lanes. The bridge calls it
 -- when queues are new, or empty while tasks wait. Returns the number of tasks.
-drop function if exists devart_private.invite_waiting_tasks(text);
 create or replace function devart_private.invite_waiting_tasks(routing_keys text[] default null)
 returns bigint language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -194,13 +186,4 @@ begin
     perform devart_private.send_task_messages('invite', v_task_ids);
     return coalesce(cardinality(v_task_ids), 0);
 end
-$$;
-
--- The variant for one lane, which bridges of the previous release call.
-create or replace function devart_private.invite_waiting_tasks(routing_key text)
-returns bigint language sql security definer
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.invite_waiting_tasks(
-        case when invite_waiting_tasks.routing_key is not null
-            then array[invite_waiting_tasks.routing_key] end)
 $$;

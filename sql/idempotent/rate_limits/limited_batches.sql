@@ -4,8 +4,7 @@
 -- The tokens that each call counts against each of its limits. least_output counts even if the
 -- reply is shorter: Azure OpenAI does not refund the unused part of a cap, but Anthropic's
 -- providers do.
-drop function if exists devart_private.planned_usage(devart_private.planned_call[]);
-create function devart_private.planned_usage(p_plans devart_private.planned_call[])
+create or replace function devart_private.planned_usage(p_plans devart_private.planned_call[])
 returns table (
     limit_id uuid, call_id uuid, tokens bigint, least_output bigint, likely_output bigint
 )

@@ -54,7 +54,6 @@ $$;
 
 -- Adds a call's limits to its plan, with the output tokens that count against them. A deployment
 -- with a token limit counts the cap that the gateway sends. Otherwise it counts the client's cap.
-drop function if exists devart_private.output_at_deployment(devart.model_calls, bigint, bigint);
 create or replace function devart_private.with_limits(
     p_plan devart_private.planned_call, p_model_id uuid, p_client_has_cap boolean
 )
@@ -84,8 +83,6 @@ $$;
 
 -- Calls hold_model_call, unless rate_refusal refuses the call. A call that loses a race for the
 -- remaining capacity gets the verdict wait_for_holds, so the gateway retries it.
-drop function if exists devart_private.hold_within_limits(
-    devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, float8, bigint);
 create or replace function devart_private.hold_within_limits(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,

@@ -136,10 +136,6 @@ begin
 end
 $$;
 
-drop function if exists
-    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint),
-    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint, bigint);
-
 -- Replaces each call's estimate by its usage, which is null if the provider served nothing. If the
 -- provider was at fault, the request is refunded to the caller's limits, so that a failover counts
 -- once. The arguments are those of finish_model_calls.

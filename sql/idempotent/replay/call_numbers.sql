@@ -1,10 +1,6 @@
 -- Matches a tool call to one of the identical recorded calls, which
 -- pg_devart/core/src/replay/calls.rs compares with it.
 
-drop function if exists devart_private.digests_fit, devart_private.unexplained_fields,
-    devart_private.differences_from(devart.tool_calls, devart.tool_calls, jsonb, timestamptz),
-    devart_private.place_tool_call(devart.tool_calls, jsonb, text[]);
-
 -- Errors: 22023.
 create or replace function devart_private.check_context(p_context jsonb)
 returns void language plpgsql strict

@@ -2,10 +2,6 @@
 -- handlers of the kind change. The same work is stored as the decision reject, and other work as
 -- approve.
 
-drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task,
-    devart_private.use_field_grants, devart_private.answer_by_field_grants,
-    devart_private.release_tasks_of_field;
-
 -- revise is not offered, because no agent would read the comment.
 create or replace function devart_private.approval_decisions_change()
 returns text[] language sql immutable

@@ -1,7 +1,5 @@
 -- What a user is shown with the question whether an attempt does the same work.
 
-drop function if exists devart_private.changes_in_words;
-
 create or replace function devart_private.change_in_words(p_change jsonb)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$

@@ -12,7 +12,6 @@ $$;
 -- Counts a use of a standing grant for each difference, if all have one, and returns the grants. A
 -- grant for a request covers only calls that were recorded before it, since what was taken for a
 -- deploy may be a loop.
-drop function if exists devart_private.use_change_grants;
 create or replace function devart_private.use_change_grants(p_task devart.tasks, p_changed jsonb)
 returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$

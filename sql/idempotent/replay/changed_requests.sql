@@ -1,14 +1,6 @@
 -- Compares a changed request with the recorded one (pg_devart/core/src/replay/requests.rs), and
 -- names the change for the question about it.
 
-drop function if exists
-    devart_private.as_jsonb, devart_private.stored_request, devart_private.request_lines,
-    devart_private.texts_without, devart_private.as_words, devart_private.quoted_values,
-    devart_private.time_readings, devart_private.earliest_clock, devart_private.is_time_of_request,
-    devart_private.changed_passages, devart_private.lost_values, devart_private.signs_in_request,
-    devart_private.rewording_as_difference, devart_private.only_alerts,
-    devart_private.alert_weak_sign;
-
 -- The JSON text of a call's request. Null if it is not stored.
 create or replace function devart_private.request_text(p_call devart.model_calls)
 returns text language plpgsql stable

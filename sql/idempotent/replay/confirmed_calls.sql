@@ -1,8 +1,5 @@
 -- The result of a tool call that a user has confirmed as succeeded.
 
-drop function if exists
-    devart_private.confirmed_result(text, jsonb), devart_private.confirm_tool_run(uuid, jsonb);
-
 -- Whether the result of a call goes to a model, whose response names the tool.
 create or replace function devart_private.is_named_by_response(p_call devart.tool_calls)
 returns boolean language plpgsql stable

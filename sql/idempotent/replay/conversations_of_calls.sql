@@ -63,9 +63,6 @@ set search_path = pg_catalog, pg_temp as $$
         devart_private.request_text(devart_private.turn_start_of(p_response_id)))
 $$;
 
-drop function if exists
-    devart_private.differing_part, devart_private.differing_messages(uuid, uuid, uuid);
-
 -- Excerpts of the user messages of two responses, as earlier_message and message, if they differ.
 create or replace function devart_private.differing_messages(p_earlier_id uuid, p_later_id uuid)
 returns jsonb language sql stable
@@ -93,8 +90,6 @@ begin
         from devart_private.stored_requests r where r.call_id = p_response_id);
 end
 $$;
-
-drop function if exists devart_private.broken_turn;
 
 -- A response and those whose tool calls its request carries, newest first. That is its
 -- conversation, which can have several turns.

@@ -275,10 +275,6 @@ $$;
 -- Replays a stored response, so that a call is paid for only once. p_options is as for
 -- begin_model_call. Returns the verdict replay, wait_for_response, send_request or refused, or null
 -- if the model must be called.
-drop function if exists
-    devart_private.replay_model_call(devart.model_calls),
-    devart_private.replay_model_call(devart.model_calls, boolean),
-    devart_private.replay_model_call(devart.model_calls, boolean, jsonb);
 create or replace function devart_private.replay_model_call(
     p_call devart.model_calls, p_options jsonb
 )
@@ -287,8 +283,6 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     -- Null for a request that uses the tools of its thread, which then restrict nothing.
     v_offered constant jsonb := nullif(p_options -> 'offered', 'null');
-    -- Gateways before 0.7.0 do not send the request body and do not handle this refusal.
-    v_can_ask constant boolean := p_options ? 'request';
     v_id uuid := devart_private.identical_call(p_call, p_options @> '{"is_retry": true}');
     v_original devart.model_calls;
     v_body devart_private.model_bodies;
@@ -298,7 +292,7 @@ declare
     v_verdict jsonb;
     v_redatable uuid[];
 begin
-    if v_id is null and v_can_ask then
+    if v_id is null then
         v_changed := coalesce((
             select (devart_private.open_change_request(t)).detail -> 'changed'
             from devart.tasks t where t.id = p_call.task_id
@@ -313,7 +307,7 @@ begin
     if v_verdict is not null then
         return v_verdict;
     end if;
-    if v_id is null and v_can_ask then
+    if v_id is null then
         v_id := devart_private.corresponding_call(p_call, v_offered);
         v_redatable := case when v_id is null then devart_private.calls_to_redate(p_call) end;
     end if;

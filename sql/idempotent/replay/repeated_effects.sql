@@ -125,12 +125,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.is_about_other_item,
-    devart_private.decisions_about_run(devart.tool_calls, jsonb, devart.tool_calls),
-    devart_private.decisions_about_run(devart.tool_calls, jsonb, jsonb, devart.tool_calls),
-    devart_private.decision_about_run(uuid, uuid, int),
-    devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
-
 -- Whether the arguments that identify the tool's effect show that a call does not repeat a run.
 create or replace function devart_private.is_other_effect(
     p_call devart.tool_calls, p_run devart.tool_calls, p_options jsonb

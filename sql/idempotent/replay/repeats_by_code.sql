@@ -1,8 +1,6 @@
 -- `once` calls that code makes with new arguments, such as a uuid, while a run of an earlier
 -- attempt has not been replayed.
 
-drop function if exists devart_private.asks_about_code, devart_private.alert_repeat_by_code;
-
 -- How many calls of this tool its response asks for. Null while that response is streamed.
 create or replace function devart_private.times_requested(p_call devart.tool_calls)
 returns int language plpgsql stable

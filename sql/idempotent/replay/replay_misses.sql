@@ -1,8 +1,6 @@
 -- Explains the changes between attempts, and why an attempt paid again for model calls that an
 -- earlier one had made. Computed when devart.why is called, so it adds no cost to a call.
 
-drop function if exists devart_private.changed_tool;
-
 -- Whether a command with the task's token has worked on it, such as a coding agent, whose tools
 -- cannot be wrapped. Only that, or the answer "other work", makes an attempt exact.
 create or replace function devart_private.is_run_by_command(p_task_id uuid)

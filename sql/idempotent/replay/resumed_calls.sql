@@ -13,8 +13,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.equal_arguments;
-
 -- Chooses among the responses of parallel agents. Returns the response whose tool call has the most
 -- similar arguments, or else the first.
 create or replace function devart_private.closest_response(p_ids uuid[], p_arguments text)

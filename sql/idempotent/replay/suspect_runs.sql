@@ -73,8 +73,6 @@ set search_path = pg_catalog, pg_temp as $$
       and (c.asked_by = p_call.asked_by and c.digest <> p_call.digest) is not true
 $$;
 
-drop function if exists devart_private.restarted_runs;
-
 -- Runs of this tool that another conversation of the task or its forks asked for, so that this
 -- call's model does not know of them. A run counts if it shares a value with the call, or if this
 -- user message contains its own. Only the last 20 messages are read. p_options: as for

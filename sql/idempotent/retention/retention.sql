@@ -101,7 +101,6 @@ $$;
 
 -- Returns whether a run's tasks can be deleted: the run has expired, and so have all forks that
 -- read its results. Failed runs expire only if p_failed_before is given.
-drop function if exists devart_private.run_may_go(uuid, timestamptz);
 create or replace function devart_private.run_may_go(
     p_run_id uuid, p_ended_before timestamptz, p_failed_before timestamptz default null
 )
@@ -163,7 +162,6 @@ $$;
 -- Returns the tasks among p_ids that can be deleted: they ended before p_ended_before without
 -- failing, they have no open hold, their parent, run and dependents can no longer read them, and
 -- none of their children is kept. Tasks that failed before p_failed_before count as ended too.
-drop function if exists devart_private.tasks_that_may_go(uuid[], timestamptz);
 create or replace function devart_private.tasks_that_may_go(
     p_ids uuid[], p_ended_before timestamptz, p_failed_before timestamptz default null
 )

@@ -7,8 +7,6 @@
 create index if not exists task_events_at_idx on devart.task_events
     using brin (at) with (pages_per_range = 32, autosummarize = on);
 
-drop function if exists devart_private.ended_between(timestamptz, timestamptz);
-
 -- Counts by hour the tasks that completed or failed after p_after and up to p_to. Parallelism is
 -- off, because with a long history Postgres would start workers on each load of the Overview.
 create or replace function devart_private.ended_between(p_after timestamptz, p_to timestamptz)

@@ -120,8 +120,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.doubt_settlement;
-
 -- Marks a hold that a database operator settled as presumed, so that the measured cost replaces
 -- that amount. Other callers cannot settle it (pg_devart/src/money/hold.rs). A user's correction is
 -- kept.

@@ -2,17 +2,12 @@
 -- (devart-sandbox). Both log in as devart_bridge_kubernetes and keep reconciling the full desired
 -- state, so nothing depends on a message (services/kit/src/sandbox).
 
-drop function if exists devart_private.lead_sandboxes(text, uuid, text, text);
-drop function if exists devart_private.desired_sandboxes(text, uuid);
-drop function if exists devart_private.desired_sandboxes(text, uuid, uuid);
-drop function if exists devart_private.report_sandboxes(text, jsonb);
-
 -- Heartbeat and leader election for a runner's processes. p_trouble is the user-facing reason why
 -- the process cannot create sandboxes, or null. p_enforced describes its isolation. Returns the
 -- lease token to the leader, which passes it in every call, and null to the others. Another process
 -- takes over if the leader was silent for 15 seconds, or has trouble while that process has none.
 -- The token is random, because a counter could repeat after a failover that lost the last leader.
-create function devart_private.lead_sandboxes(
+create or replace function devart_private.lead_sandboxes(
     p_runner text, p_holder uuid, p_trouble text, p_enforced text
 )
 returns uuid language plpgsql security definer
@@ -59,7 +54,7 @@ $$;
 -- resumption. image is pinned to the digest with which it first ran. is_missed means that a process
 -- of this runner reported the sandbox as missing.
 -- Errors: 55P03 another process is the leader.
-create function devart_private.desired_sandboxes(
+create or replace function devart_private.desired_sandboxes(
     p_runner text, p_lease_token uuid, p_after uuid default null
 )
 returns table (

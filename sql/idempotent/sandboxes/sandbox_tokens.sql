@@ -19,9 +19,6 @@ set search_path = pg_catalog, pg_temp as $$
         else 'dvb_' || encode(sha256(convert_to(p_token || ' ' || p_key, 'UTF8')), 'hex') end
 $$;
 
-drop function if exists devart_private.sandbox_token(uuid);
-drop function if exists devart_private.exchange_sandbox_token(text);
-
 -- Returns a new token for the runner to deliver, and invalidates the previous one. Returns null if
 -- the sandbox has no task, is not starting or running, or has exchanged a token since it last
 -- started. A start is identified by its generation, because its time comes from the runner's clock,

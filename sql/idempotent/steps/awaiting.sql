@@ -144,8 +144,6 @@ begin
 end
 $$;
 
-drop function if exists devart.emit_event(text, jsonb, text);
-
 -- Emits an event, which wakes the tasks that wait for it, and is kept for 30 days for later waits.
 -- A repeat is only counted. It has the name and key of an earlier event, or without a key also its
 -- task and payload. Returns whether the event was the first, and how many tasks it woke within

@@ -1,5 +1,5 @@
 -- Every unfinished task must have something that will advance it. That is either in the task's row,
--- which the constraint tasks_after_status_change enforces (pg_devart/src/tasks/next_mover.rs), or
+-- which the constraint tasks_after_update enforces (pg_devart/src/tasks/next_mover.rs), or
 -- in a wait or approval row. These triggers prevent deleting the last such row of a waiting task.
 
 -- The trigger argument names the column with the task's id. devart's own functions are exempt: they

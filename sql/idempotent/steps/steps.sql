@@ -82,18 +82,15 @@ create or replace function devart_private.tasks_after_edit_steps()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if (new.title::text, new.description::text, new.payload)
+       is not distinct from (old.title::text, old.description::text, old.payload) then
+        return null;
+    end if;
     delete from devart.task_steps s where s.task_id = new.id and s.effect <> 'once';
     perform devart_private.match_exactly(new.id, new.attempt);
     return null;
 end
 $$;
-create or replace trigger tasks_after_edit_steps
-    after update of title, description, payload on devart.tasks
-    for each row when (
-        (new.title::text, new.description::text, new.payload)
-        is distinct from (old.title::text, old.description::text, old.payload)
-    )
-    execute function devart_private.tasks_after_edit_steps();
 
 -- Records a replay that policies need to know of (replay/reached_calls.sql): of a step with tool
 -- calls, or of the wait that ended the previous attempt. Any replay prolongs wait_for_replays.

@@ -62,7 +62,7 @@ begin
     union all
     select t.id, t.ready_at, 'it is waiting, but has no event, timer or child to wait for'
     from devart.tasks t
-    where t.status = 'WAITING'
+    where t.status = 'WAITING' and t.kind <> 'assignment'
       and not exists (select from devart.task_waits w where w.task_id = t.id)
     union all
     select w.task_id, w.waiting_since, 'it is waiting for a child task that depends on it'

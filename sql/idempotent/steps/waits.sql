@@ -57,8 +57,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.may_leave_another;
-
 -- Returns whether an agent is below max_tasks_waiting_per_agent. Without this limit, an agent that
 -- may run only a few tasks could claim all of them and put them to sleep. Every way to suspend a
 -- task checks it: a wait (begin_wait), an over-budget call (dispatch_task), and a retry that is
@@ -94,8 +92,6 @@ begin
         ) l);
 end
 $$;
-
-drop function if exists devart_private.refuse_another_wait(uuid);
 
 -- Records an agent's request to retry a failed task after p_seconds, which is longer than the
 -- normal backoff (pg_devart/src/tasks/fail.rs). Returns false if the agent is at its limit of
@@ -223,12 +219,10 @@ declare
     v_approval_id uuid;
 begin
     delete from devart.task_waits w
-    -- The wait for a proposal continues when its task moves between those two. That of an
-    -- assignment begins when it leaves AWAITING_APPROVAL.
-    where w.task_id = p_task_id and (w.proposal_id is null and not w.is_assignment or not exists (
+    -- The wait for a proposal continues when its task moves between those two.
+    where w.task_id = p_task_id and (w.proposal_id is null or not exists (
         select from devart.tasks t
-        where t.id = p_task_id
-          and (t.status = 'WAITING' or t.status = 'AWAITING_APPROVAL' and not w.is_assignment)))
+        where t.id = p_task_id and t.status in ('WAITING', 'AWAITING_APPROVAL')))
     returning w.approval_id into v_approval_id;
     if not found then
         return;

@@ -83,9 +83,6 @@ set search_path = pg_catalog, pg_temp as $$
     where d.task_id = p_task_id and d.agent_id = p_agent_id and d.until > clock_timestamp()
 $$;
 
--- Drop the old overload without p_at_limit.
-drop function if exists devart_private.agents_for(devart.tasks);
-
 -- Returns up to ten agents that could claim the task now. A calling agent sees only itself.
 create or replace function devart_private.agents_for(p_task devart.tasks, p_at_limit uuid[])
 returns jsonb language sql stable
@@ -314,24 +311,22 @@ set search_path = pg_catalog, pg_temp as $$
     from (select) o left join devart.agents a on a.id = p_task.agent_id
 $$;
 
--- Null unless the task is an assignment that has started.
 create or replace function devart_private.why_assigned(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
-        'since', w.waiting_since,
+        'since', p_task.ready_at,
         'movers', coalesce(devart_private.movers('task', c.turns), '[]')
             || case when c.turns is null then '[{"kind": "people"}]' else '[]' end::jsonb,
         'why', case when c.turns is not null then 'Waiting for its turn to finish.'
             else format('Waiting for a merge of its pull request, or for a message: '
                 'devart assign --continue %s MESSAGE', p_task.id) end)
-    from devart.task_waits w, (
+    from (
         select jsonb_agg(jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status))
         from (select o.id, o.title, o.status from devart.tasks o
               where o.parent_task_id = p_task.id
                 and o.status <> all (devart_private.finished_statuses())
               order by o.id limit 10) t) c (turns)
-    where w.task_id = p_task.id and w.is_assignment
 $$;
 
 create or replace function devart_private.why_waiting(p_task devart.tasks)
@@ -414,7 +409,8 @@ begin
         when 'AWAITING_APPROVAL' then devart_private.why_awaiting_approval(v_task)
         when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
         when 'WAITING'
-            then coalesce(devart_private.why_assigned(v_task), devart_private.why_waiting(v_task))
+            then case v_task.kind when 'assignment' then devart_private.why_assigned(v_task)
+                else devart_private.why_waiting(v_task) end
         else devart_private.why_ended(v_task) end;
     if v_task.conversation is not null then
         v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
@@ -517,10 +513,12 @@ begin
         return 'money';
     elsif devart_private.customers_question(p_task_id) is not null then
         return 'question';
+    elsif (select t.kind = 'assignment' and t.status = 'WAITING'
+           from devart.tasks t where t.id = p_task_id) then
+        return 'children';
     end if;
     return coalesce((
-        select case when w.is_assignment then 'children'
-            when w.proposal_id is null then w.kind else 'event' end
+        select case when w.proposal_id is null then w.kind else 'event' end
         from devart.task_waits w
         where w.task_id = p_task_id and w.kind <> 'approval' and w.connection_id is null
     )::text, 'people');

@@ -10,24 +10,6 @@
 -- Errors: those of the wrapped function; 42501 or 22023 for a role that the login cannot assume.
 
 -- Priorities are text here: a login without rights on the schema devart cannot name its types.
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
@@ -115,9 +97,6 @@ begin
 end
 $$;
 
--- Replaced by the two functions below.
-drop function if exists devart_private.begin_step_as, devart_private.complete_step_as;
-
 -- begin_step with the result in the key order in which it was saved.
 create or replace function devart_private.begin_step_json_as(
     caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, effect text
@@ -169,8 +148,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.charge_service_as(
-    text, text, uuid, numeric, uuid, text);
 create or replace function devart_private.charge_service_as(
     caller_role text, caller_claims text, service_id uuid, amount_usd numeric, task_id uuid,
     idempotency_key text, spent boolean default true
@@ -186,8 +163,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.dispatch_task_as(
-    text, text, uuid, numeric, jsonb, uuid, uuid, text, boolean, interval);
 create or replace function devart_private.dispatch_task_as(
     caller_role text, caller_claims text, service_id uuid, estimate_usd numeric, usage jsonb,
     task_id uuid, lease_token uuid, idempotency_key text, ask boolean, ttl interval,
@@ -248,7 +223,6 @@ $$;
 -- With `unused`, releases the hold only if no call was dispatched with it. Marking it as
 -- dispatched, which excludes other callers, and releasing it happen in one transaction, so a caller
 -- that is killed between the two is not charged.
-drop function if exists devart_private.release_charge_as(text, text, uuid);
 create or replace function devart_private.release_charge_as(
     caller_role text, caller_claims text, hold_id uuid, unused boolean default false
 )

@@ -45,8 +45,6 @@ set search_path = pg_catalog, pg_temp as $$
         or coalesce(devart_private.role_of_principal(p_principal) <= p_role, false)
 $$;
 
-drop function if exists devart_private.hand_of;
-
 -- Returns a running task's agent and sealed lease token, or null if the task is not running.
 create or replace function devart_private.lease_holder(p_task_id uuid)
 returns jsonb language sql stable
@@ -63,8 +61,6 @@ begin
     return 'erased:' || encode(sha256(convert_to(p_key, 'UTF8')), 'hex');
 end
 $$;
-
-drop function if exists devart_private.begin_idempotent(text, text, bytea);
 
 -- Reserves the key and returns null, or returns the stored response's status and body. A concurrent
 -- request with the same key waits here until the first one commits or rolls back.

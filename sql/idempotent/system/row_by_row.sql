@@ -14,8 +14,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.is_of_the_moment;
-
 -- Returns whether an error is transient instead of caused by the row, so that a retry may succeed.
 create or replace function devart_private.is_transient_error(p_sqlstate text)
 returns boolean language sql immutable parallel safe

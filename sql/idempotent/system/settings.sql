@@ -257,8 +257,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.schema_violation(jsonb, jsonb);
-
 -- Returns all current settings, including those whose row was deleted, if the caller can read the
 -- project. default_value is null for a setting that this version does not define.
 create or replace function devart.settings()

@@ -60,8 +60,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.set_endless_tasks_aside;
-
 -- Fails tasks that are scheduled for the year 3000 or later. They predate the check on run_at.
 create or replace function devart_private.fail_out_of_range_tasks(p_limit int)
 returns int language plpgsql

@@ -10,12 +10,12 @@ set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     return array(
-        with recursive tree (id, capabilities) as (
-            select t.id, t.required_capabilities from devart.tasks t where t.id = p_task_id
+        with recursive tree (id, kind) as (
+            select t.id, t.kind from devart.tasks t where t.id = p_task_id
             union
-            select t.id, t.required_capabilities
+            select t.id, t.kind
             from tree p join devart.tasks t on t.parent_task_id = p.id
-            where p.capabilities <> '{devart:assignment}'
+            where p.kind <> 'assignment'
         )
         select t.id from tree t where t.id <> p_task_id);
 end

@@ -87,9 +87,6 @@ set search_path = pg_catalog, pg_temp as $$
         where d.task_id = p_task.id and d.attempt = p_task.attempt)
 $$;
 
--- Drop the old overload without for_now, which would make calls ambiguous.
-drop function if exists devart.decline_task(uuid, uuid, text);
-
 -- Declines a task that the agent cannot handle. A task without required capabilities could have
 -- gone to any agent, so it is offered to others immediately, and to this agent after a backoff
 -- (offer_later). A task with required capabilities was meant for this agent, so it fails

@@ -265,9 +265,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.has_open_dependencies(uuid);
-drop function if exists devart_private.ready_status(uuid);
-
 -- Returns whether the task is BLOCKED or AWAITING_APPROVAL. It is a separate function so that the
 -- planner cannot start by scanning all such tasks.
 create or replace function devart_private.waits(p_task_id uuid)
@@ -367,9 +364,8 @@ set max_parallel_workers_per_gather = 0 as $$
     select d.depends_on
     from devart.task_dependencies d
     where d.task_id = p_task_id
-      and (select p.status = 'CANCELLED' or exists (
-               select from devart_private.assignments a
-               where a.task_id = p.id and p.result ->> 'outcome' not in ('merged', 'not_needed'))
+      and (select p.status = 'CANCELLED'
+               or p.kind = 'assignment' and p.result ->> 'outcome' not in ('merged', 'not_needed')
            from devart.tasks p where p.id = d.depends_on)
     limit 1
 $$;

@@ -24,11 +24,6 @@ create or replace trigger lanes_forget_cached
     for each statement execute function devart_private.forget_cached();
 alter table devart_private.lanes enable always trigger lanes_forget_cached;
 
--- Earlier signatures.
-drop function if exists devart_private.lane_of(text[]), devart_private.lane_of(text[], text),
-    devart_private.check_new_lane(text[], text), devart_private.is_served(text[]),
-    devart_private.is_capability_of_an_agent(text[]);
-
 -- Returns the lane for a canonical set of capabilities, creating it if necessary. p_field is the
 -- argument to name in errors. Errors: those of check_new_lane.
 create or replace function devart_private.lane_of(

@@ -1,8 +1,5 @@
 -- Running a task again as a new task.
 
--- Drop the old overload without idempotency_key, which would make calls ambiguous.
-drop function if exists devart.replay_task(uuid, jsonb);
-
 -- Creates a copy of a task in any status, and records the original in replay_of. payload, if not
 -- null, replaces the original's. The copy has no run or parent, because those already have their
 -- result. It inherits the original's trust and needs_approval, and users who were involved in the
@@ -34,8 +31,8 @@ declare
     v_old devart.approvals;
 begin
     if exists (
-        select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-        where a.task_id = p_task_id and devart_private.in_project(t.project_id)
+        select from devart.tasks t
+        where t.id = p_task_id and t.kind = 'assignment' and devart_private.in_project(t.project_id)
     ) then
         perform devart_private.refuse_argument('task_id',
             'An assignment cannot be copied. Retry it, continue it, or make a new one.', '55000');
@@ -46,7 +43,8 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
         estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
-        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit, customer
+        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit, customer,
+        kind
     )
     select
         o.title, o.description, o.priority, coalesce(p_payload, o.payload), o.service_id,
@@ -54,7 +52,7 @@ begin
         o.estimated_cost_usd, o.timeout_seconds,
         o.needs_approval, o.trust, o.repository, o.id, p_key, v_digest,
         o.project_id, case when o.conversation is null then o.concurrency_key end,
-        case when o.conversation is null then o.concurrency_limit end, o.customer
+        case when o.conversation is null then o.concurrency_limit end, o.customer, o.kind
     from devart.tasks o where o.id = p_task_id and devart_private.in_project(o.project_id)
     on conflict (
         coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id

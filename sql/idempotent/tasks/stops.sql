@@ -6,11 +6,6 @@
 -- ROW SHARE on it as its last lock before commit, so a stop waits only for commits
 -- (docs/design/claiming.md).
 
--- Only the previous put_stop needed it (0664_project_stops.sql).
-drop index if exists devart.stops_scope_idx;
-drop function if exists devart_private.put_stop(devart.stop_scope, uuid, text),
-    devart_private.check_stoppable(devart.stop_scope, uuid);
-
 -- The stops that apply to a project: its own and the installation's. Without a search_path, so that
 -- Postgres inlines it.
 create or replace function devart_private.stops_in(p_project_id uuid)

@@ -1,8 +1,6 @@
 -- Task counts by status, for boards. Counts are capped, so the cost is bounded however many tasks
 -- have finished.
 
-drop function if exists devart_private.count_up_to(devart.task_status, int);
-
 -- Counts a project's tasks with one status, up to p_most.
 create or replace function devart_private.count_up_to(
     p_project_id uuid, p_status devart.task_status, p_most int

@@ -1,29 +1,6 @@
 -- Creating, editing, deleting, cancelling and retrying tasks. Creation runs as the caller, under
 -- the policies. The worker functions, from claim to completion, are native: pg_devart/src/tasks.
 
--- Only the previous create_task needed it (0662_task_projects.sql).
-drop index if exists devart.tasks_previous_key_idx;
-
--- Drop the old overloads, which would make calls ambiguous.
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
-
 -- Creates one task. Amounts are in US dollars.
 -- - priority: if null, the parent's, or MEDIUM without a parent.
 -- - traceparent: the task's trace, in W3C Trace Context format.
@@ -487,7 +464,6 @@ $$;
 -- Cancels an unfinished task. If it is running, its lease ends and its worker's calls are refused.
 -- Its unfinished descendants are cancelled too, unless `descendants` is false.
 -- Errors: P0002, 55000 already finished, 22023 reason is longer than 10,000 characters, 42501.
-drop function if exists devart.cancel_task(uuid, text);
 create or replace function devart.cancel_task(
     task_id uuid, reason text default null, descendants boolean default true
 )
@@ -536,8 +512,8 @@ declare
 begin
     -- A run skips an assignment that was declined.
     v_task := devart_private.task_in_state(retry_task.task_id, case when exists (
-            select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-            where a.task_id = retry_task.task_id and t.result ->> 'outcome' = 'declined')
+            select from devart.tasks t where t.id = retry_task.task_id and t.kind = 'assignment'
+              and t.result ->> 'outcome' = 'declined')
         then '{SKIPPED,CANCELLED}' else '{FAILED,CANCELLED}' end::devart.task_status[], 'retried');
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.refuse_without_run(retry_task.task_id);

@@ -31,15 +31,6 @@ set search_path = pg_catalog, pg_temp as $$
         p_condition, ' and t.id < ' || quote_literal(p_before), p_rows)
 $$;
 
-drop function if exists
-    devart_private.newest_tasks_by_status(
-        devart.task_status, devart.task_priority, text, uuid, int),
-    devart_private.newest_tasks_of_one(
-        text, devart.task_status, devart.task_priority, text, uuid, int),
-    devart_private.newest_tasks_of_agent(uuid, text, uuid, int),
-    devart_private.newest_tasks_of_agent(
-        uuid, devart.task_status, devart.task_priority, text, uuid, int);
-
 -- Like newest_tasks, filtered by status, priority and trust, each of which can be null. It scans
 -- once per combination, using an index on the column in p_whose, those three, and the id.
 create or replace function devart_private.newest_tasks_by_state(
@@ -234,17 +225,6 @@ begin
         coalesce(quote_literal(to_json(p_until) #>> '{}'), '''infinity''')) end;
 end
 $$;
-
--- Earlier signatures, which would make calls ambiguous.
-drop function if exists
-    devart.find_tasks(
-        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int),
-    devart.find_tasks(
-        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust),
-    devart.find_tasks(
-        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust, timestamptz, timestamptz, text);
 
 -- Returns up to max_rows (1 to 1000) ids below `before` of the tasks that the caller can see and
 -- that match all non-null filters, newest first. q matches words in the title or, except for

@@ -20,8 +20,6 @@ begin
     return new;
 end
 $$;
-create or replace trigger tasks_keep_project before update of project_id on devart.tasks
-    for each row execute function devart_private.keep_project();
 create or replace trigger agents_keep_project before update of project_id on devart.agents
     for each row execute function devart_private.keep_project();
 

@@ -19,8 +19,6 @@ begin
 end
 $$;
 
-create or replace trigger tasks_titles_after_update after update of title on devart.tasks
-    for each row execute function devart_private.tasks_after_title_change();
 create or replace trigger tasks_titles_after_delete after delete on devart.tasks
     for each row execute function devart_private.tasks_after_title_change();
 create or replace trigger tasks_titles_after_truncate after truncate on devart.tasks

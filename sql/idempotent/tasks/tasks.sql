@@ -15,28 +15,19 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(array_agg(distinct c order by c), '{}') from unnest(p_capabilities) c
 $$;
 
--- Native: pg_devart/src/tasks/arrival.rs and history.rs. The argument says that this schema has
--- the functions that customers.rs calls.
+-- Native: pg_devart/src/tasks/arrival.rs and history.rs.
 create or replace trigger tasks_before_insert before insert on devart.tasks
-    for each row execute function devart_private.tasks_before_insert('customers');
+    for each row execute function devart_private.before_task_insert();
 
 create or replace trigger tasks_after_insert after insert on devart.tasks
     referencing new table as new_tasks
-    for each statement execute function devart_private.tasks_after_insert('customers');
+    for each statement execute function devart_private.tasks_after_insert();
 
--- Native: pg_devart/src/tasks/arrival.rs.
--- Errors: 22023 run_at is out of range, 55000 needs_approval is cleared.
-create or replace trigger tasks_before_edit
-    before update of title, description, priority, payload, service_id, required_capabilities,
-        run_at, estimated_cost_usd, needs_approval
-    on devart.tasks
-    for each row execute function devart_private.tasks_before_edit();
+-- Native: pg_devart/src/tasks/update.rs, which calls every other function that follows an update.
+create or replace trigger tasks_before_update before update on devart.tasks
+    for each row execute function devart_private.before_task_update();
 
--- No WHEN clause: Postgres parses it again for each statement, which costs more than the function's
--- own check.
-create or replace trigger tasks_before_requeue before update of status on devart.tasks
-    for each row execute function devart_private.tasks_before_requeue();
-
--- The constraint trigger tasks_after_status_change (sql/incremental/0421_next_mover.sql) runs the
--- effects of each status change (pg_devart/src/tasks/history.rs). It is created only once, because
--- recreating it would block readers of tasks.
+-- A constraint, because it refuses a task that could never make progress.
+drop trigger if exists tasks_after_update on devart.tasks;
+create constraint trigger tasks_after_update after update on devart.tasks
+    for each row execute function devart_private.after_task_update();

@@ -2,27 +2,6 @@
 -- external after its creation (pg_devart/src/tasks/trust.rs covers creation), how a user trusts it
 -- again, and which of its actions need approval.
 
--- Only definer functions, which run as devart_owner, can change a task's trust and repository. Any
--- other UPDATE is rejected. Errors: 42501.
-create or replace function devart_private.tasks_before_trust_change()
-returns trigger language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if current_user <> 'devart_owner' then
-        raise exception 'the trust of a task can be changed only with devart.trust_task'
-            using errcode = '42501';
-    end if;
-    return new;
-end
-$$;
-create or replace trigger tasks_before_trust_change before update of trust, repository
-    on devart.tasks
-    for each row when (
-        (old.trust, old.repository) is distinct from (new.trust, new.repository))
-    execute function devart_private.tasks_before_trust_change();
-
-drop function if exists devart_private.mark_external(uuid, text);
-
 -- Marks these tasks as external, along with all of their descendants and dependents. They will read
 -- an external task's result, or an agent is writing such content into them. p_repository is the
 -- source. DONE and SKIPPED tasks in p_task_ids are ignored, because they read nothing more.
@@ -67,8 +46,6 @@ begin
     where t.id = any (v_locked);
 end
 $$;
-
-drop function if exists devart_private.outside_beside(uuid, timestamptz);
 
 -- Returns the external children of these tasks that have content for the parent's worker to read:
 -- an attempt of the child has ended, or an agent created it before the parent's current claim. A

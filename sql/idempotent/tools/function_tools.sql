@@ -39,21 +39,6 @@ $$;
 --   other_files  only if patient: it was recorded with other files, so let parallel calls go first
 -- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
 -- Errors: those of begin_step.
-drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
-    text);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
-    text, text, jsonb);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
@@ -259,8 +244,6 @@ $$;
 -- extra: JSON text that a replay returns beside them. context: the fields that the call changed, as
 -- for begin_tool_call. had_no_effect: the tool failed before it did anything.
 -- The first outcome stays. Errors: those of complete_step, P0002 no such call.
-drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text),
-    devart.finish_tool_call(uuid, uuid, uuid, text, text, text);
 create or replace function devart.finish_tool_call(
     task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null,
     extra text default null, context jsonb default null, had_no_effect boolean default false

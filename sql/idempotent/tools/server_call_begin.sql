@@ -1,9 +1,6 @@
 -- Admits a call to a tool server. Called by the gateway.
 
 -- Reserves the price of the call and starts it. Over budget, its task waits as for a model call.
-drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8),
-    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean),
-    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, jsonb, uuid, float8, boolean);
 create or replace function devart_private.pay_for_tool_call(
     p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb, p_service_id uuid,
     p_hold_seconds float8, p_may_wait boolean, p_options jsonb

@@ -19,7 +19,6 @@ $$;
 -- p_outcome: succeeded, failed, or unknown if the server did not respond. p_abandoned: the client
 -- did not wait for the result. p_had_no_effect: the tool did not start. Needs no lease, so the call
 -- of a crashed agent is not lost. Calling it again changes nothing.
-drop function if exists devart_private.finish_server_call(uuid, text, text, text, boolean);
 create or replace function devart_private.finish_server_call(
     p_id uuid, p_outcome text, p_result text, p_error text, p_abandoned boolean,
     p_had_no_effect boolean default false

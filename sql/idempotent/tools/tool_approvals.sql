@@ -1,9 +1,6 @@
 -- Approvals of tool calls. A first run needs the approval of an exact action, "TOOL ARGUMENTS"
 -- (approvals/approval_action.sql). A second run needs that of a step (approvals/approval_step.sql).
 
-drop function if exists devart_private.tool_approval_request(devart.tool_calls),
-    devart_private.for_customer, devart_private.for_policies;
-
 -- The kinds confirmation and policies have keys of their own, so that no other approval answers
 -- them. An action is at most 256 KiB, so longer arguments are cut and identified by their hash.
 create or replace function devart_private.tool_approval_request(

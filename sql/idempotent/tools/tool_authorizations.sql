@@ -171,7 +171,6 @@ $$;
 
 -- Stores a gateway's result: an error, the consent page with its state, or else the grant,
 -- which is for the tool server's URL with p_url_digest.
-drop function if exists devart_private.advance_tool_authorization(uuid, text, bytea, text, text);
 create or replace function devart_private.advance_tool_authorization(
     p_id uuid, p_error text, p_sealed bytea, p_url text, p_state text,
     p_url_digest text default null

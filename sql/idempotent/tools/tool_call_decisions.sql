@@ -1,7 +1,5 @@
 -- Writes the decision about a tool call (pg_devart/core/src/tool_call/decision.rs).
 
-drop function if exists devart_private.start_tool_call, devart_private.start_under_policies;
-
 create or replace function devart_private.write_replay(
     p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb
 )

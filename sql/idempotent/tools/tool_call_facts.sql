@@ -2,17 +2,6 @@
 -- describes their members. Every flag must be true or false. These functions write nothing. The
 -- caller has locked the call's task, if it has one.
 
-drop function if exists
-    devart_private.decide_tool_call(devart.tool_calls, boolean, boolean),
-    devart_private.decide_tool_call(devart.tool_calls, boolean, jsonb),
-    devart_private.authorize_tool_call, devart_private.authorize_second_run,
-    devart_private.is_error_replayed, devart_private.is_stale_read, devart_private.has_run_since,
-    devart_private.previous_tool_call, devart_private.repeat_tool_call,
-    devart_private.is_under_policy, devart_private.apply_policies, devart_private.check_totals,
-    devart_private.policy_answer, devart_private.rejected_objections,
-    devart_private.covers_objections, devart_private.replay_denial, devart_private.guard_tool_call,
-    devart_private.require_confirmation, devart_private.doubt_restored_call;
-
 -- The fact record, apart from a previous identical call of the same attempt.
 create or replace function devart_private.record_of_call(p_call devart.tool_calls)
 returns jsonb language plpgsql stable

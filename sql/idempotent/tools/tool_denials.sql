@@ -1,8 +1,5 @@
 -- Records the calls that do not run, and tells the agent and users.
 
-drop function if exists devart_private.reject_tool_call, devart_private.denial_in_words,
-    devart_private.emit_denial, devart_private.raise_for_code;
-
 -- The start of the error for a task's call that must not run. A policy can also stop a second run.
 create or replace function devart_private.not_run_in_words(p_call devart.tool_calls)
 returns text language plpgsql stable

@@ -55,7 +55,6 @@ $$;
 
 -- Whether this call has new arguments or files, and at least two earlier attempts were suspended
 -- inside calls of the same tool that were never resumed.
-drop function if exists devart_private.has_unused_waits(devart.tool_calls);
 create or replace function devart_private.has_unused_waits(
     p_call devart.tool_calls, p_has_other_files boolean
 )
@@ -147,7 +146,6 @@ $$;
 
 -- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
 -- and in turns of its conversation that did not finish or were replaced.
-drop function if exists devart_private.described_tool_request(devart.tool_calls, jsonb);
 create or replace function devart_private.described_tool_request(
     p_call devart.tool_calls, p_decision jsonb, p_context jsonb
 )
@@ -201,9 +199,6 @@ $$;
 -- Writes the decision ask. p_options has wait, context and question, as for begin_tool_call. The
 -- verdict is pending (the lease continues), waiting (the task is suspended), or busy while other
 -- steps of the attempt run, whose results would be lost.
-drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text),
-    devart_private.ask_about_tool_call(devart.tool_calls, jsonb, int),
-    devart_private.in_place_until;
 create or replace function devart_private.ask_about_tool_call(
     p_call devart.tool_calls, p_decision jsonb, p_options jsonb
 )

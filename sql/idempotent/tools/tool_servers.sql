@@ -39,9 +39,6 @@ $$;
 -- Records the result of connecting to a server: its tools (an array of name, description and
 -- effect), or else the error. With p_account, each owner may be offered other tools. Their names
 -- are collected for the rules, each with its strictest effect and without its description.
-drop function if exists
-    devart_private.report_tool_server(text, boolean, boolean, jsonb, text),
-    devart_private.report_tool_server(text, boolean, boolean, jsonb, text, text);
 create or replace function devart_private.report_tool_server(
     p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text,
     p_account text default null, p_url_digest text default null

@@ -138,7 +138,7 @@ begin
     cross join lateral devart_private.row_of_campaign(t) r
     left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
     where t.workflow_run_id = v_run.id and k.assign is not null
-      and t.required_capabilities = '{devart:assignment}';
+      and t.kind = 'assignment';
     -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
     select bool_and(r ->> 'outcome' is not distinct from 'not_needed') into v_is_nothing_needed
     from jsonb_array_elements(v_rows) r where not r @> '{"status": "FAILED", "goal": "not_run"}';

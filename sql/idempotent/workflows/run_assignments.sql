@@ -133,7 +133,7 @@ begin
         insert into devart.tasks (
             id, title, description, payload, item_index, status, open_dependencies, priority,
             required_capabilities, max_retries, needs_approval, workflow_run_id, template_id,
-            created_by, trust, repository, project_id)
+            created_by, trust, repository, project_id, kind)
         values (
             v_id, v_name || ': ' || v_plan.title, v_plan.description,
             jsonb_strip_nulls(jsonb_build_object('repository', v_name, 'base', v_base)) || v_shared,
@@ -141,7 +141,7 @@ begin
             coalesce(p_template.priority, p_run.priority, v_rule.priority), '{devart:assignment}',
             0, p_template.needs_approval or p_run.trust = 'external', p_run.id, p_template.id,
             coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository,
-            p_run.project_id);
+            p_run.project_id, 'assignment');
         made := made || v_id;
     end loop;
     perform devart_private.identify_assignments(made);

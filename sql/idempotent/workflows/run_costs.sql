@@ -1,8 +1,6 @@
 -- The cost of a run: the sum of the charges for its tasks and their descendants. Each charge is
 -- queued in run_charges regardless of the run's status, and maintain() adds it to the run's row.
 
-drop function if exists devart_private.cost_of_run(uuid, int);
-
 -- Queues a charge for the run of its task and the runs of the task's ancestors. It uses few
 -- statements, since it fires for every charge of a task.
 create or replace function devart_private.charges_after_insert_for_runs()

@@ -125,8 +125,7 @@ declare
           and t.status <> all (devart_private.finished_statuses())
           and (t.template_id = p_work.template_id
                or p_work.template_id = '00000000-0000-0000-0000-000000000000')
-          and (t.required_capabilities <> '{devart:assignment}'
-               or devart_private.outlasts_run(t) is not true)
+          and (t.kind <> 'assignment' or devart_private.outlasts_run(t) is not true)
         order by t.id limit 1000 for no key update skip locked);
     v_left int := 1000 - cardinality(v_locked);
     v_below uuid[];
@@ -184,7 +183,7 @@ begin
                    or p_work.template_id = '00000000-0000-0000-0000-000000000000')
               and not (t.status = 'DONE' and t.template_id = any (v_lasting))
               -- An assignment cancels its own turns.
-              and t.required_capabilities <> '{devart:assignment}'
+              and t.kind <> 'assignment'
             union
             select c.id from below b join devart.tasks c on c.parent_task_id = b.id
         )
@@ -298,8 +297,7 @@ declare
             where t.workflow_run_id = p_work.run_id
               and (v_is_whole_run or t.template_id = p_work.template_id)
               and t.status <> all (devart_private.finished_statuses())
-              and (t.required_capabilities <> '{devart:assignment}'
-                   or devart_private.outlasts_run(t) is not true)
+              and (t.kind <> 'assignment' or devart_private.outlasts_run(t) is not true)
         ) or devart_private.open_below(p_work, 1) <> '{}' then interval '1 second' end;
 begin
     if v_again is null then

@@ -6,7 +6,6 @@
 -- earlier run's variables, and without names those to remove.
 -- Errors: P0002, 22023 an unknown from_key or variables.<path>, 55000 a predecessor did not
 -- succeed, its results may have been deleted, or the workflow is not active, 23505, 42501.
-drop function if exists devart.fork_run(uuid, text, jsonb, text);
 create or replace function devart.fork_run(
     run_id uuid, from_key text, variables jsonb default null, idempotency_key text default null,
     without text[] default '{}'

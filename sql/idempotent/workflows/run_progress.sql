@@ -23,12 +23,6 @@ begin
 end
 $$;
 
-drop function if exists
-    devart_private.end_node(devart.workflow_runs, devart.task_templates, text, text),
-    devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz),
-    devart_private.leave_to_maintain(uuid, int[], int[]),
-    devart_private.complete_run(uuid, int);
-
 -- Ends a node with p_outcome: done, unmet, failed, cascaded or unmerged. Returns the effect: ends
 -- (its successors continue), cascades (its successors are skipped), over (the run fails), lingers
 -- (the run fails after its open assignments) or compensates (its compensation starts).

@@ -1,7 +1,5 @@
 -- Retries a failed or cancelled run, keeping the work that succeeded.
 
-drop function if exists devart_private.go_on_from_nodes(devart.workflow_runs);
-
 -- Recounts the unfinished predecessors of each blocked node, and starts the nodes that have none.
 -- Used after a retry or a fork, which set the status of nodes directly. p_until is as for
 -- advance_run.
@@ -175,7 +173,7 @@ set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off se
 set max_parallel_workers_per_gather = 0 as $$
     with recursive work (id, is_below, runs_again) as (
         select t.id, false, t.status in ('FAILED', 'CANCELLED') from devart.tasks t
-        where t.workflow_run_id = p_run_id and t.required_capabilities <> '{devart:assignment}'
+        where t.workflow_run_id = p_run_id and t.kind <> 'assignment'
         union
         select c.id, true, w.runs_again and c.status in ('FAILED', 'CANCELLED')
         from work w join devart.tasks c on c.parent_task_id = w.id
@@ -191,7 +189,6 @@ set max_parallel_workers_per_gather = 0 as $$
     end
     on conflict do nothing
 $$;
-drop function if exists devart_private.note_failed_below(uuid);
 
 -- Returns the tasks in ended_below that cannot be requeued yet. They depend, directly or not, on a
 -- CANCELLED task that is not in ended_below, such as a task of the run itself.
@@ -219,8 +216,6 @@ begin
         select h.id from hindered h);
 end
 $$;
-
-drop function if exists devart_private.take_up_below;
 
 -- Requeues the descendants that failed or were cancelled with the run (cancel_portion), in batches
 -- of 1000 until p_until. Returns whether it requeued all that it could. Locked tasks are skipped,

@@ -145,8 +145,6 @@ $$;
 -- and creates the first tasks. The same idempotency_key from the same caller returns the first run.
 -- budget_usd replaces the workflow's own.
 -- Errors: P0002, 55000 the workflow is not active, 22023 variables.<path>, 23505, 42501.
-drop function if exists devart.trigger_workflow(uuid, jsonb, text),
-    devart.trigger_workflow(uuid, jsonb, text, text);
 create or replace function devart.trigger_workflow(
     workflow_id uuid, variables jsonb default '{}', idempotency_key text default null,
     customer text default null, budget_usd numeric default null

@@ -219,7 +219,6 @@ create or replace trigger schedules_after_edit
     execute function devart_private.schedules_after_edit();
 
 -- The newest active version of a workflow.
-drop function if exists devart_private.newest_workflow(text);
 create or replace function devart_private.newest_workflow(p_name text, p_project_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -262,7 +261,6 @@ $$;
 -- - budget_usd: the budget of each run, instead of the workflow's own.
 --
 -- Errors: 22023 naming the argument, 23505 the name is taken, 42501.
-drop function if exists devart.create_schedule(text, text, text, text, jsonb, text, int, int, int);
 create or replace function devart.create_schedule(
     name text, workflow text, cron text, time_zone text default 'UTC',
     variables jsonb default '{}', overlap text default null, catch_up_seconds int default 3600,
@@ -406,8 +404,6 @@ set search_path = pg_catalog, pg_temp as $$
             where r.id = p_run_id and r.status = 'FAILED')
         for no key update skip locked) s
 $$;
-
-drop function if exists devart_private.pause_schedule(devart.schedules);
 
 create or replace function devart_private.why_too_late()
 returns text language sql immutable parallel safe
@@ -561,7 +557,6 @@ $$;
 
 -- Tries to lock the version that a schedule would start. False if another transaction is changing
 -- it or committing its first run (note_first_run), because maintenance never waits for locks.
-drop function if exists devart_private.is_free_to_start(text);
 create or replace function devart_private.is_free_to_start(p_workflow text, p_project_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$

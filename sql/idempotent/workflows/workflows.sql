@@ -136,8 +136,6 @@ set search_path = pg_catalog, pg_temp as $$
     order by w.version desc limit 1
 $$;
 
-drop function if exists devart.create_workflow(jsonb);
-
 -- Creates a workflow, or a new version of one. definition has name, version (null for the next
 -- one), description, variables_schema, timeout_seconds, budget_usd and templates
 -- (docs/guides/workflows.md). An identical definition returns the existing version. A version that

@@ -45,7 +45,7 @@ pub const CALLS: &[(&str, &str)] = &[
         where a.subject = 'item' and a.status = 'PENDING'"),
     // accounts
     ("service_role", "select devart_private.put_user('new@example.org', null, 'viewer')"),
-    ("service_role", "select devart_private.bootstrap_admin('admin@example.org', null)"),
+    ("service_role", "select devart_private.put_user('admin@example.org', null, 'admin')"),
     ("service_role", "select devart_private.reset_password('new@example.org', 'h')"),
     ("service_role", "select devart_private.invite_user('invited@example.org', 'viewer', '\\x01')"),
     ("service_role", "select devart_private.set_user_role('invited@example.org', 'supervisor')"),
@@ -281,7 +281,6 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "select devart_private.send_task_messages('invite', array['{message}']::uuid[])"),
     ("service_role", "select devart_private.task_lanes(0)"),
     ("service_role", "select devart_private.invite_waiting_tasks()"),
-    ("service_role", "select devart_private.invite_waiting_tasks('todo')"),
     ("service_role", "select devart_private.retired_lanes()"),
     // Its trigger is for each statement.
     ("devart_owner", "delete from devart_private.lanes l where l.id operator(pg_catalog.=) -1"),
@@ -515,9 +514,9 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "select devart.create_task('calls a model')"),
     ("service_role", "select devart.start_task(t.id, '{agent}') from devart.tasks t where t.title = 'calls a model'"),
     ("devart_owner", "select devart_private.missing_request_parts('{agent}', array['{agent}'::uuid], array[1])"),
-    ("devart_owner", "select devart_private.finish_model_call(c.id, '{\"input_token\": 1, \"other\": 1}',
-            '{\"outcome\": \"succeeded\", \"estimated\": false, \"cut_by_cap\": false}',
-            array[c.id], '{1}', '{}', '{}', '{}'), devart_private.renew_model_calls(array[c.id], 60),
+    ("devart_owner", "select devart_private.finish_model_calls(array[c.id], array['{\"input_token\": 1, \"other\": 1}'::jsonb],
+            array['{\"outcome\": \"succeeded\", \"estimated\": false, \"cut_by_cap\": false}'::jsonb],
+            '{1, 1}', array[c.id], '{1}', array['{}'], '{null}', '{null}', '{false}', '{1}', '{null}', '{null}'), devart_private.renew_model_calls(array[c.id], 60),
             devart_private.gateway_models(null, k.key_id, k.key_sha256)
         from devart_private.agent_api_keys k, devart_private.begin_model_call(
             null, k.key_id, k.key_sha256, 'gpt-4o', 'chat', false, null, 'input_token', 1, 1, 1, 1,

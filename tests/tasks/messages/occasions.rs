@@ -150,7 +150,7 @@ async fn notifications_are_resent_in_claim_order() -> Result<()> {
     let mut bridge = PgConnection::connect(&db.bridge_url("rabbitmq")).await?;
     let mut invite = async |routing_key: Option<&str>| {
         sqlx::query_scalar::<_, i64>("select devart_private.invite_waiting_tasks($1)")
-            .bind(routing_key)
+            .bind(routing_key.map(|it| vec![it.to_owned()]))
             .fetch_one(&mut bridge)
             .await
     };

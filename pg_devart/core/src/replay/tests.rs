@@ -343,7 +343,7 @@ fn the_guard_asks_about_the_most_similar_run_that_no_decision_covers() {
             {"id": "far", "similarity": 0, "decisions": [decision]},
             {"id": "near", "similarity": 1, "decisions": [decision]},
         ]);
-        crate::tool_call::older::complete_runs(&mut runs);
+        crate::tool_call::test_facts::complete_runs(&mut runs);
         let runs: Vec<guard::Run> = read(runs);
         let verdict = json!(guard::judge(&runs));
         json!([verdict["verdict"], verdict["closest"]])

@@ -15,8 +15,9 @@ mod approval;
 mod decision;
 mod facts;
 mod objections;
-pub mod older;
 mod record;
+#[cfg(test)]
+pub(crate) mod test_facts;
 #[cfg(test)]
 mod tests;
 

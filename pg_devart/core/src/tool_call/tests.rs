@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use super::{Facts, decide, older};
+use super::{Facts, decide, test_facts};
 
 /// Decides as the database does. A fact that `known` lacks is empty, and `call` has a task.
 fn decision(known: &Value) -> Value {
@@ -8,7 +8,7 @@ fn decision(known: &Value) -> Value {
         json!({"call": known["call"], "record": known.get("record").unwrap_or(&json!({}))});
     loaded["call"]["has_task"] = json!(true);
     loop {
-        older::complete_facts(&mut loaded);
+        test_facts::complete_facts(&mut loaded);
         let facts = serde_json::from_value(loaded.clone()).expect("facts");
         let decision = json!(decide(&facts));
         let Some(fact) = decision["fact"].as_str() else {
@@ -223,7 +223,7 @@ fn an_answer_about_a_call_by_code_covers_one_call() {
 #[test]
 fn a_missing_flag_is_an_error() {
     let mut facts = json!({"call": {}, "approval": {}});
-    older::complete_facts(&mut facts);
+    test_facts::complete_facts(&mut facts);
     let answer = facts["approval"].as_object_mut().expect("an object");
     answer.remove("is_overtaken");
     let error = serde_json::from_value::<Facts>(facts).expect_err("an error");

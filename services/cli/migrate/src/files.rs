@@ -29,6 +29,12 @@ pub struct SqlFile {
 }
 
 impl SqlFile {
+    /// Whether this incremental file drops objects of the idempotent files. It runs in their
+    /// transaction, so that nothing is missing before its replacement exists.
+    pub(super) fn has_drops(&self) -> bool {
+        self.name.ends_with(".drops.sql")
+    }
+
     /// SHA-256 of the text in lowercase hex.
     pub fn sha256(&self) -> String {
         hex::encode(Sha256::digest(self.text.as_bytes()))
@@ -133,7 +139,9 @@ pub fn script() -> Result<String> {
     );
     script.push_str(PREPARATION);
     script.push('\n');
-    for file in incremental()? {
+    let mut once = incremental()?;
+    once.sort_by_key(SqlFile::has_drops);
+    for file in once {
         let record = format!(
             "insert into devart_private.migrations (name, sha256) values ('{}', '{}');\n",
             file.name,

@@ -15,16 +15,20 @@ const CATALOG: &str = "catalog";
 
 /// Runs the necessary files in one transaction, so that no session sees a partial set of functions
 /// or policies. Returns their number. With `all`, which is set after incremental files, every file
-/// runs.
+/// runs. The pending `drops` run first.
 pub(super) async fn apply(
     connection: &mut PgConnection,
     order: &Order,
+    drops: &[&SqlFile],
     all: bool,
 ) -> Result<usize> {
     locks::in_transaction(connection, "applying sql/idempotent", async |connection| {
         let needed = needed(connection, order, all).await?;
         if needed.iter().any(|file| wants_tables(file)) {
             lock_tables(connection).await?;
+        }
+        for file in drops {
+            super::apply(connection, file).await?;
         }
         for file in &needed {
             run(connection, file).await?;

@@ -46,7 +46,7 @@ pub struct Report {
 }
 
 /// Migrates the database at `database_url`, which must log in as an owner or superuser. Concurrent
-/// migrations are safe: the second waits, then finds nothing to do. Requests are served meanwhile.
+/// migrations are safe: the second waits, then finds nothing to do.
 pub async fn migrate(database_url: &str) -> Result<Report> {
     let incremental = files::incremental()?;
     require_frozen(&incremental, &frozen()?)?;
@@ -106,12 +106,15 @@ async fn migrate_in_turn(
 ) -> Result<Report> {
     let extension = update_extension(connection).await?;
     let recorded = recorded(connection).await?;
-    let mut applied = Vec::new();
-    for file in pending(incremental, &recorded)? {
-        apply(connection, file).await?;
-        applied.push(file.name.to_owned());
+    let pending = pending(incremental, &recorded)?;
+    let applied = Vec::from_iter(pending.iter().map(|file| file.name.to_owned()));
+    let (drops, others): (Vec<&SqlFile>, Vec<&SqlFile>) =
+        pending.into_iter().partition(|it| it.has_drops());
+    for file in others {
+        let what = format!("applying sql/incremental/{}", file.name);
+        locks::in_transaction(connection, &what, async |it| apply(it, file).await).await?;
     }
-    let idempotent = idempotent::apply(connection, order, !applied.is_empty()).await?;
+    let idempotent = idempotent::apply(connection, order, &drops, !applied.is_empty()).await?;
     // PostgREST caches the schema. Without a listener this does nothing.
     sqlx::raw_sql("notify pgrst, 'reload schema'")
         .execute(&mut *connection)
@@ -181,25 +184,26 @@ fn pending<'a>(
         .collect())
 }
 
-/// Applies and records one incremental file, in one transaction.
+/// Applies and records one incremental file, in the caller's transaction.
 async fn apply(connection: &mut PgConnection, file: &SqlFile) -> Result<()> {
-    let what = format!("applying sql/incremental/{}", file.name);
-    locks::in_transaction(connection, &what, async |connection| {
-        sqlx::raw_sql(file.text)
-            .execute(&mut *connection)
-            .await
-            .map_err(name_what_depends)
-            .with_context(|| what.clone())?;
-        reset_role(connection).await?;
-        sqlx::query("insert into devart_private.migrations (name, sha256) values ($1, $2)")
-            .bind(file.name)
-            .bind(file.sha256())
-            .execute(connection)
-            .await
-            .with_context(|| format!("recording {}", file.name))?;
-        Ok(())
-    })
-    .await
+    // The triggers of an older schema refuse all other changes of tasks.
+    sqlx::raw_sql("set local devart.migrating = on")
+        .execute(&mut *connection)
+        .await
+        .context("marking the transaction as a migration")?;
+    sqlx::raw_sql(file.text)
+        .execute(&mut *connection)
+        .await
+        .map_err(name_what_depends)
+        .with_context(|| format!("applying sql/incremental/{}", file.name))?;
+    reset_role(connection).await?;
+    sqlx::query("insert into devart_private.migrations (name, sha256) values ($1, $2)")
+        .bind(file.name)
+        .bind(file.sha256())
+        .execute(connection)
+        .await
+        .with_context(|| format!("recording {}", file.name))?;
+    Ok(())
 }
 
 /// Users' views on devart's tables block some changes. Adds their names, which only the error's

@@ -30,7 +30,8 @@ const BEGIN: &str = r#"
 const FINISH: &str = "
     select devart_private.finish_model_calls(
         $1::uuid[], $2::jsonb[], $3::jsonb[], array_fill(0, array[2 * cardinality($1::uuid[])]),
-        '{}', '{}', '{}', '{}')";
+        '{}', '{}', '{}', '{}',
+        '{}', '{}', '{}', '{}', '{}')";
 
 /// Makes the services models. Their prices must be set already: the threshold of a price that is
 /// set for a model applies to a call's total input instead of to its own unit.

@@ -1,4 +1,4 @@
-//! Completes the facts of a database before 0.10.0, whose SQL omits flags that are false.
+//! Completes the facts of tests, which omit the flags that are false.
 
 use serde_json::{Value, json};
 
