@@ -30,6 +30,7 @@ async fn a_key_file_is_read_again_however_it_is_saved() -> Result<()> {
     let unusable = [
         ("", "is empty"),
         ("\u{feff}\r\n", "is empty"),
+        ("s\0e\0s\0a\0m\0e\0", "save it as UTF-8"),
         ("sesame-a\nsesame-b", "only the key"),
         ("API_KEY=sesame-a", "only the key"),
         (r#"{"accessToken":"sesame-a"}"#, "only the key"),
@@ -45,7 +46,7 @@ async fn a_key_file_is_read_again_however_it_is_saved() -> Result<()> {
         "\u{feff}sesame-1\r\n".into(),
         utf16("\u{feff}sesame-2\r\n", u16::to_le_bytes),
         utf16("\u{feff}sesame-3\n", u16::to_be_bytes),
-        utf16("sesame-4", u16::to_le_bytes),
+        utf16("\u{feff}sesame-4", u16::to_le_bytes),
         "\n \"sesame-5\"\u{a0}\n\n".into(),
         "Bearer sesame-6\n".into(),
     ];

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 use devart_common::progress::Stage;
 use devart_common::random;
-use devart_operator::commands::knowledge::{Imported, import};
+use devart_operator::commands::knowledge::{Collection, Imported, import};
 
 use crate::support::Database;
 use crate::support::cli::{Folder, devart};
@@ -13,7 +13,13 @@ use crate::support::cli::{Folder, devart};
 async fn once(db: &Database, folder: &Path, trust: &str) -> Result<(Imported, Vec<String>)> {
     let mut session = db.session().await?;
     let stage = Stage::begin("import");
-    import(&mut session, folder, "wiki", trust, true, false, &stage).await
+    let collection = Collection {
+        name: "wiki",
+        folder,
+        trust,
+        encoding: None,
+    };
+    import(&mut session, &collection, true, false, &stage).await
 }
 
 #[tokio::test]
@@ -101,12 +107,15 @@ async fn each_file_is_imported_skipped_or_refused_by_name() -> Result<()> {
     folder.write("d.csv", "plan;fee\nBasic;5")?;
     folder.write("logo.png", "image")?;
     folder.write("mixed.txt", b"\xc3\xbc \xfc")?;
-    let ran = devart(
-        &db.url(),
-        &["knowledge", "import", &folder.path(""), "--as", "x"],
-    )?;
-    ran.refused("skipped logo.png: unsupported file type")
-        .refused("failed mixed.txt: it mixes UTF-8");
+    let import = ["knowledge", "import", &folder.path(""), "--as", "x"];
+    devart(&db.url(), &import)?
+        .refused("skipped logo.png: unsupported file type")
+        .refused("failed a.md: line 2 is not valid UTF-8; save it as UTF-8, or name its encoding")
+        .refused("failed mixed.txt: line 1 is not valid UTF-8");
+    std::fs::remove_file(folder.path("mixed.txt"))?;
+    let encoded = |name| devart(&db.url(), &[&import[..], &["--encoding", name]].concat());
+    encoded("western")?.refused("unknown encoding");
+    encoded("windows-1252")?.ok();
     assert_eq!(
         stored(&db).await?,
         [

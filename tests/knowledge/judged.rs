@@ -41,7 +41,7 @@ async fn add_documents(db: &Database) -> Result<()> {
     let unpacked = tar.arg("-xzf").arg(pages).arg("-C").arg(&folder).status()?;
     anyhow::ensure!(unpacked.success(), "unpacking the pages");
     for file in documents::find(&folder, false)?.files {
-        let document = documents::read(&file)?;
+        let document = documents::read(&file, None)?;
         let name = file.file_stem().context("a name")?.to_string_lossy();
         sqlx::query("select devart.add_knowledge($1, $2, source => $3)")
             .bind(document.title)

@@ -23,6 +23,7 @@ pub async fn import(layout: &Layout, installation: &Installation) -> Result<()> 
         name: "devart",
         folder: &folder,
         trust: "internal",
+        encoding: None,
     };
     let mut db = installation.connect().await?;
     let stage = Stage::begin("knowledge");

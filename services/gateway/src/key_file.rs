@@ -74,14 +74,13 @@ impl KeyFile {
     }
 }
 
-/// Parses a key in UTF-8 or UTF-16. Keys are ASCII, so removing the zero bytes converts UTF-16 of
-/// either byte order to UTF-8.
+/// Parses a key in UTF-8, or in UTF-16 with a byte order mark.
 fn parse(bytes: &[u8]) -> Result<String> {
-    let bytes: Vec<u8> = bytes.iter().copied().filter(|it| *it != 0).collect();
-    let text = String::from_utf8_lossy(match bytes.as_slice() {
-        [0xff, 0xfe, rest @ ..] | [0xfe, 0xff, rest @ ..] => rest,
-        all => all,
-    });
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    ensure!(
+        !is_malformed && !text.contains('\0'),
+        "the file is not UTF-8, or UTF-16 with a byte order mark; save it as UTF-8"
+    );
     let key = text.trim_matches(|it: char| it.is_whitespace() || "\u{feff}\u{1a}\"'".contains(it));
     ensure!(!key.is_empty() && key != "Bearer", "the file is empty");
     let token = key.strip_prefix("Bearer ").unwrap_or(key);

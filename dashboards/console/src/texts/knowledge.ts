@@ -72,7 +72,7 @@ export const texts = {
     `Skipped: ${paths.slice(0, 20).join(", ")}${paths.length > 20 ? ` and ${paths.length - 20} more` : ""}. For HTML, PDF and Word files, use devart knowledge import.`,
   ignored: (count: number) =>
     `Files skipped by .gitignore or in node_modules: ${count}. To import them, choose them as files.`,
-  unknownEncoding: "unknown text encoding: save it as UTF-8",
+  unknownEncoding: "its encoding is not UTF-8: save it as UTF-8",
   tooLarge: "larger than 1 MB: use devart knowledge import",
   isEmpty: "the file is empty",
   again: "Retry failed files",

@@ -11,9 +11,10 @@ mod table;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use devart_common::text_file;
 use devart_core::data_urls;
+use encoding_rs::{Encoding, UTF_8};
 
 use ignored::Ignored;
 
@@ -104,8 +105,8 @@ fn reason_to_skip(path: &Path, is_folder: bool, root: &Path) -> Option<&'static 
 }
 
 /// Reads a document as Markdown. Its title is the one that it declares, its first heading, or the
-/// name of the file.
-pub fn read(path: &Path) -> Result<Document> {
+/// name of the file. `encoding` is that of a text file which does not declare its own.
+pub fn read(path: &Path, encoding: Option<&'static Encoding>) -> Result<Document> {
     let size = std::fs::metadata(path).context("reading it")?.len();
     ensure!(size > 0, "the file is empty");
     let (title, content) = match extension(path).as_str() {
@@ -116,7 +117,8 @@ pub fn read(path: &Path) -> Result<Document> {
                 size <= MAX_TEXT_BYTES,
                 "the file is larger than 64 MiB; split it"
             );
-            from_text(extension, &std::fs::read(path).context("reading it")?)?
+            let bytes = std::fs::read(path).context("reading it")?;
+            from_text(extension, &bytes, encoding)?
         }
     };
     // Postgres cannot store U+0000.
@@ -138,12 +140,16 @@ pub fn read(path: &Path) -> Result<Document> {
     Ok(Document { title, content })
 }
 
-fn from_text(extension: &str, bytes: &[u8]) -> Result<(Option<String>, String)> {
+fn from_text(
+    extension: &str,
+    bytes: &[u8],
+    encoding: Option<&'static Encoding>,
+) -> Result<(Option<String>, String)> {
     if matches!(extension, "html" | "htm" | "xhtml") {
-        let text = text_file::decode(bytes, html::declared_encoding(bytes).as_deref())?;
+        let text = decode(bytes, html::declared_encoding(bytes), encoding)?;
         return Ok(html::read(&text));
     }
-    let text = text_file::decode(bytes, None)?;
+    let text = decode(bytes, None, encoding)?;
     Ok(match extension {
         "md" | "markdown" => markup::markdown(&text),
         "mdx" => markup::mdx(&text),
@@ -151,6 +157,33 @@ fn from_text(extension: &str, bytes: &[u8]) -> Result<(Option<String>, String)> 
         "csv" | "tsv" => (None, csv_file::read(&text)?),
         _ => (None, text),
     })
+}
+
+/// Decodes a file by its byte order mark, else as it declares, else as `--encoding` says.
+fn decode(
+    bytes: &[u8],
+    declared: Option<&'static Encoding>,
+    option: Option<&'static Encoding>,
+) -> Result<String> {
+    if Encoding::for_bom(bytes).is_some() {
+        return text_file::decode(bytes, None);
+    }
+    let (encoding, origin, remedy) = match (declared, option) {
+        (Some(it), _) => (it, "it declares", "correct its declaration"),
+        (None, Some(it)) => (it, "--encoding is", "import it without --encoding"),
+        (None, None) => {
+            let text = text_file::decode(bytes, None);
+            return text.map_err(|it| anyhow!("{it}, or name its encoding with --encoding"));
+        }
+    };
+    // A single-byte encoding accepts any bytes, and would garble such a file without an error.
+    ensure!(
+        encoding == UTF_8 || bytes.is_ascii() || str::from_utf8(bytes).is_err(),
+        "{origin} {}, but the file is valid UTF-8; {remedy}",
+        encoding.name()
+    );
+    let text = text_file::decode(bytes, Some(encoding));
+    text.map_err(|it| anyhow!("{origin} {}, but {it}", encoding.name()))
 }
 
 impl Document {
@@ -247,10 +280,41 @@ mod tests {
         let titles: Vec<String> = found
             .files
             .iter()
-            .map(|path| read(path).expect("readable").title)
+            .map(|path| read(path, None).expect("readable").title)
             .collect();
         std::fs::remove_dir_all(&folder).expect("removed");
         assert_eq!(titles, ["a", "Two", "Page"]);
+    }
+
+    #[test]
+    fn a_page_is_read_in_the_encoding_that_it_declares() {
+        for start in [
+            "<meta charset=windows-1251>",
+            "<!-- charset=utf-8 --><script>1</script><META CHARSET = 'cp1251'>",
+            r#"<meta http-equiv="Content-Type" content="text/html; charset=windows-1251">"#,
+            r#"<?xml version="1.0" encoding="windows-1251"?>"#,
+        ] {
+            let page = [start.as_bytes(), b"<p>\xe4\xe0"].concat();
+            for option in [None, Some(encoding_rs::WINDOWS_1252)] {
+                assert_eq!(from_text("html", &page, option).expect(start).1, "да");
+            }
+        }
+    }
+
+    #[test]
+    fn a_file_that_contradicts_its_encoding_is_refused() {
+        let western = Some(encoding_rs::WINDOWS_1252);
+        for (page, option, cause) in [
+            (&b"Geb\xfchr"[..], None, "name its encoding with --encoding"),
+            ("Gebühr".as_bytes(), western, "import it without --encoding"),
+            ("<meta charset=latin1>ü".as_bytes(), None, "correct its"),
+            (b"<meta charset=utf-8>\xfc", western, "declares UTF-8, but"),
+        ] {
+            let refusal = from_text("html", page, option).expect_err(cause);
+            assert!(refusal.to_string().contains(cause), "{refusal}");
+        }
+        let marked = from_text("txt", "\u{feff}Gebühr".as_bytes(), western);
+        assert_eq!(marked.expect("text").1, "Gebühr");
     }
 
     /// One page with one line.
@@ -271,7 +335,7 @@ trailer <</Root 1 0 R>>
     fn the_text_of_a_pdf_is_read() {
         let file = std::env::temp_dir().join(format!("devart-{}.pdf", random::word(8)));
         std::fs::write(&file, PDF).expect("written");
-        let document = read(&file).expect("devart setup --tests brings what reads it");
+        let document = read(&file, None).expect("devart setup --tests brings what reads it");
         std::fs::remove_file(&file).expect("removed");
         assert_eq!(
             document.content.trim(),
@@ -290,7 +354,7 @@ trailer <</Root 1 0 R>>
         ] {
             let file = std::env::temp_dir().join(format!("devart-{}.{extension}", random::word(8)));
             std::fs::write(&file, bytes).expect("written");
-            let refusal = read(&file).expect_err(cause).to_string();
+            let refusal = read(&file, None).expect_err(cause).to_string();
             std::fs::remove_file(&file).expect("removed");
             assert!(refusal.contains(cause), "{refusal}");
         }
@@ -301,7 +365,7 @@ trailer <</Root 1 0 R>>
         let file = std::env::temp_dir().join(format!("devart-{}.md", random::word(8)));
         let data = "A".repeat(2 * MAX_PART_BYTES);
         std::fs::write(&file, format!("![Sales](data:image/png;base64,{data})")).expect("written");
-        let document = read(&file).expect("readable");
+        let document = read(&file, None).expect("readable");
         std::fs::remove_file(&file).expect("removed");
         assert_eq!(document.content, "Sales");
     }

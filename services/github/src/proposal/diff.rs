@@ -171,15 +171,13 @@ fn line(sign: char, content: &[u8]) -> String {
 
 /// Converts UTF-16 text, which would otherwise count as binary, to UTF-8.
 fn decoded(content: Vec<u8>) -> Vec<u8> {
-    let (units, unit): (_, fn([u8; 2]) -> u16) = match content.as_chunks::<2>() {
-        (units @ [[0xFF, 0xFE], ..], []) => (units, u16::from_le_bytes),
-        (units @ [[0xFE, 0xFF], ..], []) => (units, u16::from_be_bytes),
-        _ => return content,
-    };
-    let text: Result<String, _> = char::decode_utf16(units.iter().copied().map(unit)).collect();
-    text.ok()
-        .filter(|_| is_binary(&content))
-        .map_or(content, String::into_bytes)
+    let marked = encoding_rs::Encoding::for_bom(&content).filter(|_| is_binary(&content));
+    // The byte order mark stays, so that a diff shows its removal.
+    let text = marked.and_then(|(encoding, _)| {
+        let text = encoding.decode_without_bom_handling_and_without_replacement(&content)?;
+        Some(text.into_owned())
+    });
+    text.map_or(content, String::into_bytes)
 }
 
 fn text_lines(content: &[u8]) -> Vec<&[u8]> {

@@ -63,11 +63,11 @@ test("CSV becomes a table, whatever its delimiter", () => {
 });
 
 test("text is decoded as it was saved, or rejected", () => {
-  for (const bytes of [Buffer.from("\uFEFFGebühr"), Buffer.from("\uFEFFGebühr", "utf16le"), Buffer.from("Gebühr", "latin1")]) {
+  for (const bytes of [Buffer.from("\uFEFFGebühr"), Buffer.from("\uFEFFGebühr", "utf16le")]) {
     expect(decode(bytes)).toBe("Gebühr");
   }
   const cyrillic = Uint8Array.of(0xcf, 0xf0, 0xe8, 0xe2, 0xe5, 0xf2);
-  for (const bytes of [cyrillic, Buffer.from("no mark", "utf16le")]) {
+  for (const bytes of [cyrillic, Buffer.from("Gebühr", "latin1"), Buffer.from("no mark", "utf16le")]) {
     expect(() => decode(bytes)).toThrow(/encoding/);
   }
 });

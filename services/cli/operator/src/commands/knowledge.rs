@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::{Args, Subcommand};
 use devart_common::{database, output};
+use encoding_rs::Encoding;
 use sqlx::{Connection, PgConnection};
 
 use crate::lists;
@@ -54,6 +55,15 @@ pub struct Import {
     /// task
     #[arg(long)]
     external: bool,
+    /// Encoding of the text files, such as windows-1252 or shift_jis; by default UTF-8. A byte
+    /// order mark or an HTML page's own declaration takes precedence
+    #[arg(long, value_name = "NAME", value_parser = encoding)]
+    encoding: Option<&'static Encoding>,
+}
+
+fn encoding(label: &str) -> Result<&'static Encoding> {
+    Encoding::for_label_no_replacement(label.as_bytes())
+        .context("unknown encoding; use a name such as windows-1252, shift_jis or utf-16le")
 }
 
 /// A search query.

@@ -1,9 +1,14 @@
 //! The text of an HTML page, with its headings, lists, tables and code as Markdown.
+//!
+//! The `htmd` crate gives wrong text: it moves cells into other columns after a `rowspan` or
+//! `colspan`, loses the rows of a table without a header, and renumbers lists that have a `type`, a
+//! `value` or `reversed`.
 
 use std::str::FromStr;
 
+use encoding_rs::Encoding;
 use html5ever::tendril::TendrilSink;
-use html5ever::{ParseOpts, parse_document};
+use html5ever::{ParseOpts, TokenizerResult, parse_document};
 use markup5ever_rcdom::{Handle, NodeData, RcDom};
 
 use super::{numerals, table};
@@ -47,16 +52,33 @@ const BLOCKS: &[&str] = &[
 /// Below this depth only the text is kept, so that no page exhausts the stack.
 const MAX_DEPTH: usize = 200;
 const MAX_COLUMNS: usize = 100;
+/// A page declares its encoding within this many bytes.
+const DECLARATION_BYTES: usize = 16 * 1024;
 
-/// The `charset` near the start of a page.
-pub fn declared_encoding(bytes: &[u8]) -> Option<String> {
-    let start = String::from_utf8_lossy(&bytes[..bytes.len().min(2048)]).to_ascii_lowercase();
-    let label = start
-        .split_once("charset=")?
-        .1
-        .trim_start_matches(['"', '\'', ' ']);
-    let is_end = |it: char| !it.is_ascii_alphanumeric() && !"-_".contains(it);
-    label.split(is_end).next().map(str::to_owned)
+/// The encoding that a page names in its XML declaration or in a `meta` element.
+pub fn declared_encoding(bytes: &[u8]) -> Option<&'static Encoding> {
+    let start = String::from_utf8_lossy(&bytes[..bytes.len().min(DECLARATION_BYTES)]);
+    let label = xml_encoding(&start).or_else(|| meta_encoding(&start))?;
+    // A declaration that can be read as ASCII is not in UTF-16, so browsers take that for UTF-8.
+    Encoding::for_label(label.as_bytes()).map(Encoding::output_encoding)
+}
+
+fn xml_encoding(page: &str) -> Option<String> {
+    let (declaration, _) = page.strip_prefix("<?xml")?.split_once("?>")?;
+    let (_, value) = declaration.split_once("encoding")?;
+    value.split(['"', '\'']).nth(1).map(str::to_owned)
+}
+
+fn meta_encoding(page: &str) -> Option<String> {
+    let parser = parse_document(RcDom::default(), ParseOpts::default());
+    parser.input_buffer.push_back(page.into());
+    loop {
+        match parser.tokenizer.feed(&parser.input_buffer) {
+            TokenizerResult::EncodingIndicator(label) => return Some(label.to_string()),
+            TokenizerResult::Script(_) => (),
+            TokenizerResult::Done => return None,
+        }
+    }
 }
 
 /// The title and the text of a page.

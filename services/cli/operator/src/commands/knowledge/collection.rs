@@ -15,7 +15,10 @@ use crate::documents;
 pub struct Collection<'a> {
     pub name: &'a str,
     pub folder: &'a Path,
+    /// `external` for untrusted input, else `internal`.
     pub trust: &'a str,
+    /// The encoding of the text files that do not declare their own.
+    pub encoding: Option<&'static encoding_rs::Encoding>,
 }
 
 /// The database or the API.
@@ -73,7 +76,7 @@ impl Store for PgConnection {
         file: &Path,
         source: &str,
     ) -> Result<(bool, bool)> {
-        let parts = documents::read(file)?.into_parts();
+        let parts = documents::read(file, to.encoding)?.into_parts();
         let mut transaction = self.begin().await?;
         let (mut is_new, mut is_changed) = (true, false);
         for (number, part) in (1..).zip(&parts) {

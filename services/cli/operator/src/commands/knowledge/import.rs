@@ -32,12 +32,15 @@ pub(super) async fn run(db: &mut impl Store, it: &Import) -> Result<()> {
         None => default_name(db, &folder).await?,
     };
     let stage = Stage::begin("import");
-    let trust = if it.external { "external" } else { "internal" };
+    let collection = Collection {
+        name: &name,
+        folder: &folder,
+        trust: if it.external { "external" } else { "internal" },
+        encoding: it.encoding,
+    };
     let imported = import(
         db,
-        &folder,
-        &name,
-        trust,
+        &collection,
         it.remove_missing,
         it.include_ignored,
         &stage,
@@ -117,22 +120,16 @@ fn came_from(folder: &Path, documents: &[(String, Option<String>)]) -> bool {
 }
 
 /// Adds the documents of a folder as `name/path`. A file that cannot be imported does not stop the
-/// others; the list says why each failed. trust: `external` for untrusted input, else `internal`.
+/// others; the list says why each failed.
 pub async fn import(
     db: &mut impl Store,
-    folder: &Path,
-    name: &str,
-    trust: &str,
+    collection: &Collection<'_>,
     remove_missing: bool,
     include_ignored: bool,
     stage: &Stage,
 ) -> Result<(Imported, Vec<String>)> {
+    let Collection { name, folder, .. } = *collection;
     let found = documents::find(folder, include_ignored)?;
-    let collection = Collection {
-        name,
-        folder,
-        trust,
-    };
     let relative = |file: &Path| {
         file.strip_prefix(folder)
             .unwrap_or(file)
@@ -151,7 +148,7 @@ pub async fn import(
     for (number, file) in found.files.iter().enumerate() {
         stage.progress(format!("{number} of {} documents", found.files.len()));
         let source = format!("{name}/{}", relative(file));
-        match db.add(&collection, file, &source).await {
+        match db.add(collection, file, &source).await {
             Ok((true, _)) => done.new += 1,
             Ok((false, true)) => done.changed += 1,
             Ok((false, false)) => done.unchanged += 1,

@@ -89,7 +89,7 @@ impl Store for Documents<'_> {
         file: &Path,
         source: &str,
     ) -> Result<(bool, bool)> {
-        let parts = documents::read(file)?.into_parts_of(MAX_PART_BYTES);
+        let parts = documents::read(file, to.encoding)?.into_parts_of(MAX_PART_BYTES);
         let mut is_changed = false;
         for (number, part) in (1..).zip(&parts) {
             let (source, metadata) = to.part(source, number);
