@@ -4,7 +4,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use hyper::header::{DATE, RETRY_AFTER};
+use hyper::header::DATE;
 use hyper::{HeaderMap, StatusCode};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc2822;
@@ -118,9 +118,10 @@ pub fn asked(status: StatusCode, headers: &HeaderMap, words: &str) -> Option<Opt
     is_limit.then_some(wait)
 }
 
-/// Parses `Retry-After` in seconds. Other formats are ignored.
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {
-    Some(pause_length(number(headers, RETRY_AFTER.as_str())?))
+    Some(pause_length(
+        devart_kit::retry_after::of(headers)?.as_secs(),
+    ))
 }
 
 /// The time until the primary limit resets, if it is exhausted.

@@ -20,6 +20,7 @@ pub mod password;
 #[cfg(any(test, fuzzing))]
 pub mod properties;
 pub mod reconnect;
+pub mod retry_after;
 pub mod sandbox;
 pub mod secret;
 pub mod shutdown;

@@ -1,11 +1,10 @@
-//! The header `Retry-After`.
+//! How long Slack and the trace backend may pause the outbox.
 
 use std::time::Duration;
 
-use reqwest::header::{HeaderMap, RETRY_AFTER};
+use reqwest::header::HeaderMap;
 
-/// The delay that a response asks for in seconds, up to five minutes.
+/// The delay that a response asks for, up to five minutes.
 pub fn of(headers: &HeaderMap) -> Option<Duration> {
-    let seconds: u64 = headers.get(RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
-    Some(Duration::from_secs(seconds.min(300)))
+    devart_kit::retry_after::of(headers).map(|it| it.min(Duration::from_mins(5)))
 }

@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use devart_core::feature_hashing::DIMENSIONS;
 use devart_kit::http_client::{HttpAnswer, HttpClient, HttpError, HttpOptions};
+use devart_kit::retry_after;
 use reqwest::StatusCode;
-use reqwest::header::{HeaderMap, RETRY_AFTER};
+use reqwest::header::HeaderMap;
 use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc2822;
 
 use crate::batch::{Batch, Input, Outcome, PutOff, Tokens};
 use crate::config::Outside;
@@ -268,7 +267,7 @@ fn understand(answer: &HttpAnswer, inputs: &[Input], key: &SecretString) -> Answ
             false => Tokens::Counted(0),
         },
     };
-    let asked = retry_after(&answer.headers);
+    let asked = retry_after::of(&answer.headers).map(|it| it.min(LONGEST_PAUSE));
     match status {
         StatusCode::TOO_MANY_REQUESTS if error["code"] == "insufficient_quota" => {
             failed(asked.unwrap_or(LONG_PAUSE), true)
@@ -292,22 +291,6 @@ fn without(key: &SecretString, message: &str) -> String {
         return message.to_owned();
     }
     message.replace(key, "(the key)")
-}
-
-/// Parses `Retry-After` as seconds or a date. Other formats are ignored.
-fn retry_after(headers: &HeaderMap) -> Option<Duration> {
-    let asked = headers.get(RETRY_AFTER)?.to_str().ok()?.trim();
-    let pause = match asked.parse() {
-        Ok(seconds) => Duration::from_secs(seconds),
-        Err(_) => until(asked)?,
-    };
-    Some(pause.min(LONGEST_PAUSE))
-}
-
-/// The time until a date, or `None` if the date is invalid or in the past.
-fn until(date: &str) -> Option<Duration> {
-    let date = OffsetDateTime::parse(date, &Rfc2822).ok()?;
-    Duration::try_from(date - OffsetDateTime::now_utc()).ok()
 }
 
 fn vectors(body: &[u8], inputs: &[Input]) -> Answer {
@@ -370,6 +353,8 @@ fn counted(tokens: Option<u64>, inputs: &[Input]) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use reqwest::header::RETRY_AFTER;
+
     use super::*;
 
     fn answer(status: u16, retry_after: Option<&str>, body: &str) -> Answer {

@@ -356,9 +356,8 @@ impl Whole {
     fn retry_after(&self) -> Option<Duration> {
         let number = |name| self.headers.get(name)?.to_str().ok()?.parse::<f64>().ok();
         let milliseconds = number("retry-after-ms").or_else(|| number("x-ms-retry-after-ms"));
-        let seconds = milliseconds.map(|it| it / 1000.0);
-        let seconds = seconds.or_else(|| number("retry-after"));
-        let asked = seconds.and_then(|it| Duration::try_from_secs_f64(it).ok());
+        let asked = milliseconds.and_then(|it| Duration::try_from_secs_f64(it / 1000.0).ok());
+        let asked = asked.or_else(|| devart_kit::retry_after::of(&self.headers));
         asked.or_else(|| gemini::retry_delay(&self.json()))
     }
 }

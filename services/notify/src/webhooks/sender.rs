@@ -3,14 +3,13 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
-use devart_kit::http_client;
 use devart_kit::http_client::GuardedClients;
+use devart_kit::{http_client, retry_after};
 use devart_messages::links::Links;
 use reqwest::Response;
-use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
+use reqwest::header::CONTENT_TYPE;
 use serde::Serialize;
 use time::OffsetDateTime;
-use time::format_description::well_known::Rfc2822;
 use url::Url;
 use uuid::Uuid;
 
@@ -61,7 +60,7 @@ impl Sender {
         let outcome = match self.post(batch, message, at.unix_timestamp()).await {
             Ok(response) => Outcome::Responded {
                 status: response.status().as_u16(),
-                retry_after: retry_after(&response),
+                retry_after: retry_after::of(response.headers()).map(|it| it.as_secs()),
                 response: beginning_of(response).await,
             },
             Err(error) => Outcome::Failed {
@@ -100,15 +99,6 @@ impl Sender {
             Err(error) => Err(error.without_url().into()),
         }
     }
-}
-
-/// Parses `Retry-After`, which is a number of seconds or a date, into seconds.
-fn retry_after(response: &Response) -> Option<u64> {
-    let text = response.headers().get(RETRY_AFTER)?.to_str().ok()?;
-    text.parse::<u64>().ok().or_else(|| {
-        let wait = OffsetDateTime::parse(text, &Rfc2822).ok()? - OffsetDateTime::now_utc();
-        u64::try_from(wait.whole_seconds()).ok()
-    })
 }
 
 /// Reads the start of the body. The status alone decides the outcome, so an interrupted body is not
