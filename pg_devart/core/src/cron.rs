@@ -2,6 +2,12 @@
 //!
 //! Times here are minutes since 1970 without a time zone. Postgres converts them to instants,
 //! including daylight saving, so that only one time zone database is involved.
+//!
+//! The `croner` crate would change the meaning of stored schedules. It refuses ranges that wrap
+//! around, such as `FRI-MON`, and runs `0 0 */2 * MON` on odd days and on Mondays, whereas crontab
+//! requires both. It also searches until the year 5000 for a date that does not exist.
+
+use chrono::{Datelike, NaiveDate};
 
 /// Minutes of a day.
 const DAY: i64 = 24 * 60;
@@ -136,12 +142,12 @@ impl Cron {
     }
 
     fn has_day(&self, day: i64) -> bool {
-        let (month, day_of_month) = month_and_day(day);
-        // 1 January 1970 was a Thursday.
-        let weekday = (day + 4).rem_euclid(7);
-        let by_date = has(self.days, day_of_month);
-        let by_weekday = has(self.weekdays, weekday);
-        has(self.months, month)
+        let Some(date) = date(day) else {
+            return false;
+        };
+        let by_date = has(self.days, date.day().into());
+        let by_weekday = has(self.weekdays, date.weekday().num_days_from_sunday().into());
+        has(self.months, date.month().into())
             && match self.either_day {
                 true => by_date || by_weekday,
                 false => by_date && by_weekday,
@@ -210,21 +216,9 @@ fn has(set: u64, value: i64) -> bool {
     set >> value & 1 == 1
 }
 
-/// Month and day of the month of a day since 1970, in the Gregorian calendar: Howard Hinnant's
-/// `civil_from_days`, whose year begins in March so that the leap day is its last.
-fn month_and_day(day: i64) -> (i64, i64) {
-    let day = day + 719_468;
-    let of_era = day.rem_euclid(146_097);
-    let year = (of_era - of_era / 1_460 + of_era / 36_524 - of_era / 146_096) / 365;
-    let of_year = of_era - (365 * year + year / 4 - year / 100);
-    let from_march = (5 * of_year + 2) / 153;
-    let day_of_month = of_year - (153 * from_march + 2) / 5 + 1;
-    let month = if from_march < 10 {
-        from_march + 3
-    } else {
-        from_march - 9
-    };
-    (month, day_of_month)
+/// The date of a day since 1970.
+fn date(day: i64) -> Option<NaiveDate> {
+    NaiveDate::from_epoch_days(day.try_into().ok()?)
 }
 
 #[cfg(test)]
@@ -274,6 +268,11 @@ mod tests {
     }
 
     #[test]
+    fn a_day_field_that_starts_with_a_star_must_match_too() {
+        assert_eq!(next("0 0 */2 * mon", YEAR_2026), 4 * DAY);
+    }
+
+    #[test]
     fn a_range_of_weekdays_months_or_hours_may_wrap_around() {
         for (range, list) in [
             ("0 0 * * SAT-SUN", "0 0 * * 6,0"),
@@ -313,6 +312,7 @@ mod tests {
 
     #[test]
     fn dates_match_the_calendar() {
+        let month_and_day = |day| date(day).map(|it| (it.month(), it.day())).expect("a date");
         assert_eq!(month_and_day(0), (1, 1));
         assert_eq!(month_and_day(-1), (12, 31));
         assert_eq!(month_and_day(YEAR_2026 / DAY + 58), (2, 28));

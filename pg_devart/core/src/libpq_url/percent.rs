@@ -1,36 +1,24 @@
 //! Percent-encoding, as libpq reads it.
 
-use std::fmt::Write;
+use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::LibpqUrlError;
 
 /// Percent-encodes `text` and appends it to `url`.
 pub(super) fn encode(text: &str, url: &mut String) {
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() {
-            url.push(char::from(byte));
-        } else {
-            let _ = write!(url, "%{byte:02X}");
-        }
-    }
+    url.extend(utf8_percent_encode(text, NON_ALPHANUMERIC));
 }
 
 /// Percent-decodes `text`. `what` names that part of the URL in errors.
 pub(super) fn decode(what: &str, text: &str) -> Result<String, LibpqUrlError> {
-    let wrong = || LibpqUrlError::Encoding(what.to_owned());
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text.bytes();
-    while let Some(byte) = rest.next() {
-        if byte != b'%' {
-            bytes.push(byte);
-            continue;
-        }
-        let mut digit = || char::from(rest.next()?).to_digit(16);
-        let code = digit().zip(digit()).map(|(high, low)| high * 16 + low);
-        match code.and_then(|code| u8::try_from(code).ok()) {
-            None | Some(0) => return Err(wrong()),
-            Some(code) => bytes.push(code),
-        }
+    // The crate keeps a malformed escape as text, whereas libpq refuses it.
+    let is_valid = |escape: &str| match escape.as_bytes() {
+        [b'0', b'0', ..] => false,
+        [high, low, ..] => high.is_ascii_hexdigit() && low.is_ascii_hexdigit(),
+        _ => false,
+    };
+    match percent_decode_str(text).decode_utf8() {
+        Ok(decoded) if text.split('%').skip(1).all(is_valid) => Ok(decoded.into_owned()),
+        _ => Err(LibpqUrlError::Encoding(what.to_owned())),
     }
-    String::from_utf8(bytes).map_err(|_| wrong())
 }

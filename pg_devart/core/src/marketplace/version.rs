@@ -1,5 +1,7 @@
 //! Sort keys for semantic versions (semver.org), which Postgres can store in a column.
 
+use semver::Version;
+
 /// The maximum length of a version.
 const MOST_BYTES: usize = 100;
 
@@ -18,37 +20,18 @@ pub fn precedence(version: &str) -> Option<Vec<u8>> {
     if version.len() > MOST_BYTES {
         return None;
     }
-    let (release, before_it) = match version.split_once('-') {
-        Some((release, before_it)) => (release, Some(before_it)),
-        None => (version, None),
-    };
-    let numbers = release
-        .split('.')
-        .map(number)
-        .collect::<Option<Vec<u64>>>()?;
-    let mut key: Vec<u8> = numbers.iter().copied().flat_map(u64::to_be_bytes).collect();
-    match before_it {
-        None => key.push(RELEASE),
-        Some(parts) => add_parts(&mut key, parts)?,
+    let version = Version::parse(version).ok();
+    let version = version.filter(|it| it.build.is_empty())?;
+    let numbers = [version.major, version.minor, version.patch];
+    let mut key: Vec<u8> = numbers.into_iter().flat_map(u64::to_be_bytes).collect();
+    if version.pre.is_empty() {
+        key.push(RELEASE);
+        return Some(key);
     }
-    (numbers.len() == 3).then_some(key)
-}
-
-/// Parses a number without leading zeros, as semver requires.
-fn number(text: &str) -> Option<u64> {
-    let is_written_so = text == "0" || !text.starts_with(['0', '+']);
-    text.parse().ok().filter(|_| is_written_so)
-}
-
-fn add_parts(key: &mut Vec<u8>, parts: &str) -> Option<()> {
-    for part in parts.split('.') {
-        let is_word_byte = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
-        if part.is_empty() || !part.bytes().all(is_word_byte) {
-            return None;
-        }
+    for part in version.pre.split('.') {
         if part.bytes().all(|byte| byte.is_ascii_digit()) {
             key.push(NUMBER);
-            key.extend(number(part)?.to_be_bytes());
+            key.extend(part.parse::<u64>().ok()?.to_be_bytes());
         } else {
             key.push(WORD);
             key.extend(part.bytes());
@@ -56,7 +39,7 @@ fn add_parts(key: &mut Vec<u8>, parts: &str) -> Option<()> {
         }
     }
     key.push(END);
-    Some(())
+    Some(key)
 }
 
 #[cfg(test)]
