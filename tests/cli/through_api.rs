@@ -295,7 +295,7 @@ async fn following_a_log_prints_each_line_once_and_ends_with_the_task() -> Resul
         .lines()
         .filter_map(|it| it.rsplit(' ').next())
         .collect();
-    assert_eq!(messages, ["first", "second\\u{1b}[2J"]);
+    assert_eq!(messages, ["first", "second"]);
 
     let printed = admin.ok(&format!("task logs {id} --json"))?;
     let last: Value = serde_json::from_str(printed.lines().last().expect("a line"))?;

@@ -1,6 +1,9 @@
-const STYLE = /\u001b(?:\[[\d;:]*m|\[0?K|\(B|\]8;[^\u0007\u001b\n]*(?:\u0007|\u001b\\))/g;
+import stripAnsi from "strip-ansi";
 
-/** A command's output without its colors. Do not use it for a diff or a published text, which must show every byte. */
+/**
+ * A command's output without its colors and other escape sequences. A sequence ends with its line, so that it cannot
+ * hide later ones. Do not use it for a diff or a published text, which must show every byte.
+ */
 export function withoutColors(output: string): string {
-  return output.replace(STYLE, "");
+  return output.split("\n").map(stripAnsi).join("\n");
 }

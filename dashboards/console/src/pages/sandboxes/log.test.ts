@@ -16,6 +16,7 @@ describe("a log", () => {
 
   it("is read without what moves a terminal", () => {
     expect(readable("\u001b[1;31mred\u001b[0m \u001b]0;title\u0007plain\r\n")).toBe("red plain\n");
+    expect(readable("\u001b]0;a\nFAILED\n\u0007")).toContain("FAILED");
     expect(readable("[1] a\tb")).toBe("[1] a\tb");
   });
 });

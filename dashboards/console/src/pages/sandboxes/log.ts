@@ -1,8 +1,7 @@
+import { withoutColors } from "@/lib/colors";
+
 /** So much of a log is kept in the browser. */
 const MOST_CHARACTERS = 200_000;
-
-// Colours and what else moves a terminal: this is none.
-const TERMINAL = /\u001b(?:\[[0-?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)|[@-Z\\-_])/g;
 
 /** The log with what came: without its beginning, when it is too long, which is cut at a line. */
 export function added(log: string, piece: string): string {
@@ -15,5 +14,5 @@ export function added(log: string, piece: string): string {
 
 /** As people read it. */
 export function readable(log: string): string {
-  return log.replace(TERMINAL, "").replace(/\r\n/g, "\n");
+  return withoutColors(log).replace(/\r\n/g, "\n");
 }

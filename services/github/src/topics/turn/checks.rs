@@ -245,10 +245,7 @@ fn plain(line: &str) -> String {
     let stamped = line
         .split_once("Z ")
         .filter(|(time, _)| time.len() == 27 && time.starts_with("20"));
-    let mut parts = stamped.map_or(line, |it| it.1).split("\u{1b}[");
-    let first = parts.next();
-    let rest = parts.filter_map(|it| Some(it.split_once(|it: char| it.is_ascii_alphabetic())?.1));
-    first.into_iter().chain(rest).collect()
+    anstream::adapter::strip_str(stamped.map_or(line, |it| it.1)).to_string()
 }
 
 fn text(value: &Value) -> &str {
