@@ -5,9 +5,9 @@
 //! `doctor_of_machine.rs`, on what they have broken.
 
 use anyhow::Result;
-use devart_common::env_file;
 use devart_common::installation::Installation;
 use devart_common::layout::{Layout, cache_dir, target_dir};
+use devart_common::shell;
 use devart_deployment::apparmor_check;
 use devart_deployment::checks::Finding::{self, Good, Hint};
 use devart_deployment::checks::{Check, bad, report};
@@ -115,7 +115,7 @@ fn disk_space(layout: &Layout) -> Finding {
 /// What cargo built, which it builds again.
 fn builds() -> String {
     let target = target_dir().unwrap_or_default();
-    env_file::quote(&target.display().to_string())
+    shell::quote(&target.display().to_string())
 }
 
 fn installed_packages(choice: &Choice, postgres: &Postgres) -> Finding {

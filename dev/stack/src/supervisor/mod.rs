@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use devart_common::layout::Layout;
-use devart_common::{env_file, ownership};
+use devart_common::{ownership, shell};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::signal::unix::{SignalKind, signal};
@@ -173,7 +173,7 @@ pub fn running(layout: &Layout) -> Result<Option<i32>> {
     bail!(
         "a supervisor holds {}, but its pid file is gone; find it with: fuser {}",
         lock_file(layout).display(),
-        env_file::quote(&lock_file(layout).display().to_string())
+        shell::quote(&lock_file(layout).display().to_string())
     )
 }
 

@@ -20,5 +20,6 @@ pub mod ownership;
 pub mod progress;
 pub mod random;
 pub mod run_as;
+pub mod shell;
 pub mod sourced;
 pub mod text_file;

@@ -1,6 +1,6 @@
 //! The model checks of `devart doctor`.
 
-use devart_common::{env_file, output};
+use devart_common::{output, shell};
 use sqlx::PgConnection;
 
 use crate::checks::{Check, Finding, bad};
@@ -47,7 +47,7 @@ async fn problems(db: &mut PgConnection) -> sqlx::Result<Vec<Finding>> {
             format!("{name}: {}", output::one_line(&error)),
             format!(
                 "devart model test {}    (after fixing the cause)",
-                env_file::quote(&name)
+                shell::quote(&name)
             ),
         )
     });
@@ -56,7 +56,7 @@ async fn problems(db: &mut PgConnection) -> sqlx::Result<Vec<Finding>> {
         what: format!("{name}: {}", output::one_line(&notice)),
         mend: format!(
             "devart model add {} --upstream MODEL    (with a current model)",
-            env_file::quote(&name)
+            shell::quote(&name)
         ),
     });
     let guessed: Vec<(String, String)> = sqlx::query_as(GUESSED).fetch_all(&mut *db).await?;
@@ -64,7 +64,7 @@ async fn problems(db: &mut PgConnection) -> sqlx::Result<Vec<Finding>> {
         what: format!("{name}: {}", output::one_line(&warning)),
         mend: format!(
             "devart model add {} --input-price USD --output-price USD",
-            env_file::quote(&name)
+            shell::quote(&name)
         ),
     });
     let days: Option<i32> = sqlx::query_scalar(AGE).fetch_one(&mut *db).await?;

@@ -17,6 +17,7 @@ mod tests;
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use devart_common::shell::quote as quoted;
 
 pub use folder::Files;
 use folder::Folder;
@@ -138,15 +139,6 @@ fn file_name(path: &str) -> &str {
 
 fn is_among(word: &str, words: &str) -> bool {
     words.split_whitespace().any(|it| it == word)
-}
-
-/// A word for the shell.
-fn quoted(word: &str) -> String {
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "@/._-=:,+".contains(it);
-    match word.chars().all(is_plain) {
-        true => word.to_owned(),
-        false => devart_common::env_file::quote(word),
-    }
 }
 
 fn change_to(folder: &str) -> String {

@@ -24,9 +24,7 @@ pub fn find(executable: &str) -> Result<PathBuf> {
         );
         return Ok(path);
     }
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    let mut paths = std::env::split_paths(&folders).map(|it| it.join(executable));
-    let path = paths.find(|it| is_executable(it));
+    let path = which::which(executable).ok();
     let path = path.with_context(|| format!("{executable} is not installed, or not on PATH"))?;
     Ok(absolute(path)?)
 }

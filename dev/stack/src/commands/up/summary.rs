@@ -5,17 +5,12 @@ use std::path::Path;
 use crate::gateway;
 use crate::ports::Ports;
 use crate::secrets::Secrets;
-use devart_common::env_file;
 use devart_common::layout::Layout;
+use devart_common::shell;
 
 /// As a shell takes it, whatever the path has in it.
 fn quoted(path: &Path) -> String {
-    let path = path.display().to_string();
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-+@".contains(c);
-    if path.chars().all(is_plain) {
-        return path;
-    }
-    env_file::quote(&path)
+    shell::quote(&path.display().to_string())
 }
 
 /// Prints addresses, login, and where the rest is.

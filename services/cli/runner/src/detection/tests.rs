@@ -468,7 +468,7 @@ fn a_repository_with_several_projects_runs_all_and_names_the_rest() {
         ("scripts/test_b.py", ""),
     ]);
     let verify = [
-        r"Bob's app/node: cd 'Bob'\''s app'; export CI=true NO_COLOR=1; npx --yes --package pnpm@10 -- pnpm run test",
+        r#"Bob's app/node: cd "Bob's app"; export CI=true NO_COLOR=1; npx --yes --package pnpm@10 -- pnpm run test"#,
         "services/api/python: cd services/api; . .venv/bin/activate; python -m pytest",
         "go: go test ./...",
     ];
