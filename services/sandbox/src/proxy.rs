@@ -165,7 +165,7 @@ async fn pass(
 /// Reads a request's headers. Also returns any bytes that followed them.
 async fn read_head(client: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<(String, Vec<u8>)>> {
     let mut read: Vec<u8> = Vec::new();
-    // The headers may arrive byte by byte, so avoid rescanning them.
+    // The headers may arrive byte by byte, and `httparse` would rescan them each time.
     let mut seen = 0;
     loop {
         let end = read[seen..].windows(4).position(|it| it == b"\r\n\r\n");
@@ -217,8 +217,12 @@ impl Wish {
     }
 
     fn read(head: &str) -> Option<Self> {
-        let (first, headers) = head.split_once("\r\n")?;
-        let [method, target, version] = first.split(' ').collect::<Vec<_>>().try_into().ok()?;
+        let mut headers = vec![httparse::EMPTY_HEADER; head.lines().count()];
+        let mut request = httparse::Request::new(&mut headers);
+        if request.parse(head.as_bytes()) != Ok(httparse::Status::Complete(head.len())) {
+            return None;
+        }
+        let (method, target, version) = (request.method?, request.path?, request.version?);
         if method == "CONNECT" {
             let (host, port) = authority(target, None)?;
             return Some(Self {
@@ -234,12 +238,10 @@ impl Wish {
             path if path.starts_with('/') => path.to_owned(),
             path => format!("/{path}"),
         };
-        let mut head = format!("{method} {path} {version}\r\n");
-        for header in headers
-            .split_inclusive("\r\n")
-            .filter(|it| is_for_server(it))
-        {
-            head.push_str(header);
+        let mut head = format!("{method} {path} HTTP/1.{version}\r\n");
+        for header in request.headers.iter().filter(|it| is_for_server(it.name)) {
+            let value = str::from_utf8(header.value).ok()?;
+            head.extend([header.name, ": ", value, "\r\n"]);
         }
         // Disable keep-alive, because the next request may be for another host.
         head.push_str("connection: close\r\n\r\n");
@@ -251,9 +253,8 @@ impl Wish {
     }
 }
 
-fn is_for_server(header: &str) -> bool {
-    let name = header.split(':').next().unwrap_or_default().trim();
-    !name.is_empty() && !OWN_HEADERS.iter().any(|it| name.eq_ignore_ascii_case(it))
+fn is_for_server(name: &str) -> bool {
+    !OWN_HEADERS.iter().any(|it| name.eq_ignore_ascii_case(it))
 }
 
 fn authority(text: &str, usual_port: Option<u16>) -> Option<(String, u16)> {
@@ -308,6 +309,20 @@ mod tests {
             assert!(b"more".starts_with(&rest), "{size}: {rest:?}");
             drop(proxy);
             sending.await.expect("sent");
+        }
+    }
+
+    #[test]
+    fn malformed_headers_are_refused() {
+        for header in [
+            "no colon",
+            "Host : a",
+            "A: b\r\n folded",
+            "A: b\rC: d",
+            "A: b\n\nC: d",
+        ] {
+            let head = format!("GET http://a.example/ HTTP/1.1\r\n{header}\r\n\r\n");
+            assert_eq!(Wish::read(&head), None, "{header:?}");
         }
     }
 
