@@ -61,7 +61,7 @@ fn file_or_page(path: &str, base_path: &str, asked: &HeaderMap) -> Option<Respon
 /// Whether the request is a browser navigation, rather than a request for an asset.
 fn is_visited(path: &str, asked: &HeaderMap) -> bool {
     let mut taken = files::listed(asked, header::ACCEPT);
-    files::media_type(path).is_none() && taken.any(|it| it.starts_with("text/html"))
+    !path.starts_with(files::HASHED) && taken.any(|it| it.starts_with("text/html"))
 }
 
 fn page(base_path: &str, asked: &HeaderMap) -> Response {
@@ -87,6 +87,7 @@ mod tests {
         const BROWSER: &str = "text/html,application/xhtml+xml,*/*;q=0.8";
         assert!(is_visited("tasks/1", BROWSER));
         assert!(is_visited("marketplace/a/b/1.2.0", BROWSER));
+        assert!(is_visited("services/example.com", BROWSER));
         assert!(!is_visited("assets/gone-1a2b3c.js", BROWSER));
         assert!(!is_visited("tasks/1", "*/*"));
     }

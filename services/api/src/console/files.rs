@@ -22,7 +22,7 @@ static FILES: LazyLock<HashMap<&'static str, File>> = LazyLock::new(|| {
 const COMPRESSED: [(&str, &str); 2] = [("br", ".br"), ("gzip", ".gz")];
 
 /// Files in this folder have a content hash in their names, so they never change.
-const HASHED: &str = "assets/";
+pub const HASHED: &str = "assets/";
 
 struct File {
     bytes: &'static [u8],
@@ -86,10 +86,10 @@ pub fn answer(path: &str, asked: &HeaderMap) -> Option<Response> {
     Some(response)
 }
 
-fn whole_answer(file: &File, media_type: &'static str, encoding: Option<&'static str>) -> Response {
+fn whole_answer(file: &File, media_type: HeaderValue, encoding: Option<&'static str>) -> Response {
     let mut response = Body::from(file.bytes).into_response();
     let headers = response.headers_mut();
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(media_type));
+    headers.insert(header::CONTENT_TYPE, media_type);
     if let Some(encoding) = encoding {
         let encoding = HeaderValue::from_static(encoding);
         headers.insert(header::CONTENT_ENCODING, encoding);
@@ -97,24 +97,13 @@ fn whole_answer(file: &File, media_type: &'static str, encoding: Option<&'static
     response
 }
 
-/// The media type for a file name, or `None` for an extension that the console does not use.
-pub fn media_type(path: &str) -> Option<&'static str> {
-    let (_, extension) = path.rsplit_once('.')?;
-    Some(match extension {
-        "css" => "text/css; charset=utf-8",
-        "html" => "text/html; charset=utf-8",
-        "ico" => "image/x-icon",
-        "js" => "text/javascript; charset=utf-8",
-        "json" => "application/json",
-        "png" => "image/png",
-        "svg" => "image/svg+xml",
-        "txt" => "text/plain; charset=utf-8",
-        "wasm" => "application/wasm",
-        "webmanifest" => "application/manifest+json",
-        "webp" => "image/webp",
-        "woff2" => "font/woff2",
-        _ => return None,
-    })
+/// The media type for a file name. The console's text files are in UTF-8.
+fn media_type(path: &str) -> Option<HeaderValue> {
+    let name = mime_guess::from_path(path).first_raw()?;
+    match name.starts_with("text/") {
+        true => format!("{name}; charset=utf-8").parse().ok(),
+        false => Some(HeaderValue::from_static(name)),
+    }
 }
 
 /// The items of a comma-separated header.
