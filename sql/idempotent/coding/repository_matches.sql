@@ -9,7 +9,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     union
     select g.id from devart_private.github_repositories g
     where lower(g.name) like any (array(
-        select replace(replace(lower(p), '_', '\_'), '*', '%')
+        select devart_private.star_to_like(lower(p))
         from jsonb_array_elements_text(p_patterns) p where strpos(p, '*') > 0))
 $$;
 
@@ -22,7 +22,7 @@ returns table (id bigint) language sql stable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select f.repository_id
     from jsonb_array_elements_text(p_patterns) p, devart_private.former_repository_names f
-    where f.name like replace(replace(lower(p), '_', '\_'), '*', '%')
+    where f.name like devart_private.star_to_like(lower(p))
       and (strpos(p, '*') = 0 or f.ended_at > p_since)
 $$;
 

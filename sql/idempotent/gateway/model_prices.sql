@@ -135,9 +135,7 @@ create or replace function devart_private.matches_model_pattern(p_name text, p_p
 returns boolean language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return p_name like
-        replace(replace(replace(replace(p_pattern, '!', '!!'), '%', '!%'), '_', '!_'), '*', '%')
-        escape '!';
+    return p_name like devart_private.star_to_like(p_pattern);
 end
 $$;
 

@@ -15,7 +15,7 @@ create or replace function devart_private.policy_pattern(p_tools text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select case when p_tools = '*' then '' when strpos(p_tools, '/') > 0 then 's ' else 'f ' end
-        || replace(regexp_replace(p_tools, '[\\%_]', '\\\&', 'g'), '*', '%')
+        || devart_private.star_to_like(p_tools)
 $$;
 
 -- Validates a policy, and returns it as a row with the derived columns. Errors: 22023.

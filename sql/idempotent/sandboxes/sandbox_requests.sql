@@ -1,12 +1,5 @@
 -- Sandbox requests: their validation, authorization, approval and quotas.
 
--- Whether a text matches a pattern in which * is the only wildcard.
-create or replace function devart_private.fits_pattern(p_text text, p_pattern text)
-returns boolean language sql immutable parallel safe
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    select p_text like replace(regexp_replace(p_pattern, '([\\%_])', '\\\1', 'g'), '*', '%')
-$$;
-
 -- Refuses an invalid image name, or an image that the settings do not allow. "host", the local
 -- runner's machine, needs no digest. Errors: 22023.
 create or replace function devart_private.check_sandbox_image(p_image text)
@@ -27,7 +20,7 @@ begin
             'image', 'must name a digest, as in name@sha256:..., since sandbox_digests is set');
     elsif v_allowed <> '[]' and not exists (
         select from jsonb_path_query(v_allowed, '$[*]') a
-        where devart_private.fits_pattern(p_image, a #>> '{}')) then
+        where p_image like devart_private.star_to_like(a #>> '{}')) then
         perform devart_private.refuse_argument(
             'image', 'is not allowed by the setting sandbox_images');
     end if;

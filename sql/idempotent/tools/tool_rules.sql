@@ -2,6 +2,7 @@
 
 -- The rule with the most specific tool part applies, then that with the most specific server part,
 -- then the strictest. So "deny */delete_*" overrides "allow github/*".
+-- The view runs with its reader's rights, so it cannot call the private star_to_like.
 create or replace view devart.tools with (security_invoker = true) as
 select s.name as server, t.name, t.description, t.effect,
     coalesce(r.action, case t.effect when 'pure' then 'allow' else 'ask' end) as action,
