@@ -1,4 +1,4 @@
-//! The `.env` file that users write, read as python-dotenv and Docker Compose read it. A bare `$`
+//! Reads `.env` and the other environment files, as python-dotenv and Docker Compose do. A bare `$`
 //! is literal, as passwords need it to be; only `${NAME}` is expanded.
 
 use std::collections::BTreeMap;
@@ -12,13 +12,14 @@ type Values = BTreeMap<String, String>;
 
 /// Reads a file; a missing file is empty. Errors name the file and the line, and show no value.
 pub fn read(path: &Path) -> Result<Values> {
-    if !path.exists() {
+    let exists = path.try_exists();
+    if !exists.with_context(|| format!("reading {}", path.display()))? {
         return Ok(Values::new());
     }
     parse(&text_file::read(path)?).with_context(|| path.display().to_string())
 }
 
-fn parse(text: &str) -> Result<Values> {
+pub(crate) fn parse(text: &str) -> Result<Values> {
     let mut values = Values::new();
     let mut rest = text.trim_start();
     while !rest.is_empty() {

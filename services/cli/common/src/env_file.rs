@@ -1,6 +1,5 @@
 //! Files of `export NAME='value'` lines: a shell can source them and we can read them back.
 
-use std::collections::BTreeMap;
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
@@ -8,14 +7,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 
-/// Reads a file. A missing file is treated as empty.
-pub fn read(path: &Path) -> Result<BTreeMap<String, String>> {
-    match std::fs::read_to_string(path) {
-        Ok(text) => Ok(parse(&text)),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(BTreeMap::new()),
-        Err(error) => Err(error).with_context(|| format!("reading {}", path.display())),
-    }
-}
+pub use crate::dotenv::read;
 
 /// Writes a file atomically, so that neither a reader nor a crash can see a partial file.
 pub fn write(path: &Path, comment: &str, entries: &[(String, String)], mode: u32) -> Result<()> {
@@ -64,44 +56,28 @@ fn is_provider_key(name: &str) -> bool {
         && (name.ends_with("_KEY") || name.ends_with("_HEADERS")))
 }
 
-/// Quotes a value with single quotes, in which the shell expands nothing.
+/// Quotes a value with single quotes, in which the shell expands nothing. `shlex` would join
+/// several kinds of quotes in one value, which [`read`] does not accept.
 pub fn quote(value: &str) -> String {
     format!("'{}'", value.replace('\'', r"'\''"))
 }
 
-fn parse(text: &str) -> BTreeMap<String, String> {
-    text.lines().filter_map(parse_line).collect()
-}
-
-fn parse_line(line: &str) -> Option<(String, String)> {
-    let line = line.trim();
-    let line = line.strip_prefix("export ").unwrap_or(line);
-    if line.starts_with('#') {
-        return None;
-    }
-    let (name, value) = line.split_once('=')?;
-    Some((name.trim().to_owned(), unquote(value.trim())))
-}
-
-fn unquote(value: &str) -> String {
-    match value
-        .strip_prefix('\'')
-        .and_then(|rest| rest.strip_suffix('\''))
-    {
-        Some(inner) => inner.replace(r"'\''", "'"),
-        None => value.trim_matches('"').to_owned(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
+
+    fn parse(text: &str) -> BTreeMap<String, String> {
+        crate::dotenv::parse(text).expect("a valid file")
+    }
 
     #[test]
     fn values_round_trip() {
         let entries = vec![
             ("A".to_owned(), "it's $HOME \"x\"".to_owned()),
             ("B".to_owned(), "a=b".to_owned()),
+            ("C".to_owned(), r"'${B}' # ^\'".to_owned()),
         ];
         let read = parse(&render("note", &entries));
         assert_eq!(read.into_iter().collect::<Vec<_>>(), entries);
