@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use devart_common::sourced;
 use serde_json::json;
 
 use super::arguments::Watch;
@@ -27,6 +28,9 @@ async fn installation_ignores_the_inherited_environment_of_another() -> Result<(
     let other = clone.around.join("another");
     std::fs::create_dir_all(other.join(".devart"))?;
     let installation = format!("export DEVART_INSTALLATION='{}'", other.display());
+    let mark =
+        sourced::mark(&THEIRS.map(|name| (name.to_owned(), "of another installation".to_owned())));
+    let installation = format!("{installation}\nexport {}='{mark}'", sourced::SOURCED);
     std::fs::write(
         other.join(".devart/env"),
         format!("{installation}\n{}\n", lines.join("\n")),

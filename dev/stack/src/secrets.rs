@@ -268,7 +268,7 @@ fn is_ours(name: &str) -> bool {
 
 /// The settings people gave: the file `.env` of the clone, overridden by the environment.
 pub fn chosen(layout: &Layout) -> Result<BTreeMap<String, String>> {
-    layout.settings(is_recorded)
+    layout.settings()
 }
 
 /// Whether every record may have a line of this name.
@@ -391,7 +391,10 @@ mod tests {
 
     #[test]
     fn broker_password_is_kept_for_the_bridge_and_withheld_from_agents() {
-        let earlier = ("RABBITMQ_URL", "amqp://devart:theirs@127.0.0.1:56720");
+        let earlier = (
+            "RABBITMQ_BRIDGE_URL",
+            "amqp://devart:theirs@127.0.0.1:56720",
+        );
         let recorded = BTreeMap::from([(earlier.0.to_owned(), earlier.1.to_owned())]);
         let now = record(&Secrets::settle(&BTreeMap::new(), &recorded));
         assert!(!now["RABBITMQ_URL"].contains('@'));

@@ -201,7 +201,7 @@ fn service(layout: &Layout, name: &'static str, program: &str, settings: Setting
     Ok(once_migrated(layout, part))
 }
 
-/// One that an older schema does not do for.
+/// Makes a part wait until the database is migrated.
 fn once_migrated(layout: &Layout, part: Part) -> Part {
     Part {
         waits_for: Some(migrated_file(layout)),

@@ -75,11 +75,9 @@ pub fn copied_from<'a>(record: &'a BTreeMap<String, String>, layout: &Layout) ->
     (!ownership::is_ours(clone, &layout.repo)).then_some(clone)
 }
 
-/// The recorded password of the broker's user. Earlier versions had agents use it, too.
+/// The recorded password of the broker's user.
 pub fn broker_password(recorded: &BTreeMap<String, String>) -> Option<String> {
-    let urls = ["RABBITMQ_BRIDGE_URL", "RABBITMQ_URL"];
-    let mut urls = urls.iter().filter_map(|name| recorded.get(*name));
-    urls.find_map(|url| password_of(url))
+    password_of(recorded.get("RABBITMQ_BRIDGE_URL")?)
 }
 
 /// The password in a URL.

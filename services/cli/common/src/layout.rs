@@ -160,23 +160,19 @@ impl Layout {
     }
 
     /// The user's settings: the clone's `.env`, overridden by the environment.
-    pub fn settings(&self, is_recorded: sourced::IsRecorded) -> Result<BTreeMap<String, String>> {
+    pub fn settings(&self) -> Result<BTreeMap<String, String>> {
         let mut settings = self.env_overrides()?;
         let environment = environment()
             .into_iter()
             .filter(|(_, value)| !value.is_empty());
-        settings.extend(sourced::chosen(
-            environment.collect(),
-            &self.repo,
-            is_recorded,
-        ));
+        settings.extend(sourced::chosen(environment.collect()));
         Ok(settings)
     }
 
     /// A variable that the user set in the environment. One that came from a sourced `.devart/env`
     /// does not count.
     pub fn explicit(&self, name: &str) -> Option<String> {
-        let mut chosen = sourced::chosen(environment(), &self.repo, |_| true);
+        let mut chosen = sourced::chosen(environment());
         chosen.remove(name).filter(|value| !value.is_empty())
     }
 

@@ -91,7 +91,7 @@ pub struct SystemHealth {
     pub outbox: Vec<OutboxTopic>,
 }
 
-/// A running gateway. One older than 0.6.0 reports no name, version or tool servers.
+/// A running gateway.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct GatewayHealth {
     pub id: Uuid,

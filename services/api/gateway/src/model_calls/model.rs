@@ -58,7 +58,7 @@ pub struct ModelCall {
     pub model_used: String,
     /// The service of the model that was used. Null if the model is unknown.
     pub service_id: Option<Uuid>,
-    /// Null if no provider was called, and for calls before version 0.5.0.
+    /// Null if no provider was called, or if none was recorded.
     pub deployment_id: Option<Uuid>,
     /// The deployment's provider.
     pub provider: Option<String>,
@@ -91,7 +91,7 @@ pub struct ModelCall {
     /// The reply ended at a cap that the gateway had set or lowered.
     pub cut_by_cap: bool,
     /// `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
-    /// for tools. Null for any other end, and for calls before version 0.9.0.
+    /// for tools. Null for any other end, or if the end was not recorded.
     pub finish_reason: Option<String>,
     /// The provider's HTTP status, or the gateway's if it refused the call.
     pub status_code: Option<i32>,

@@ -54,7 +54,7 @@ pub async fn run() -> Result<()> {
     report(&checks)
 }
 
-/// Points out the accounts that `devart token` or an earlier release created.
+/// Points out placeholder accounts, such as those that `devart token` creates.
 async fn accounts(target: &Target) -> Vec<Check> {
     let hint = |what, mend| Check {
         what: "accounts",

@@ -231,7 +231,7 @@ async fn mail(mailer: Option<Mailer>, email: &str, link: &str) -> Result<()> {
 /// Returns a setting of this clone or, outside a clone, of the environment.
 pub(super) fn setting(name: &str) -> Option<String> {
     let layout = Layout::find().ok();
-    let chosen = layout.as_ref().and_then(|it| it.settings(|_| true).ok());
+    let chosen = layout.as_ref().and_then(|it| it.settings().ok());
     let chosen = chosen.and_then(|mut it| it.remove(name));
     let recorded = || {
         // The clone's recorded addresses apply only if the command uses the clone's database.

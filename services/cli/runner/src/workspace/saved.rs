@@ -128,11 +128,6 @@ impl Saved {
     fn check(&self, tracker: &mut Tracker, checkout: &str) -> Result<()> {
         if !self.is_turn {
             tracker.work.check(&self.archives.changes)?;
-        } else if self.notes.heads.len() > 1
-            && tracker.work.checkout(&OWN_FILES, true) == self.notes.checkout
-        {
-            // 0.9.0 also counted the nested repositories of a turn.
-            return Ok(());
         }
         // With the saved index and refs, the difference would look like the agent's own work.
         ensure!(
