@@ -248,6 +248,7 @@ async fn every_response_forbids_framing_and_caching() -> Result<()> {
     ] {
         let answer = api.anonymous.get(path).await?;
         for (name, value) in [
+            ("devart-version", devart_kit::version::OWN),
             ("x-frame-options", "DENY"),
             ("content-security-policy", "frame-ancestors 'none'"),
             ("cache-control", "no-store"),

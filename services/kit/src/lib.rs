@@ -27,3 +27,4 @@ pub mod sidecar;
 pub mod startup_check;
 pub mod strong_secret;
 pub mod telemetry;
+pub mod version;

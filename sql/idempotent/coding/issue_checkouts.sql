@@ -224,7 +224,7 @@ begin
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
         'has_given_environment', v_turn.has_given_environment is true,
-        'accepts_verification', true, 'verification_version', 2, 'goal', v_goal,
+        'goal', v_goal,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),

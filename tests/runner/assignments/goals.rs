@@ -86,7 +86,7 @@ async fn a_goal_that_is_met_broken_or_only_tried_calls_no_model() -> Result<()> 
         &site.sh(sdk)?.ok().stdout,
         &[r#""status":403"#, "lease_lost", "it has a goal"],
     );
-    // Without a sandbox, the runner sends the request of 0.10.0.
+    // Without a sandbox, the runner runs no goals.
     let mut runner = site.start_agent("--no-sandbox")?;
     site.until(
         "select count(*) = 2 from devart_private.declined_tasks where reason ~ '--no-sandbox'",

@@ -55,6 +55,7 @@ pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
             header::RETRY_AFTER,
             header::CONTENT_RANGE,
             HeaderName::from_static(devart_api_base::http::csv::ONLY_PROJECT),
+            HeaderName::from_static(devart_kit::version::HEADER),
             HeaderName::from_static("x-request-id"),
             // supabase-js reads this header to choose how to parse errors.
             HeaderName::from_static("x-supabase-api-version"),

@@ -1,10 +1,11 @@
-//! Default security and caching headers for every response.
+//! The headers of every response: security, caching and the version.
 
 use axum::extract::{Request, State};
 use axum::http::{HeaderName, HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use devart_api_base::state::AppState;
+use devart_kit::version;
 
 /// These forbid framing, caching, MIME sniffing, referrers and access to devices.
 const HEADERS: [(HeaderName, &str); 6] = [
@@ -15,7 +16,7 @@ const HEADERS: [(HeaderName, &str); 6] = [
     (header::REFERRER_POLICY, "no-referrer"),
     (
         HeaderName::from_static("permissions-policy"),
-        "camera=(), display-capture=(), geolocation=(), microphone=(), payment=(), usb=()",
+        version::PERMISSIONS_POLICY,
     ),
 ];
 
@@ -35,9 +36,10 @@ pub async fn add(State(state): State<AppState>, request: Request, next: Next) ->
     response
 }
 
-/// Adds the headers that the response does not already have.
+/// Adds the version, and the other headers that the response does not already have.
 pub fn add_to(response: &mut Response) {
     let headers = response.headers_mut();
+    headers.insert(version::HEADER, HeaderValue::from_static(version::OWN));
     for (name, value) in HEADERS {
         let value = HeaderValue::from_static(value);
         headers.entry(name).or_insert(value);

@@ -1,9 +1,10 @@
-//! A client of the HTTP API, for commands that use it instead of the database.
+//! A client of the HTTP API.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use devart_kit::http_client;
+use devart_kit::{http_client, version};
 use reqwest::{Client, Method, RequestBuilder, Response};
 use serde_json::Value;
 
@@ -106,10 +107,7 @@ impl Api {
         path: &str,
         body: Option<&Value>,
     ) -> Result<Response> {
-        let sent = self.request(method, path, body).send().await;
-        let answer = sent
-            .map_err(no_response)
-            .context("check the API with `devart status`")?;
+        let answer = response(self.request(method, path, body)).await?;
         let status = answer.status();
         if status.is_success() {
             return Ok(answer);
@@ -138,7 +136,7 @@ impl Api {
     /// Downloads a text file. Returns the status and the body, even for an error status.
     pub async fn download(&self, path: &str) -> Result<(u16, String)> {
         let request = self.request(Method::GET, path, None).timeout(TIMEOUT);
-        let response = request.send().await.map_err(no_response)?;
+        let response = response(request).await?;
         let status = response.status().as_u16();
         let body = response.text().await;
         Ok((status, body.context("the response was interrupted")?))
@@ -180,6 +178,25 @@ impl Api {
     }
 }
 
+/// Sends the request. The server's first response must show that it is not older than this program.
+async fn response(request: RequestBuilder) -> Result<Response> {
+    static IS_CHECKED: AtomicBool = AtomicBool::new(false);
+    let (client, request) = request.build_split();
+    let request = request.map_err(no_response)?;
+    let is_change = !request.method().is_safe();
+    let response = client.execute(request).await.map_err(no_response)?;
+    if !IS_CHECKED.load(Ordering::Relaxed) {
+        match version::check_server(response.headers()) {
+            Ok(is_checked) => IS_CHECKED.store(is_checked, Ordering::Relaxed),
+            Err(older) if is_change && response.status().is_success() => {
+                bail!("{older}. The server has carried out this request nevertheless")
+            }
+            Err(older) => return Err(older.into()),
+        }
+    }
+    Ok(response)
+}
+
 fn no_response(error: reqwest::Error) -> anyhow::Error {
     let text = match http_client::advice(&error) {
         Some(advice) => format!("cannot connect to the API ({advice})"),
@@ -194,8 +211,7 @@ fn bearer(token: &str) -> (&'static str, String) {
 
 /// Sends the request, and returns the status and the body. An empty body is null.
 async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
-    let sent = request.timeout(TIMEOUT).send().await;
-    let response = sent.map_err(no_response)?;
+    let response = response(request.timeout(TIMEOUT)).await?;
     let status = response.status().as_u16();
     let body = response
         .text()

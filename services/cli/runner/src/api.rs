@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::Result;
-use devart_kit::http_client;
+use devart_kit::{http_client, version};
 use reqwest::{Client, Method, RequestBuilder, Response, StatusCode};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -109,6 +109,18 @@ impl Api {
             key: format!("Bearer {}", self.key),
             ..gateway
         })
+    }
+
+    /// Fails if the server is older than the runner. Returns the agent.
+    pub async fn introduce(&self) -> Result<Value> {
+        let sent = self.request(Method::GET, "/api/me").send().await;
+        let response = sent.map_err(|it| self.unreachable(it))?;
+        version::check_server(response.headers())?;
+        let status = response.status();
+        let body = response.bytes().await.map_err(|it| self.unreachable(it))?;
+        let agent = serde_json::from_slice(&body).ok();
+        let agent = agent.filter(|_| status.is_success());
+        Ok(agent.ok_or_else(|| self.refusal(status, &body))?)
     }
 
     pub async fn get(&self, path: &str) -> Result<Value, Failure> {

@@ -52,11 +52,6 @@ pub struct Checkout {
     /// The commit of the base branch with which the pull request conflicts.
     pub merge_commit: Option<String>,
     pub pull_request_title: Option<String>,
-    /// False if the server takes only the arguments of 0.9.0 for a proposal.
-    #[serde(default)]
-    pub accepts_verification: bool,
-    #[serde(default)]
-    pub verification_version: u32,
     pub goal: Option<Goal>,
 }
 
@@ -156,12 +151,7 @@ impl Checkout {
         })
     }
 
-    /// Whether a verification can have `earlier_commands`, and a run `output_file`.
-    pub fn accepts_details(&self) -> bool {
-        self.verification_version >= 2
-    }
-
-    /// Whether it is the base branch's head. An older server does not say, and has no cache.
+    /// Whether it is the base branch's head, or has no base.
     pub fn is_at_base(&self) -> bool {
         self.base_commit
             .as_ref()
@@ -174,33 +164,24 @@ impl Checkout {
         api: &Api,
         lease: Lease,
         task: &Value,
-        mut runs_goals: bool,
+        runs_goals: bool,
     ) -> Result<Option<Self>> {
         let path = format!("/api/tasks/{}/checkout", lease.task_id);
+        let body = json!({"lease_token": lease.lease_token, "runs_goals": runs_goals});
         let [mut pause, longest_pause] = PAUSES;
         let deadline = Instant::now() + COMMIT_TIMEOUT;
         while Instant::now() < deadline {
-            let body = match runs_goals {
-                true => json!({"lease_token": lease.lease_token, "runs_goals": true}),
-                false => json!({"lease_token": lease.lease_token}),
-            };
             let request = || api.send(Method::POST, &path, Some(&body), None);
             let found = match api.retrying(request).await {
-                // An API without goals refuses the member.
-                Err(failure) if runs_goals && matches!(failure.status, Some(400 | 422)) => {
-                    runs_goals = false;
-                    continue;
-                }
                 Err(failure) if failure.code == "lease_lost" => {
                     return Err(Obstacle::Ended(failure.to_string()).into());
                 }
-                // An older API lacks the route.
-                Err(failure) if matches!(failure.status, Some(404 | 405)) => {
+                Err(failure) if failure.status == Some(404) => {
                     let payload = &task["payload"];
                     ensure!(
                         payload["source"] != "github" || payload["event"] != "work",
                         "the task is a coding agent's turn, but the API has no checkout for it. \
-                         Upgrade the API if it is older than the runner, or start a new turn"
+                         Start a new turn"
                     );
                     return Ok(None);
                 }

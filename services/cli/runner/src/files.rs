@@ -30,11 +30,7 @@ pub async fn download_inputs(
     folder: &Path,
 ) -> Result<Vec<String>> {
     let list = format!("/api/tasks/{}/files", lease.task_id);
-    let files = match api.retrying(|| api.get(&list)).await {
-        // An older API has no files endpoint.
-        Err(failure) if failure.status == Some(404) => return Ok(Vec::new()),
-        files => files?,
-    };
+    let files = api.retrying(|| api.get(&list)).await?;
     let mut paths = Vec::new();
     for file in files["items"].as_array().context("no list of files")? {
         let [id, kind, name] = ["id", "kind", "name"].map(|it| file[it].as_str().unwrap_or(""));

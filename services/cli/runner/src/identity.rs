@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use devart_common::{random, say};
+use devart_kit::version::OlderServer;
 use sha2::{Digest, Sha256};
 
 use crate::api::Api;
@@ -22,7 +23,7 @@ pub async fn connect(
     if let Some(key) = variable("DEVART_API_KEY") {
         let api = Api::new(url, &key)?;
         let checked = check(&api, project, capabilities).await;
-        return checked.map(|()| api).context("using DEVART_API_KEY");
+        return name_key(checked, "using DEVART_API_KEY").map(|()| api);
     }
     let place = project.map_or_else(|| url.to_owned(), |name| format!("{url}/p/{name}"));
     let file = key_file(&place, capabilities, program)?;
@@ -30,10 +31,10 @@ pub async fn connect(
         let api = Api::new(url, &key)?;
         // Registering again after a revocation would escape the agent's budget and pauses.
         let checked = check(&api, project, capabilities).await;
-        return checked.map(|()| api).with_context(|| {
-            let file = file.display();
-            format!("using the agent key in {file} (delete that file to register a new agent)")
-        });
+        let file = file.display();
+        let key =
+            format!("using the agent key in {file} (delete that file to register a new agent)");
+        return name_key(checked, &key).map(|()| api);
     }
     let name = format!("{program}-{}", random::word(6).to_lowercase());
     let key = register(&name, capabilities)
@@ -48,10 +49,18 @@ pub async fn connect(
     check(&api, project, capabilities).await.map(|()| api)
 }
 
+/// Adds the key's origin to an error that the key may have caused.
+fn name_key(checked: Result<()>, origin: &str) -> Result<()> {
+    match checked {
+        Err(error) if !error.is::<OlderServer>() => Err(error.context(origin.to_owned())),
+        other => other,
+    }
+}
+
 /// Checks the agent's project and capabilities. Capabilities are set at registration, and with a
 /// missing one the runner would silently get no tasks.
 async fn check(api: &Api, project: Option<&str>, capabilities: &[String]) -> Result<()> {
-    let me = api.get("/api/me").await?;
+    let me = api.introduce().await?;
     let id = me["id"]
         .as_str()
         .context("the API did not name the agent")?;

@@ -18,7 +18,6 @@ use crate::executable;
 use crate::files;
 use crate::issue;
 use crate::leases::Lease;
-use crate::obstacle::Obstacle;
 use crate::preset::{Events, LIMITS, Servers};
 use crate::program::Program;
 use crate::pull_request;
@@ -306,11 +305,7 @@ async fn api_access(api: &Api, lease: Lease) -> Result<Variables> {
 
 /// The same for the gateway.
 async fn gateway_access(api: &Api, program: &Program, lease: Lease) -> Result<Variables> {
-    // An older API refuses the member, so it is sent only when it matters.
-    let limits = match program.no_provider_fetch {
-        true => json!({"provider_fetch": false}),
-        false => json!({}),
-    };
+    let limits = json!({"provider_fetch": !program.no_provider_fetch});
     match lease.change(api, Method::POST, "gateway", limits).await {
         Ok(access) => {
             let root = gateway_root(&text(&access["base_url"]));
@@ -325,12 +320,6 @@ async fn gateway_access(api: &Api, program: &Program, lease: Lease) -> Result<Va
         }
         Err(failure) if failure.code == "no_gateway" && !program.needs_gateway() => {
             Ok(Variables::new())
-        }
-        Err(failure) if program.no_provider_fetch && matches!(failure.status, Some(400 | 422)) => {
-            let cause = format!(
-                "upgrade the server to 0.10.0 or later, or add --allow-provider-fetch: {failure}"
-            );
-            Err(Obstacle::Temporary(cause).into())
         }
         Err(failure) => Err(failure.into()),
     }

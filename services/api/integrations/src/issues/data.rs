@@ -11,20 +11,30 @@ use super::model::{
     Checkout, CheckoutRequest, Issue, NewProposal, Proposal, ProposalEdit, StoredProposal,
 };
 
-/// The error is the reason for which devart has declined the task.
+/// The error is the reason for which devart has declined the task. With an `objection` to the
+/// caller, a turn is declined, and waits for another agent.
 pub async fn checkout(
     db: &mut PgConnection,
     task_id: Uuid,
     request: &CheckoutRequest,
+    objection: Option<&str>,
 ) -> sqlx::Result<Result<Option<Checkout>, String>> {
     let found: Option<Value> = sqlx::query_scalar("select devart.task_checkout($1, $2, $3)")
         .bind(task_id)
         .bind(request.lease_token)
         .bind(request.runs_goals.unwrap_or_default())
-        .fetch_one(db)
+        .fetch_one(&mut *db)
         .await?;
     let mut found = found.unwrap_or_default();
     if let Some(reason) = found["declined"].as_str() {
+        return Ok(Err(reason.to_owned()));
+    } else if let Some(reason) = objection.filter(|_| found["is_turn"] == true) {
+        sqlx::query("select from devart.decline_task($1, $2, $3, for_now => true)")
+            .bind(task_id)
+            .bind(request.lease_token)
+            .bind(reason)
+            .execute(db)
+            .await?;
         return Ok(Err(reason.to_owned()));
     } else if found.is_object() {
         found["generated_files"] = json!(*RULES);

@@ -56,12 +56,6 @@ pub struct Checkout {
     pub merge_commit: Option<String>,
     /// The current title. Null without a pull request.
     pub pull_request_title: Option<String>,
-    /// Whether a proposal can have `verification`.
-    #[serde(default)]
-    pub accepts_verification: bool,
-    /// From 2, a verification can have `earlier_commands`, and a run can have `output_file`.
-    #[serde(default)]
-    pub verification_version: i32,
     pub generated_files: Option<GeneratedFiles>,
     pub goal: Option<Goal>,
     /// The limit on a proposal's changed files.

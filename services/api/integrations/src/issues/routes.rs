@@ -1,7 +1,7 @@
 //! From an issue to a pull request.
 
 use axum::Json;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use devart_api_base::auth::Session;
 use devart_api_base::error::{ApiError, ApiResult};
@@ -11,6 +11,7 @@ use devart_api_base::http::url::Id;
 use devart_api_base::openapi::Problems;
 use devart_api_base::routes;
 use devart_api_base::state::AppState;
+use devart_kit::version;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
@@ -18,6 +19,9 @@ use super::goal::{GoalOnBase, GoalReport};
 use super::model::{
     Checkout, CheckoutRequest, Issue, NewProposal, Proposal, ProposalEdit, StoredProposal,
 };
+
+/// An older `devart agent run` would propose a change without running its tests.
+const OLDEST_RUNNER: &str = "0.12.0";
 
 pub fn router() -> OpenApiRouter<AppState> {
     routes![
@@ -34,14 +38,25 @@ pub fn router() -> OpenApiRouter<AppState> {
 ///
 /// Repeat the request until it has a commit. Returns 404 if the task has no checkout. A turn with
 /// a goal is declined unless `runs_goals` is true, and the response is then 409 `lease_lost`.
+/// So is any turn of a `devart agent run` that is too old for this server.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/checkout", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = CheckoutRequest, responses((status = 200, body = Checkout), Problems),
 )]
-async fn task_checkout(Id(id): Id, change: Change<CheckoutRequest>) -> ApiResult<Response> {
+async fn task_checkout(
+    Id(id): Id,
+    headers: HeaderMap,
+    change: Change<CheckoutRequest>,
+) -> ApiResult<Response> {
+    let objection = version::older_client(&headers, OLDEST_RUNNER).map(|runner| {
+        format!(
+            "The runner's version is {runner}, and a turn needs {OLDEST_RUNNER} or later. \
+             Upgrade the runner."
+        )
+    });
     change
-        .run(
-            async |db, request| match data::checkout(db, id, &request).await? {
+        .run(async |db, request| {
+            match data::checkout(db, id, &request, objection.as_deref()).await? {
                 Ok(Some(found)) => Reply::ok(&found),
                 Ok(None) => Err(ApiError::not_found("the task has no checkout")),
                 Err(reason) => Ok(Reply::refused(&ApiError::new(
@@ -49,8 +64,8 @@ async fn task_checkout(Id(id): Id, change: Change<CheckoutRequest>) -> ApiResult
                     "lease_lost",
                     reason,
                 ))),
-            },
-        )
+            }
+        })
         .await
 }
 

@@ -82,15 +82,8 @@ pub(super) fn print(proposal: &Value) {
         "the issue"
     };
     print_text(request, &proposal["issue_text"]);
-    match proposal["requests"].as_array() {
-        Some(requests) => requests
-            .iter()
-            .for_each(|it| print_text("in answer to", it)),
-        // A server of 0.10.0 sends only the last one.
-        None if proposal["message"] != proposal["issue_text"] => {
-            print_text("in answer to", &proposal["message"]);
-        }
-        None => (),
+    for request in proposal["requests"].as_array().into_iter().flatten() {
+        print_text("in answer to", request);
     }
     print_published_texts(proposal);
     if let Some(commit) = proposal["merge_commit"].as_str() {
@@ -139,14 +132,11 @@ fn print_published_texts(proposal: &Value) {
 }
 
 fn print_verification(verification: &Value, task_id: &str) {
-    // A server of 0.9.0 sends none.
-    let Some(status) = verification["status"].as_str() else {
-        return;
-    };
+    let status = plain(&verification["status"]);
     let [reason, agent, tree] =
         ["reason", "agent", "tree"].map(|it| one_line(&plain(&verification[it])));
     let is_flaky = verification["is_flaky"] == true;
-    match status {
+    match status.as_str() {
         "not_verified" => say!("\nNot verified. {reason}"),
         _ if is_flaky => say!("\nVerification FLAKY, run by {agent} on the tree {tree}"),
         _ => say!("\nVerification {status}, run by {agent} on the tree {tree}"),

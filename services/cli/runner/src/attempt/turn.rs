@@ -74,7 +74,6 @@ impl<'t, 's> Turn<'t, 's> {
         let checkout = repository.checkout;
         // Without a sandbox, the agent's code could read the runner's key and report any result.
         let verifies = attempt.sandbox.is_some()
-            && checkout.accepts_verification
             && (!checkout.file().verify.is_empty() || checkout.goal.is_some());
         Ok(Self {
             checked_out: attempt.check_out(shell, &launcher, repository).await?,

@@ -5,7 +5,7 @@ use clap::Args;
 use serde_json::json;
 
 use crate::names;
-use crate::remote::{Refusal, Remote};
+use crate::remote::Remote;
 use crate::table::{self, Column, Format, plain};
 
 const COLUMNS: &[Column] = &[
@@ -48,16 +48,9 @@ pub(super) async fn list(it: &Issues) -> Result<()> {
     let remote = Remote::to_read().await?;
     // A program that reads the JSON expects each row to have a number.
     let with_assignments = (it.assignments || !it.format.json).then_some(true);
-    let mut filter = json!({"repository": it.repository, "limit": it.limit, "with_assignments": with_assignments});
-    let mut issues = match remote.list("/api/issues", &filter).await {
-        // A server before 0.11.0 refuses the parameter.
-        Err(error) if Refusal::is_final(&error) && !it.assignments => {
-            filter["with_assignments"].take();
-            remote.list("/api/issues", &filter).await?
-        }
-        issues => issues?,
-    };
-    let filter = json!({"with_assignments": filter["with_assignments"]});
+    let filter = json!({"repository": it.repository, "limit": it.limit, "with_assignments": with_assignments});
+    let mut issues = remote.list("/api/issues", &filter).await?;
+    let filter = json!({"with_assignments": with_assignments});
     let response = remote.get_filtered("/api/issues/totals", &filter).await?;
     let mut totals = response["items"].as_array().cloned().unwrap_or_default();
     if let Some(name) = &it.repository {

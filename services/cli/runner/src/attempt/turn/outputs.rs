@@ -19,10 +19,7 @@ impl Turn<'_, '_> {
             };
             whole.name = format!("{OUTPUT_PREFIX}{id:.7}-{number}.log");
             match self.store(&whole.name, whole.text.as_bytes()).await {
-                Ok(()) if self.repository.checkout.accepts_details() => {
-                    run.output_file = Some(whole.name.clone());
-                }
-                Ok(()) => (),
+                Ok(()) => run.output_file = Some(whole.name.clone()),
                 Err(error) if error.downcast_ref().is_some_and(Failure::is_temporary) => {
                     return Err(error);
                 }

@@ -33,15 +33,12 @@ impl Turn<'_, '_> {
             "files": change.files,
             "title": subject.as_ref().or(text.pull_request_title.as_ref()),
             "body": text.summary,
+            "replaces_body": text.replaces_body,
+            "commit_message": text.commit_message,
+            "pull_request_title": text.pull_request_title,
+            "left_out": text.left_out,
+            "merge_commit": checkout.merge_commit,
         });
-        if !checkout.accepts_verification {
-            return Ok(Outcome::Proposed(request));
-        }
-        request["replaces_body"] = json!(text.replaces_body);
-        request["commit_message"] = json!(text.commit_message);
-        request["pull_request_title"] = json!(text.pull_request_title);
-        request["left_out"] = json!(text.left_out);
-        request["merge_commit"] = json!(checkout.merge_commit);
         // A script's output is often a log, which nobody meant to post.
         if self.attempt.program.has_preset && !summary::has_reply(&text.summary) {
             request["reply"] = json!(text.summary);

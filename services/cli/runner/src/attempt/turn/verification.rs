@@ -34,10 +34,8 @@ impl Turn<'_, '_> {
         let runs = self.run_afresh(Some(draft)).await?;
         if self.has_failed(&runs) {
             attempt.log("the verification failed").await;
-            if self.repository.checkout.accepts_details() {
-                draft.repairs.failures.insert(tree.clone(), runs.clone());
-                self.store_progress(draft).await?;
-            }
+            draft.repairs.failures.insert(tree.clone(), runs.clone());
+            self.store_progress(draft).await?;
         } else if draft.repairs.failures.contains_key(tree) {
             attempt
                 .log("the verification is flaky: it passed on a tree on which it had failed")
@@ -48,13 +46,13 @@ impl Turn<'_, '_> {
         Ok(runs)
     }
 
-    /// A test may fail only sometimes. An older server could not mark the pass as flaky.
+    /// A test may fail only sometimes.
     pub(super) async fn verify_again(
         &mut self,
         draft: &mut Draft,
         runs: &[Run],
     ) -> Result<Option<Vec<Run>>> {
-        if self.lacks_change(draft) || !self.repository.checkout.accepts_details() {
+        if self.lacks_change(draft) {
             return Ok(None);
         }
         self.attempt
