@@ -354,8 +354,7 @@ fn command(db: &Database, arguments: &[&str]) -> Result<(bool, String)> {
     let output = Command::new(program::path("devart")?)
         .arg("service-account")
         .args(arguments)
-        .env("DEVART_ROOT", "/tmp")
-        .env("DATABASE_URL", db.url())
+        .envs(db.clone_variables()?)
         .output()?;
     let said = if output.status.success() {
         output.stdout

@@ -47,6 +47,7 @@ async fn a_customer_is_refunded_once_despite_a_reload_and_a_crash(part: &str) ->
         .env("GATEWAY_URL", &gateway.url)
         .env("PROVIDER_URL", &provider.url)
         .env("DATABASE_URL", db.url())
+        .env("SUPABASE_JWT_SECRET", crate::support::caller::JWT_SECRET)
         .env("DEVART", program::path("devart")?);
     browser::passes(script).await
 }

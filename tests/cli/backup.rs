@@ -52,7 +52,9 @@ async fn a_backup_is_restored_on_a_new_server_with_its_logins_and_leases() -> Re
     let (old, new) = (cluster::own(options())?, Guarded::empty(options())?);
     let (old_url, new_url) = (old.url("devart"), new.url("devart"));
     let mut db = connect(&old_url).await?;
-    devart(&old_url, &["agent", "register", "worker"])?.ok();
+    sqlx::query("select devart.register_agent('worker')")
+        .execute(&mut db)
+        .await?;
     let agent = sqlx::query_scalar("select id from devart.agents")
         .fetch_one(&mut db)
         .await?;

@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 
 use crate::support::api::Api;
 use crate::support::budget::charge;
-use crate::support::cli::{Folder, Ran, devart, run, without_database};
+use crate::support::cli::{Folder, Ran, run, without_database};
 use crate::support::gateway::{Gateway, create_key};
 use crate::support::projects::email_of;
 use crate::support::wait::eventually;
@@ -230,10 +230,8 @@ async fn an_account_is_told_what_it_lacks_and_works_again_once_adopted() -> Resu
     it.run(&it.ci, "config export")?
         .refused("service-account adopt");
     for is_broken in [true, false] {
-        let from_database = devart(&it.db.url(), &["service-account", "list"])?;
-        for list in [it.run(&heir, "service-account list")?, from_database] {
-            assert_eq!(list.ok().stdout.contains("broken"), is_broken);
-        }
+        let list = it.run(&heir, "service-account list")?;
+        assert_eq!(list.ok().stdout.contains("broken"), is_broken);
         it.run(&heir, "service-account adopt ci")?.ok();
     }
     it.run(&it.ci, "config export")?.ok();

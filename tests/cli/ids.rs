@@ -7,7 +7,7 @@ use uuid::Uuid;
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::service;
-use crate::support::cli::devart;
+use crate::support::cli::in_clone;
 use crate::support::queue::{create, status};
 
 fn short(id: Uuid) -> String {
@@ -51,40 +51,39 @@ async fn the_api_finds_a_task_by_its_short_id_before_and_after_its_title_is_inde
 #[tokio::test]
 async fn commands_take_short_ids_and_names() -> Result<()> {
     let db = Database::create().await?;
-    let url = db.url();
     let task = create(&db.owner, json!({"title": "t", "needs_approval": true})).await?;
     let approval = sqlx::query_scalar("select id from devart.approvals").fetch_one(&db.owner);
     let approval = short(approval.await?);
-    devart(&url, &["approve", &short(task)])?.refused("no approval matches");
+    in_clone(&db, &["approve", &short(task)])?.refused("no approval matches");
     assert!(
-        devart(&url, &["inbox", &approval])?
+        in_clone(&db, &["inbox", &approval])?
             .ok()
             .stdout
             .contains(&approval)
     );
-    devart(&url, &["approve", &approval])?.ok();
+    in_clone(&db, &["approve", &approval])?.ok();
     assert_eq!(status(&db.owner, task).await?, "TODO");
     assert!(
-        devart(&url, &["why", &short(task)])?
+        in_clone(&db, &["why", &short(task)])?
             .ok()
             .stdout
             .starts_with("TODO")
     );
-    devart(&url, &["costs", &short(task)])?.ok();
+    in_clone(&db, &["costs", &short(task)])?.ok();
 
     let model = service(&db.owner, "gpt-4o", "10").await?;
-    let paused = devart(&url, &["pause", "service", "gpt-4o"])?.ok();
+    let paused = in_clone(&db, &["pause", "service", "gpt-4o"])?.ok();
     assert!(paused.stdout.contains(&model.to_string()), "{paused:?}");
-    let resumed = devart(&url, &["resume", "service", &short(model)])?.ok();
+    let resumed = in_clone(&db, &["resume", "service", &short(model)])?.ok();
     assert_eq!(resumed.stdout, "Resumed.\n");
-    devart(&url, &["pause", "service", "gpt-5"])?.refused("no service matches gpt-5");
+    in_clone(&db, &["pause", "service", "gpt-5"])?.refused("no service matches gpt-5");
 
     let twin = format!("00000000-0000-7000-8000-0000{}", short(model));
     sqlx::query("insert into devart.service_registry (id, name) values ($1::text::uuid, 'twin')")
         .bind(&twin)
         .execute(&db.owner)
         .await?;
-    devart(&url, &["pause", "service", &short(model)])?.refused(&twin);
+    in_clone(&db, &["pause", "service", &short(model)])?.refused(&twin);
     Ok(())
 }
 
@@ -155,8 +154,7 @@ async fn the_api_takes_a_services_name_in_place_of_its_id() -> Result<()> {
 #[tokio::test]
 async fn registering_a_name_again_says_how_to_get_a_new_key() -> Result<()> {
     let db = Database::create().await?;
-    let url = db.url();
-    devart(&url, &["agent", "register", "twice"])?.ok();
-    devart(&url, &["agent", "register", "twice"])?.refused("create a new key");
+    in_clone(&db, &["agent", "register", "twice"])?.ok();
+    in_clone(&db, &["agent", "register", "twice"])?.refused("create a new key");
     Ok(())
 }

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::support::Database;
 use crate::support::api::Api;
-use crate::support::cli::{Folder, Ran, devart, run, without_database};
+use crate::support::cli::{Folder, Ran, in_clone, run, without_database};
 use crate::support::queue::{claim, claim_batch, complete, create, create_many, status};
 
 const WORKFLOW: &str = "name: greet\ntemplates:\n  - key: hello\n    title_template: Hello\n";
@@ -139,13 +139,10 @@ async fn show_and_why_name_a_concurrency_key_and_its_holder() -> Result<()> {
         "{shown}"
     );
     for id in [&first, &second] {
-        let line = format!("why {id}");
-        let from_database = devart(&db.url(), &words(&line))?.ok().stdout;
-        for said in [admin.ok(&line)?, from_database] {
-            let key = r#"concurrency key "acme": 1 running, limit 1"#;
-            assert_eq!(said.matches(key).count(), 1, "{said}");
-            assert!(said.contains(&format!(r#"task "First" {first}"#)), "{said}");
-        }
+        let said = admin.ok(&format!("why {id}"))?;
+        let key = r#"concurrency key "acme": 1 running, limit 1"#;
+        assert_eq!(said.matches(key).count(), 1, "{said}");
+        assert!(said.contains(&format!(r#"task "First" {first}"#)), "{said}");
     }
     admin
         .run("task create Third --concurrency-key acme --concurrency-limit -1")?
@@ -154,7 +151,7 @@ async fn show_and_why_name_a_concurrency_key_and_its_holder() -> Result<()> {
 }
 
 #[tokio::test]
-async fn why_names_the_agents_at_their_task_limit_through_the_api_and_the_database() -> Result<()> {
+async fn why_names_the_agents_at_their_task_limit() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let admin = Admin::new(&db, &api).await?;
@@ -163,34 +160,25 @@ async fn why_names_the_agents_at_their_task_limit_through_the_api_and_the_databa
     claim_batch(&db.owner, full.id, 2).await?;
     claim(&db.owner, other.id).await?;
     let task = create(&db.owner, json!({"title": "waits"})).await?;
-    let both = |line: &str| -> Result<[String; 2]> {
-        let from_database = devart(&db.url(), &words(line))?.ok().stdout;
-        Ok([admin.ok(line)?, from_database])
-    };
-    for said in both("why")? {
-        assert!(!said.contains("limit"), "{said}");
-    }
+    let said = admin.ok("why")?;
+    assert!(!said.contains("limit"), "{said}");
 
     db.set("max_tasks_in_hand", json!(2)).await?;
     let advice = "devart settings set max_tasks_in_hand NUMBER";
-    for said in both("why")? {
-        assert_eq!(said.matches(" running, limit ").count(), 1, "{said}");
-        assert!(said.contains(": 2 running, limit 2\n"), "{said}");
-        assert!(said.contains(advice), "{said}");
-    }
-    for said in both(&format!("why {task}"))? {
-        assert!(said.contains(" has 2. ") && said.contains(advice), "{said}");
-    }
-    for said in both("why --json")? {
-        let [agent]: [Value; 1] = serde_json::from_str(&said)?;
-        assert_eq!(agent["kind"], "agent_at_limit");
-        assert_eq!(agent["id"], json!(full.id));
-    }
+    let said = admin.ok("why")?;
+    assert_eq!(said.matches(" running, limit ").count(), 1, "{said}");
+    assert!(said.contains(": 2 running, limit 2\n"), "{said}");
+    assert!(said.contains(advice), "{said}");
+    let said = admin.ok(&format!("why {task}"))?;
+    assert!(said.contains(" has 2. ") && said.contains(advice), "{said}");
+    let [agent]: [Value; 1] = serde_json::from_value(admin.json("why")?)?;
+    assert_eq!(agent["kind"], "agent_at_limit");
+    assert_eq!(agent["id"], json!(full.id));
     Ok(())
 }
 
 #[tokio::test]
-async fn the_api_and_the_database_give_the_same_results() -> Result<()> {
+async fn a_login_and_a_clone_give_the_same_results() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let admin = Admin::new(&db, &api).await?;
@@ -213,10 +201,8 @@ async fn the_api_and_the_database_give_the_same_results() -> Result<()> {
         "model list",
         "workflow show greet",
     ] {
-        let from_database = devart(&db.url(), &words(line))?.ok().stdout;
-        // JSON in the output is indented differently.
-        let compact = |text: &str| text.split_whitespace().collect::<String>();
-        assert_eq!(compact(&admin.ok(line)?), compact(&from_database), "{line}");
+        let from_clone = in_clone(&db, &words(line))?.ok().stdout;
+        assert_eq!(admin.ok(line)?, from_clone.trim(), "{line}");
     }
     for list in [
         "inbox",
@@ -234,12 +220,12 @@ async fn the_api_and_the_database_give_the_same_results() -> Result<()> {
         "marketplace search",
         "outbox list --buried",
     ] {
-        let printed = devart(&db.url(), &words(&format!("{list} --json")))?
+        let printed = in_clone(&db, &words(&format!("{list} --json")))?
             .ok()
             .stdout;
-        let from_database: Vec<Value> = serde_json::from_str(&printed)?;
+        let from_clone: Vec<Value> = serde_json::from_str(&printed)?;
         let from_api: Vec<Value> = serde_json::from_value(admin.json(list)?)?;
-        assert_eq!(from_api.len(), from_database.len(), "{list}");
+        assert_eq!(from_api.len(), from_clone.len(), "{list}");
     }
 
     assert!(admin.ok(&format!("why {task}"))?.contains(&approval));

@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::json;
 
 use crate::support::Database;
-use crate::support::cli::devart;
+use crate::support::cli::in_clone;
 use crate::support::queue::{claim, create, make_due};
 
 const TRACEBACK: &str =
@@ -29,7 +29,7 @@ async fn each_attempt_has_its_exception_and_then_its_traceback() -> Result<()> {
             .execute(&db.owner)
             .await?;
     }
-    let said = devart(&db.url(), &["why", &id.to_string()])?.ok().stdout;
+    let said = in_clone(&db, &["why", &id.to_string()])?.ok().stdout;
     let first = said.lines().next().unwrap_or_default();
     assert!(
         first.contains("KeyError: 'x'") && !first.contains("Traceback"),

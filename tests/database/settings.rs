@@ -174,8 +174,7 @@ async fn the_command_lists_changes_and_resets() -> Result<()> {
         let output = Command::new(program::path("devart")?)
             .arg("settings")
             .args(arguments.split_whitespace())
-            .env("DEVART_ROOT", "/tmp")
-            .env("DATABASE_URL", db.url())
+            .envs(db.clone_variables()?)
             .output()?;
         let said = String::from_utf8([output.stdout, output.stderr].concat())?;
         assert_eq!(output.status.success(), succeeds, "{arguments}: {said}");

@@ -15,7 +15,7 @@ async fn devart_model(db: &Database, arguments: &str) -> Result<(bool, String)> 
         .args(arguments.split(' '))
         .current_dir("/")
         .env_clear()
-        .env("DATABASE_URL", db.url())
+        .envs(db.clone_variables()?)
         .output()
         .await?;
     let said = String::from_utf8([output.stdout, output.stderr].concat())?;

@@ -55,7 +55,7 @@ async fn a_lost_call_is_marked_as_presumed_until_an_admin_corrects_it() -> Resul
         let printed = devart(&admin, command).await?;
         assert!(printed.contains("presumed"), "{printed}");
     }
-    let direct = cli::devart(&world.db.url(), &["costs", &task_id.to_string()])?.ok();
+    let direct = cli::in_clone(&world.db, &["costs", &task_id.to_string()])?.ok();
     assert!(direct.stdout.contains("presumed"), "{direct:?}");
 
     // The second correction fixes a typo in the first.

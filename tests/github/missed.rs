@@ -94,8 +94,7 @@ async fn cli_requests_redelivery() -> Result<()> {
     for (id, succeeds) in [(guid.as_str(), true), ("that one", false)] {
         let output = Command::new(program::path("devart")?)
             .args(["github", "redeliver", id])
-            .env("DEVART_ROOT", "/tmp")
-            .env("DATABASE_URL", world.db.url())
+            .envs(world.db.clone_variables()?)
             .output()?;
         assert_eq!(output.status.success(), succeeds, "{output:?}");
     }

@@ -206,8 +206,7 @@ async fn invalid_signed_delivery_is_listed_with_the_reason() -> Result<()> {
     assert_eq!(cut.as_deref(), Some("{\"action\": "), "as it came");
     let output = Command::new(program::path("devart")?)
         .args(["github", "deliveries"])
-        .env("DEVART_ROOT", "/tmp")
-        .env("DATABASE_URL", db.url())
+        .envs(db.clone_variables()?)
         .output()?;
     let shown = String::from_utf8(output.stdout)?;
     assert!(shown.contains("ignored: the payload is invalid"), "{shown}");

@@ -2,29 +2,37 @@
 
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use devart_common::progress::Stage;
 use devart_common::random;
-use devart_operator::commands::knowledge::{Imported, import};
+use devart_operator::api::Api as Client;
+use devart_operator::commands::knowledge::{Imported, Store, import};
 
 use crate::support::Database;
-use crate::support::cli::{Folder, devart};
+use crate::support::api::Api;
+use crate::support::cli::{Folder, in_clone};
 
-async fn once(db: &Database, folder: &Path, trust: &str) -> Result<(Imported, Vec<String>)> {
-    let mut session = db.session().await?;
+async fn once(client: &Client, folder: &Path, trust: &str) -> Result<(Imported, Vec<String>)> {
+    let remote = client.into();
+    let store = Store::open(&remote).await?;
     let stage = Stage::begin("import");
-    import(&mut session, folder, "wiki", trust, true, false, &stage).await
+    import(&store, folder, "wiki", trust, true, false, &stage).await
 }
 
 #[tokio::test]
 async fn an_import_adds_what_is_new_and_removes_what_is_gone() -> Result<()> {
     let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let client = Client::new(
+        &api.url,
+        &db.person("admin").await?.token().context("a token")?,
+    )?;
     let folder = std::env::temp_dir().join(format!("devart-import-{}", random::word(8)));
     std::fs::create_dir_all(folder.join("sub"))?;
     std::fs::write(folder.join("a.md"), "# A\ntext")?;
     std::fs::write(folder.join("sub/b.html"), "<h1>B</h1><p>text")?;
     std::fs::write(folder.join("empty.txt"), "")?;
-    let (first, failed) = once(&db, &folder, "internal").await?;
+    let (first, failed) = once(&client, &folder, "internal").await?;
     assert_eq!((first.new, first.changed, first.unchanged), (2, 0, 0));
     assert!(
         failed.len() == 1 && failed[0].starts_with("empty.txt: the file is empty"),
@@ -34,9 +42,9 @@ async fn an_import_adds_what_is_new_and_removes_what_is_gone() -> Result<()> {
     std::fs::write(folder.join("a.md"), "# A\nother text")?;
     std::fs::remove_file(folder.join("sub/b.html"))?;
     std::fs::write(folder.join("c.txt"), "new")?;
-    let (second, failed) = once(&db, &folder, "internal").await?;
-    let (third, _) = once(&db, &folder, "internal").await?;
-    let (fourth, _) = once(&db, &folder, "external").await?;
+    let (second, failed) = once(&client, &folder, "internal").await?;
+    let (third, _) = once(&client, &folder, "internal").await?;
+    let (fourth, _) = once(&client, &folder, "external").await?;
     std::fs::remove_dir_all(&folder)?;
     assert_eq!((second.new, second.changed, second.unchanged), (1, 1, 0));
     assert_eq!((second.removed, failed.len()), (1, 0));
@@ -65,8 +73,8 @@ async fn two_folders_of_the_same_name_keep_their_own_documents() -> Result<()> {
     folder.write("shop/wiki/returns.md", "# Returns")?;
     folder.write("blog/wiki/README.md", "# Blog")?;
     let import = |name: &str| {
-        devart(
-            &db.url(),
+        in_clone(
+            &db,
             &[
                 "knowledge",
                 "import",
@@ -76,9 +84,6 @@ async fn two_folders_of_the_same_name_keep_their_own_documents() -> Result<()> {
         )
     };
     import("shop/wiki")?.ok();
-    // As 0.3.0 left them.
-    let forget = "update devart.knowledge_base set metadata = metadata - 'folder_id' where true";
-    sqlx::query(forget).execute(&db.owner).await?;
     assert!(import("blog/wiki")?.ok().stderr.contains("blog-wiki"));
     for name in ["shop/wiki", "blog/wiki", "shop/wiki"] {
         import(name)?.ok();
@@ -101,10 +106,7 @@ async fn each_file_is_imported_skipped_or_refused_by_name() -> Result<()> {
     folder.write("d.csv", "plan;fee\nBasic;5")?;
     folder.write("logo.png", "image")?;
     folder.write("mixed.txt", b"\xc3\xbc \xfc")?;
-    let ran = devart(
-        &db.url(),
-        &["knowledge", "import", &folder.path(""), "--as", "x"],
-    )?;
+    let ran = in_clone(&db, &["knowledge", "import", &folder.path(""), "--as", "x"])?;
     ran.refused("skipped logo.png: unsupported file type")
         .refused("failed mixed.txt: it mixes UTF-8");
     assert_eq!(
@@ -122,7 +124,7 @@ async fn each_file_is_imported_skipped_or_refused_by_name() -> Result<()> {
 #[tokio::test]
 async fn a_book_is_imported_in_parts_that_follow_the_file() -> Result<()> {
     let (db, folder) = (Database::create().await?, Folder::new()?);
-    let knowledge = |arguments: &[&str]| devart(&db.url(), &[&["knowledge"], arguments].concat());
+    let knowledge = |arguments: &[&str]| in_clone(&db, &[&["knowledge"], arguments].concat());
     let import = ["import", &folder.path(""), "--as", "x", "--remove-missing"];
     // Mostly blank lines, which cost nothing to index.
     let chapter = format!("It was a dark night.{}", "\n".repeat(100_000));
@@ -131,6 +133,9 @@ async fn a_book_is_imported_in_parts_that_follow_the_file() -> Result<()> {
         "x/book.md = Book",
         "x/book.md#2 = Book (part 2)",
         "x/book.md#3 = Book (part 3)",
+        "x/book.md#4 = Book (part 4)",
+        "x/book.md#5 = Book (part 5)",
+        "x/book.md#6 = Book (part 6)",
     ];
     for (text, expected) in [
         (&*book, &parts[..]),
@@ -158,12 +163,7 @@ async fn ignored_files_are_imported_only_on_request() -> Result<()> {
     folder.write("wiki/.gitignore", "secret.md")?;
     folder.write("wiki/secret.md", "# Password")?;
     folder.write("wiki/a.md", "# A")?;
-    let import = |flag| {
-        devart(
-            &db.url(),
-            &["knowledge", "import", &folder.path("wiki"), flag],
-        )
-    };
+    let import = |flag| in_clone(&db, &["knowledge", "import", &folder.path("wiki"), flag]);
     import("--include-ignored")?.ok();
     assert_eq!(
         stored(&db).await?,
@@ -184,7 +184,7 @@ async fn a_file_that_becomes_ignored_is_named_as_still_searchable() -> Result<()
     for name in ["gone", "private/key", "private", "secret"] {
         folder.write(&format!("wiki/{name}.md"), "# A")?;
     }
-    let import = || devart(&db.url(), &["knowledge", "import", &folder.path("wiki")]);
+    let import = || in_clone(&db, &["knowledge", "import", &folder.path("wiki")]);
     import()?.ok();
     std::fs::remove_file(folder.path("wiki/gone.md"))?;
     folder.write("wiki/.gitignore", "secret.md\nprivate/")?;

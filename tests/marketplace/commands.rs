@@ -37,8 +37,7 @@ async fn new_user_publishes_finds_and_installs() -> Result<()> {
             .arg("marketplace")
             .args(arguments.split(' '))
             .current_dir(&folder)
-            .env("DEVART_ROOT", "/tmp")
-            .env("DATABASE_URL", db.url())
+            .envs(db.clone_variables()?)
             .output()?;
         let said = [output.stdout, output.stderr].concat();
         Ok((output.status.success(), String::from_utf8(said)?))

@@ -8,14 +8,13 @@ use crate::support::outbox::{TOPIC, enqueue};
 use crate::support::outbox_rows::{acknowledge, claim, database, fail, numbers};
 use crate::support::{Database, program};
 
-/// `devart outbox` away from any clone, on the database that DATABASE_URL names.
+/// `devart outbox` in a clone that has this database.
 fn devart_outbox(db: &Database, arguments: &[&str]) -> Result<(bool, String)> {
     let output = Command::new(program::path("devart")?)
         .arg("outbox")
         .args(arguments)
         .current_dir("/")
-        .env_remove("DEVART_ROOT")
-        .env("DATABASE_URL", db.url())
+        .envs(db.clone_variables()?)
         .output()
         .context("running devart")?;
     let text = [output.stdout, output.stderr].concat();

@@ -1,11 +1,11 @@
-//! `devart project`, and `--project` through the API and through the database.
+//! `devart project`, and `--project` with a login and in a clone.
 
 use anyhow::{Context, Result};
 use serde_json::json;
 
 use crate::support::api::Api;
 use crate::support::budget::{charge, service};
-use crate::support::cli::{Folder, command, run, without_database};
+use crate::support::cli::{Folder, clone_command, run, without_database};
 use crate::support::gateway::add_model;
 use crate::support::projects::{Project, email_of};
 use crate::support::{Database, queue};
@@ -79,7 +79,7 @@ async fn an_admin_sets_up_a_project_without_the_database() -> Result<()> {
 }
 
 #[tokio::test]
-async fn commands_on_the_database_list_and_find_names_in_their_project() -> Result<()> {
+async fn commands_in_a_clone_list_and_find_names_in_their_project() -> Result<()> {
     let db = Database::create().await?;
     Project::create(&db, "support").await?;
     let folder = Folder::new()?;
@@ -88,7 +88,7 @@ async fn commands_on_the_database_list_and_find_names_in_their_project() -> Resu
     folder.write("manual/ours.md", "# Ours\n\nRefunds take a week.")?;
     let devart = |project: &str, line: &str| {
         let words: Vec<&str> = line.split(' ').collect();
-        run(command(&db.url(), &words)?
+        run(clone_command(&db, &words)?
             .current_dir(folder.path(""))
             .env("DEVART_PROJECT", project))
     };
@@ -119,12 +119,12 @@ async fn commands_on_the_database_list_and_find_names_in_their_project() -> Resu
 }
 
 #[tokio::test]
-async fn no_command_on_the_database_ignores_the_project_silently() -> Result<()> {
+async fn no_command_in_a_clone_ignores_the_project_silently() -> Result<()> {
     let db = Database::create().await?;
     Project::create(&db, "two").await?;
     let devart = |line: &str| {
         let words: Vec<&str> = line.split(' ').collect();
-        run(command(&db.url(), &words)?.env("API_PUBLIC_URL", "https://devart.invalid"))
+        run(clone_command(&db, &words)?.env("API_PUBLIC_URL", "https://devart.invalid"))
     };
     let roles = "select concat_ws('/',
         coalesce((select role::text from devart_private.list_users() where email = $1), ''),
@@ -172,7 +172,7 @@ async fn no_command_on_the_database_ignores_the_project_silently() -> Result<()>
             .stderr
             .contains(NOTE)
     );
-    let mut in_shell = command(&db.url(), &["settings", "reset", "lease_seconds"])?;
+    let mut in_shell = clone_command(&db, &["settings", "reset", "lease_seconds"])?;
     assert!(
         run(in_shell.env("DEVART_PROJECT", "two"))?
             .ok()
@@ -182,7 +182,7 @@ async fn no_command_on_the_database_ignores_the_project_silently() -> Result<()>
 
     let task = queue::create(&db.owner, json!({"title": "t"})).await?;
     devart(&format!("--project default why {task}"))?.ok();
-    devart(&format!("--project two why {task}"))?.refused("in the project two");
+    devart(&format!("--project two why {task}"))?.refused("No task has the id");
     let model = add_model(&db.owner, "smart", json!({})).await?;
     assert!(
         devart("--project two model list")?

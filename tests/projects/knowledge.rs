@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::two_teams::{Session, two_teams};
 use crate::support::Database;
-use crate::support::cli::{Folder, devart};
+use crate::support::cli::{Folder, in_clone};
 use crate::support::openai::Embedder;
 use crate::support::wait::eventually;
 
@@ -18,11 +18,7 @@ async fn two_projects_import_a_document_of_the_same_name() -> Result<()> {
     let docs = folder.path("manual");
     for name in ["a", "b"] {
         folder.write("manual/policy.md", format!("Refunds in {name}"))?;
-        devart(
-            &db.url(),
-            &["--project", name, "knowledge", "import", &docs],
-        )?
-        .ok();
+        in_clone(&db, &["--project", name, "knowledge", "import", &docs])?.ok();
     }
     let source = a.lead.get("source from devart.knowledge_base").await?;
     assert_eq!(
@@ -40,11 +36,7 @@ async fn two_projects_import_a_document_of_the_same_name() -> Result<()> {
             .await?,
         "false"
     );
-    devart(
-        &db.url(),
-        &["--project", "b", "knowledge", "remove", &source],
-    )?
-    .ok();
+    in_clone(&db, &["--project", "b", "knowledge", "remove", &source])?.ok();
     assert_eq!(b.lead.get(search).await?, "null");
     assert_eq!(a.lead.get(search).await?, "Refunds in a");
     Ok(())

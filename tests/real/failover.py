@@ -195,13 +195,13 @@ def main(it: Machine) -> None:
     primary = Postgres(it, "primary")
     switch = Switch(primary.port)
     it.devart(primary.url, "init", "--service-database-host", f"127.0.0.1:{switch.port}")
-    prices = ["--input-price", "1", "--output-price", "4", "--budget", "1000/day"]
-    it.devart(primary.url, "model", "add", "smart", "--provider", "mock", *prices)
-    it.devart(primary.url, "settings", "set", "lease_seconds", "15")
+    prices = "input_price => 1, output_price => 4, budget_usd => 1000, period => 'day'"
+    primary.sql(f"select devart.add_model('smart', provider => 'mock', {prices})")
+    primary.sql("select devart.set_setting('lease_seconds', '15')")
     workflow = primary.sql(f"select id from devart.create_workflow('{json.dumps(WORKFLOW)}')")
     load = Load(it.devart(primary.url, "token", "--role", "admin"), workflow)
-    register = ["agent", "register", "--capability", "load"]
-    keys = [it.devart(primary.url, *register, f"agent-{number}") for number in range(4)]
+    register = "select devart.register_agent('agent-{}', array['load']) ->> 'api_key'"
+    keys = [primary.sql(register.format(number)) for number in range(4)]
 
     standby = Postgres(it, "standby", primary)
     # Not '*': that would also match the replication connection of devart-realtime.

@@ -240,13 +240,13 @@ def main(it: Machine, hub: str) -> None:
     db, load = Cluster(it, hub), Load()
     wait_until("a standby is synchronous", lambda: db.holder("synchronous") and db.is_writable())
     it.devart(db.url, "init")
-    prices = ["--input-price", "1", "--output-price", "4", "--budget", "1000/day"]
-    it.devart(db.url, "model", "add", "smart", "--provider", "mock", *prices)
+    prices = "input_price => 1, output_price => 4, budget_usd => 1000, period => 'day'"
+    db.sql(f"select devart.add_model('smart', provider => 'mock', {prices})")
     token = it.devart(db.url, "token", "--role", "admin")
     apis = start_services(it)
     threading.Thread(target=load.create, args=(apis[0], token), daemon=True).start()
     for number in range(4):
-        key = it.devart(db.url, "agent", "register", f"agent-{number}")
+        key = db.sql(f"select devart.register_agent('agent-{number}') ->> 'api_key'")
         threading.Thread(target=load.work, args=(apis[number % 2], key), daemon=True).start()
     load.progress("tasks are completed")
 

@@ -95,8 +95,8 @@ def upgrade(it: Machine, db: Postgres, api_password: str) -> str:
     }
     api = it.service("api", "API_BIND", env)
     wait_until("the new services are ready", lambda: is_ready(api) and is_ready(gateway))
-    prices = ["--input-price", "1", "--output-price", "4"]
-    it.devart(db.url, "model", "add", "smart", "--provider", "mock", *prices)
+    prices = "input_price => 1, output_price => 4"
+    db.sql(f"select devart.add_model('smart', provider => 'mock', {prices})")
     return api
 
 

@@ -206,6 +206,7 @@ async fn mistakes_are_named_before_any_task_is_claimed() -> Result<()> {
 #[tokio::test]
 async fn without_a_key_it_registers_one_agent_and_stays_that_agent() -> Result<()> {
     let world = World::start().await?;
+    world.db.person("admin").await?;
     for _ in 0..2 {
         let task = json!({"title": "t", "required_capabilities": ["summarize"]});
         let id = world.create(task).await?;
@@ -213,6 +214,7 @@ async fn without_a_key_it_registers_one_agent_and_stays_that_agent() -> Result<(
             .command(&["--capability", "summarize", "--", "cat"])?
             .env_remove("DEVART_API_KEY")
             .env("DATABASE_URL", world.db.url())
+            .env("SUPABASE_JWT_SECRET", crate::support::caller::JWT_SECRET)
             .spawn()?;
         world.reaches(id, "DONE").await;
         terminate(&runner)?;
@@ -230,6 +232,7 @@ async fn without_a_key_it_registers_one_agent_and_stays_that_agent() -> Result<(
         .command(&["--capability", "summarize", "--", "cat"])?
         .env_remove("DEVART_API_KEY")
         .env("DATABASE_URL", world.db.url())
+        .env("SUPABASE_JWT_SECRET", crate::support::caller::JWT_SECRET)
         .output()
         .await?;
     assert!(String::from_utf8(refused.stderr)?.contains("delete that file"));

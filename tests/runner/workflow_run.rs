@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::support::Database;
 use crate::support::api::Api;
-use crate::support::cli::{Folder, devart, without_database};
+use crate::support::cli::{Folder, in_clone, without_database};
 use crate::support::statements::until;
 
 const WORKFLOW: &str = "
@@ -23,8 +23,8 @@ async fn the_output_of_a_command_reaches_the_next_task() -> Result<()> {
     let (db, folder) = (Database::create().await?, Folder::new()?);
     let api = Api::start(&db).await?;
     let file = folder.write("shout.yaml", WORKFLOW)?;
-    devart(&db.url(), &["workflow", "apply", &file])?.ok();
-    devart(&db.url(), &["workflow", "run", "shout"])?.ok();
+    in_clone(&db, &["workflow", "apply", &file])?.ok();
+    in_clone(&db, &["workflow", "run", "shout"])?.ok();
 
     let runner = without_database(
         &folder,

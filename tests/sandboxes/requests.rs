@@ -160,9 +160,7 @@ async fn cli_shows_the_reason_for_a_refusal() -> Result<()> {
         .await?;
     let output = Command::new(program::path("devart")?)
         .args(["sandbox", "request", "tester"])
-        // No installation.
-        .env("DEVART_ROOT", "/tmp")
-        .env("DATABASE_URL", db.url())
+        .envs(db.clone_variables()?)
         .output()
         .await?;
     let said = String::from_utf8_lossy(&output.stderr);

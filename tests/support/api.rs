@@ -1,7 +1,9 @@
 //! The real API as a process of its own.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::process::{Child, Command, ExitStatus};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::certificate::Certificate;
 use anyhow::{Context, Result};
@@ -36,6 +38,32 @@ impl Api {
     pub async fn start_with(database_url: &str, variables: &[(&str, &str)]) -> Result<Self> {
         let mut api = Self::launch(database_url, variables, "http", Http::new)?;
         api.wait_until_ready().await?;
+        Ok(api)
+    }
+
+    /// As [`Self::start_with`], for a caller that cannot await.
+    pub fn start_blocking(database_url: &str, variables: &[(&str, &str)]) -> Result<Self> {
+        let mut api = Self::launch(database_url, variables, "http", Http::new)?;
+        let port = api.port;
+        let is_ready = || -> std::io::Result<bool> {
+            let (mut stream, mut response) =
+                (TcpStream::connect(("127.0.0.1", port))?, String::new());
+            stream.write_all(
+                b"GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
+            )?;
+            stream.read_to_string(&mut response)?;
+            Ok(response.starts_with("HTTP/1.1 200"))
+        };
+        let deadline = Instant::now() + Duration::from_secs(120);
+        while !is_ready().unwrap_or_default() {
+            let is_running = api.child.try_wait()?.is_none();
+            anyhow::ensure!(
+                is_running && Instant::now() < deadline,
+                "the API is not ready: {}",
+                api.log()
+            );
+            std::thread::sleep(Duration::from_millis(20));
+        }
         Ok(api)
     }
 

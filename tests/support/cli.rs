@@ -1,4 +1,4 @@
-//! The `devart` command on a test's database, outside of any clone.
+//! The `devart` command on a test's database: alone, or in a clone that also has an API.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -6,7 +6,9 @@ use std::process::Command;
 use anyhow::Result;
 use devart_common::random;
 
-use super::program;
+use super::api::Api;
+use super::caller::JWT_SECRET;
+use super::{Database, program};
 
 /// What a command printed.
 #[derive(Debug)]
@@ -70,6 +72,48 @@ pub fn run(command: &mut Command) -> Result<Ran> {
 /// Runs `devart` on this database.
 pub fn devart(database_url: &str, arguments: &[&str]) -> Result<Ran> {
     run(&mut command(database_url, arguments)?)
+}
+
+/// The command in a clone that has this database.
+pub fn clone_command(db: &Database, arguments: &[&str]) -> Result<Command> {
+    let mut command = command(&db.url(), arguments)?;
+    command.envs(db.clone_variables()?);
+    Ok(command)
+}
+
+/// Runs `devart` in a clone that has this database.
+pub fn in_clone(db: &Database, arguments: &[&str]) -> Result<Ran> {
+    run(&mut clone_command(db, arguments)?)
+}
+
+/// The content of a clone's `.devart/env`, as far as commands read it.
+pub fn clone_record(database_url: &str, api: &Api) -> String {
+    let url = &api.url;
+    format!("DATABASE_URL='{database_url}'\nAPI_URL='{url}'\nSUPABASE_JWT_SECRET='{JWT_SECRET}'\n")
+}
+
+/// A clone's folder and its API, which runs no maintenance.
+pub struct LocalClone {
+    folder: Folder,
+    api: Api,
+}
+
+impl LocalClone {
+    pub fn start(db: &Database) -> Result<Self> {
+        let variables = [("API_MAINTAIN_INTERVAL_MS", "0")];
+        let api = Api::start_blocking(&db.authenticator_url(), &variables)?;
+        let folder = Folder::new()?;
+        folder.write(".devart/env", clone_record(&db.url(), &api))?;
+        Ok(Self { folder, api })
+    }
+
+    pub fn variables(&self, db: &Database) -> [(&'static str, String); 3] {
+        [
+            ("DEVART_ROOT", self.folder.path("")),
+            ("DATABASE_URL", db.url()),
+            ("DEVART_API_URL", self.api.url.clone()),
+        ]
+    }
 }
 
 /// A temporary folder that is removed with this value.

@@ -1,5 +1,6 @@
 //! A migrated database for one test.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::thread;
 use std::time::Duration;
@@ -13,6 +14,7 @@ use tokio::task::JoinHandle;
 use uuid::Uuid;
 
 use super::caller::Caller;
+use super::cli::LocalClone;
 use super::cluster::{self, DATABASE, Guarded, LIGHT_TEMPLATE};
 use super::maintenance;
 use super::operator;
@@ -28,6 +30,7 @@ pub struct Database {
     pub owner: Owner,
     writes_money: AtomicBool,
     breaks_schema: AtomicBool,
+    clone: OnceLock<LocalClone>,
 }
 
 /// A registered agent.
@@ -98,6 +101,7 @@ impl Database {
             owner: Owner::new(owner),
             writes_money: AtomicBool::new(false),
             breaks_schema: AtomicBool::new(false),
+            clone: OnceLock::new(),
         })
     }
 
@@ -114,6 +118,18 @@ impl Database {
     /// The superuser's connection string.
     pub fn url(&self) -> String {
         self.cluster.url(&self.name)
+    }
+
+    /// The environment of a shell in a clone that has this database. The first call starts its API.
+    pub fn clone_variables(&self) -> Result<[(&'static str, String); 3]> {
+        let clone = match self.clone.get() {
+            Some(clone) => clone,
+            None => {
+                let started = LocalClone::start(self)?;
+                self.clone.get_or_init(|| started)
+            }
+        };
+        Ok(clone.variables(self))
     }
 
     /// The connection string of the API and PostgREST.
@@ -344,6 +360,7 @@ async fn clear_of_midnight() {
 
 impl Drop for Database {
     fn drop(&mut self) {
+        drop(self.clone.take());
         let audits_money = !self.writes_money.load(Ordering::Relaxed);
         let left = match thread::panicking() || self.breaks_schema.load(Ordering::Relaxed) {
             true => Vec::new(),

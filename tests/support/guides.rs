@@ -32,11 +32,8 @@ fn installation(folder: &Path, db: &Database, api: &Api) -> Result<()> {
         let original = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name);
         symlink(original.canonicalize()?, folder.join(name))?;
     }
-    let environment = format!(
-        "API_URL='{}'\nDATABASE_URL='{}'\nGITHUB_WEBHOOK_SECRET='{WEBHOOK_SECRET}'\n",
-        api.url,
-        db.url()
-    );
+    let record = super::cli::clone_record(&db.url(), api);
+    let environment = format!("{record}GITHUB_WEBHOOK_SECRET='{WEBHOOK_SECRET}'\n");
     Ok(fs::write(own.join("env"), environment)?)
 }
 
@@ -80,7 +77,7 @@ pub async fn follow_with(db: &Database, api: &Api, document: &str, before: &str)
     let output = Command::new("bash")
         .args(["-c", &script])
         .current_dir(&folder)
-        .env("DEVART_ROOT", "/tmp")
+        .env("DEVART_ROOT", &folder)
         .kill_on_drop(true)
         .output()
         .await?;

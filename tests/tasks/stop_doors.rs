@@ -124,8 +124,7 @@ async fn unknown_target_cannot_be_paused_over_http() -> Result<()> {
 fn devart(db: &Database, arguments: &[&str]) -> Result<Output> {
     Ok(Command::new(program::path("devart")?)
         .args(arguments)
-        .env("DEVART_ROOT", "/tmp")
-        .env("DATABASE_URL", db.url())
+        .envs(db.clone_variables()?)
         .output()?)
 }
 

@@ -66,7 +66,7 @@ async fn an_approver_changes_the_amount_but_not_above_an_earlier_vote() -> Resul
     }
     let id = world.value("select id from devart.approvals").await?;
     let approve = ["approve", id.as_str().context("an id")?, "--amount", "8"];
-    crate::support::cli::devart(&world.db.url(), &approve)?.ok();
+    crate::support::cli::in_clone(&world.db, &approve)?.ok();
     assert_eq!(calls_until_it_waits(&world.claim().await?.1).await?, 10);
     Ok(())
 }

@@ -6,7 +6,7 @@ use sqlx::AssertSqlSafe;
 
 use crate::support::Database;
 use crate::support::api::Api;
-use crate::support::cli::{Folder, Ran, devart, run, without_database};
+use crate::support::cli::{Folder, Ran, in_clone, run, without_database};
 use crate::support::github::topics;
 
 const PROMPT: &str = "Keep {{ x }} {{{ y }}} $(id) @acme/all";
@@ -109,12 +109,12 @@ async fn assign_previews_and_starts_a_campaign_through_the_api() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_printed_campaign_is_scheduled_and_followed_through_the_database() -> Result<()> {
+async fn a_printed_campaign_is_scheduled_and_followed_in_a_clone() -> Result<()> {
     let (db, home) = (installation().await?, Folder::new()?);
     allow(&db).await?;
     let print = [&ASSIGN[..], &["--name=weekly", "--print"]].concat();
     let file = run(&mut without_database(&home, &print)?)?.ok().stdout;
-    let cli = |line: &str| devart(&db.url(), &Vec::from_iter(line.split(' ')));
+    let cli = |line: &str| in_clone(&db, &Vec::from_iter(line.split(' ')));
     let apply = |text: String| cli(&format!("workflow apply {}", home.write("w.yaml", text)?));
 
     let line = 1 + file.lines().take_while(|it| !it.contains("match:")).count();

@@ -11,10 +11,7 @@ use crate::support::{Database, program};
 
 fn devart(db: &Database, arguments: &[&str]) -> Result<Output> {
     let mut command = Command::new(program::path("devart")?);
-    command
-        .args(arguments)
-        .env("DEVART_ROOT", "/tmp")
-        .env("DATABASE_URL", db.url());
+    command.args(arguments).envs(db.clone_variables()?);
     Ok(command.output()?)
 }
 
@@ -109,7 +106,7 @@ async fn runs_and_schedules_are_managed_from_a_terminal() -> Result<()> {
     let run_id = world.trigger(workflow_id, json!({})).await?.to_string();
     let run_id = run_id.as_str();
     for (arguments, succeeds, expected) in [
-        (&["workflow", "list"][..], true, "w  version 1, 1 templates"),
+        (&["workflow", "list"][..], true, "w     1        true"),
         (&["workflow", "schema"], true, "title_template"),
         (&["workflow", "status", run_id], true, "RUNNING"),
         (&["workflow", "cancel", run_id], true, "is CANCELLED"),
@@ -132,9 +129,13 @@ async fn runs_and_schedules_are_managed_from_a_terminal() -> Result<()> {
         ),
         (&["schedule", "next", "s"], true, "T03:00:00Z"),
         (&["schedule", "pause", "s"], true, "s is paused"),
-        (&["schedule", "list"], true, "0 3 * * *  UTC  paused"),
+        (&["schedule", "list"], true, "0 3 * * *  UTC        false"),
         (&["schedule", "resume", "s"], true, "s resumes at "),
-        (&["schedule", "list"], true, "0 3 * * *  UTC  next at "),
+        (
+            &["schedule", "list"],
+            true,
+            "0 3 * * *  UTC        true    20",
+        ),
         (&["schedule", "starts", "s"], true, ""),
         (&["schedule", "remove", "s"], true, "s was removed"),
         (&["schedule", "next", "s"], false, "no such schedule: s"),

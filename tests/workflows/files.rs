@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::World;
-use crate::support::cli::{Folder, devart};
+use crate::support::cli::{Folder, in_clone};
 
 const WORKFLOW: &str = r#"name: fees
 defaults: &defaults
@@ -30,8 +30,7 @@ templates:
 #[tokio::test]
 async fn a_file_from_windows_with_merges_and_expressions_runs() -> Result<()> {
     let (world, folder) = (World::create().await?, Folder::new()?);
-    let workflow =
-        |arguments: &[&str]| devart(&world.db.url(), &[&["workflow"], arguments].concat());
+    let workflow = |arguments: &[&str]| in_clone(&world.db, &[&["workflow"], arguments].concat());
     let text = format!("\u{feff}{}", WORKFLOW.replace('\n', "\r\n"));
     let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
     workflow(&["apply", &folder.write("fees.yaml", utf16)?])?.ok();
@@ -75,7 +74,7 @@ async fn a_file_from_windows_with_merges_and_expressions_runs() -> Result<()> {
         "--var",
         "ticket=7",
     ];
-    devart(&world.db.url(), &schedule)?.ok();
+    in_clone(&world.db, &schedule)?.ok();
     Ok(())
 }
 
@@ -91,7 +90,7 @@ async fn apply_refuses_a_wrong_expression_with_its_line() -> Result<()> {
         ),
     ] {
         let file = folder.write("fees.yaml", WORKFLOW.replace(right, wrong))?;
-        devart(&world.db.url(), &["workflow", "apply", &file])?
+        in_clone(&world.db, &["workflow", "apply", &file])?
             .refused("line 15")
             .refused(cause);
     }

@@ -1,7 +1,6 @@
 //! What the demo shows of knowledge: devart's own documents, and a question that they answer.
 
 use anyhow::{Context, Result};
-use devart_common::installation::Installation;
 use devart_common::layout::Layout;
 use devart_common::progress::Stage;
 use devart_operator::api::Api;
@@ -17,19 +16,20 @@ const QUESTION: &str = "What happens to a task when its worker crashes?";
 const PAGES: [&str; 3] = ["guides/tasks.md", "guides/steps.md", "guides/approvals.md"];
 
 /// Adds the documents. They are embedded in the background.
-pub async fn import(layout: &Layout, installation: &Installation) -> Result<()> {
+pub async fn import(layout: &Layout, api: &Api) -> Result<()> {
     let folder = layout.repo.join("docs");
     let collection = Collection {
         name: "devart",
         folder: &folder,
         trust: "internal",
     };
-    let mut db = installation.connect().await?;
+    let remote = api.into();
+    let store = Store::open(&remote).await?;
     let stage = Stage::begin("knowledge");
     let imported = async {
         for page in PAGES {
             let source = format!("{}/{page}", collection.name);
-            db.add(&collection, &folder.join(page), &source).await?;
+            store.add(&collection, &folder.join(page), &source).await?;
         }
         Ok(((), format!("{} documents of devart", PAGES.len())))
     };

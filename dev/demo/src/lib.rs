@@ -59,7 +59,7 @@ pub async fn run(layout: &Layout) -> Result<()> {
     let admin = token::make(layout, Role::Admin, 1).await?;
     let admin = Api::new(installation.get("API_URL")?, &admin)?;
     let supervisor = admin.with_token(&token::make(layout, Role::Supervisor, 1).await?);
-    knowledge::import(layout, &installation).await?;
+    knowledge::import(layout, &admin).await?;
     say!("");
     let mut support = tools::run(layout, &admin, &supervisor).await?;
     say!("");

@@ -1,7 +1,6 @@
 //! A second workflow: a plan, a task for each text, and a summary of those that say something.
 
 use anyhow::{Context, Result};
-use devart_common::installation::Installation;
 use devart_common::layout::Layout;
 use devart_operator::api::{Api, text};
 use devart_operator::commands::workflow::follow;
@@ -41,7 +40,6 @@ pub async fn run(layout: &Layout, api: &Api) -> Result<()> {
     let report = text(&summary["result"], "report")?;
     steps.say(&format!("the summary says:\n{}", quoted(&report)));
     say!("");
-    let mut database = Installation::open(layout)?.connect().await?;
     let id = run.id.parse().context("the run's id is invalid")?;
-    follow::show(&mut database, id, false).await
+    follow::show(&api.into(), id, false).await
 }

@@ -66,9 +66,8 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     killed_in_the_middle(&cast, &mut run).await?;
     to_a_yes(&cast, &mut run).await?;
     say!("");
-    let mut database = installation.connect().await?;
     let id = run.id.parse().context("the run's id is invalid")?;
-    follow::show(&mut database, id, false).await
+    follow::show(&admin.into(), id, false).await
 }
 
 /// The demo's service, made when it is not there; gives its id.

@@ -279,8 +279,10 @@ set search_path = pg_catalog, pg_temp as $$
             union
             select r.user_id from devart_private.members_of(p_approval.project_id) r
             where r.role <= 'supervisor'
-              -- `devart token` and the demo create this account. No user signs in with it.
-              and r.user_id is distinct from devart_private.user_of('supervisor@devart.local')
+              -- The CLI and the demo create these accounts. No user signs in with them.
+              and not exists (
+                  select from unnest('{supervisor,operator,approver}'::text[]) n
+                  where r.user_id = devart_private.user_of(n || '@devart.local'))
               and not exists (
                   select from devart.approval_delegations d
                   where d.approval_id = p_approval.id and d.delegator = r.user_id)

@@ -13,8 +13,7 @@ use crate::support::queue::create;
 fn run(work: &Work, arguments: &[&str]) -> Result<(bool, String)> {
     let output = Command::new(program::path("devart")?)
         .args(arguments)
-        .env("DEVART_ROOT", "/tmp")
-        .env("DATABASE_URL", work.db.url())
+        .envs(work.db.clone_variables()?)
         .output()?;
     let said = [output.stdout, output.stderr].concat();
     Ok((output.status.success(), String::from_utf8(said)?))

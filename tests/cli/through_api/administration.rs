@@ -7,7 +7,7 @@ use super::{Admin, WORKFLOW, words};
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::caller::JWT_SECRET;
-use crate::support::cli::{Folder, command, devart, run};
+use crate::support::cli::{Folder, command, devart, in_clone, run};
 
 #[tokio::test]
 async fn an_admin_needs_no_database_password() -> Result<()> {
@@ -31,10 +31,10 @@ async fn an_admin_needs_no_database_password() -> Result<()> {
     Ok(())
 }
 
-/// The command's output, which is the same from the database.
+/// The command's output, which is the same in a clone.
 fn same(db: &Database, admin: &Admin, line: &str) -> Result<String> {
     let printed = admin.ok(line)?;
-    assert_eq!(printed, devart(&db.url(), &words(line))?.ok().stdout.trim());
+    assert_eq!(printed, in_clone(db, &words(line))?.ok().stdout.trim());
     Ok(printed)
 }
 
@@ -111,7 +111,7 @@ async fn schedules(db: &Database, admin: &Admin) -> Result<()> {
         let text = format!("{WORKFLOW}variables_schema: {schema}\n");
         let file = admin.home.write("greet.yaml", text)?;
         let remote = admin.run(&format!("workflow apply {file}"))?;
-        let direct = devart(&db.url(), &["workflow", "apply", &file])?;
+        let direct = in_clone(db, &["workflow", "apply", &file])?;
         for stderr in [remote.ok().stderr, direct.ok().stderr] {
             for part in ["warning: ", "the schedule yearly cannot start", "team"] {
                 assert_eq!(stderr.contains(part), warns, "{stderr}");

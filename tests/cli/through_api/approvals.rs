@@ -7,7 +7,8 @@ use uuid::Uuid;
 use super::{Admin, short, words};
 use crate::support::Database;
 use crate::support::api::Api;
-use crate::support::cli::{Folder, devart, run, without_database};
+use crate::support::caller::JWT_SECRET;
+use crate::support::cli::{Folder, command, in_clone, run, without_database};
 use crate::support::queue::{claim, create, status};
 
 async fn needing_approval(db: &Database) -> Result<Uuid> {
@@ -90,14 +91,20 @@ async fn several_pending_approvals_are_listed_and_none_is_decided() -> Result<()
 }
 
 #[tokio::test]
-async fn with_the_database_the_vote_is_the_operators() -> Result<()> {
+async fn the_owner_of_a_clone_approves_its_requests_and_a_server_needs_the_voter() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let admin = Admin::new(&db, &api).await?;
     let task = admin.ok("task create Deploy --needs-approval")?;
     let approve = format!("approve --task {task}");
     admin.run(&approve)?.refused("permission denied");
-    let approved = run(admin.command(&approve)?.env("DATABASE_URL", db.url()))?;
+    let mut on_server = command(&db.url(), &words(&approve))?;
+    on_server.envs([
+        ("DEVART_API_URL", &*api.url),
+        ("SUPABASE_JWT_SECRET", JWT_SECRET),
+    ]);
+    run(&mut on_server)?.refused("name the voter with --as");
+    let approved = run(admin.command(&approve)?.envs(db.clone_variables()?))?;
     assert_eq!(approved.ok().stdout, "Approved.\n");
     Ok(())
 }
@@ -108,7 +115,7 @@ async fn the_reason_follows_an_id_after_an_option_or_two_hyphens() -> Result<()>
     for (rest, why) in [("--project default Late", "Late"), ("-- -1", "-1")] {
         let task = needing_approval(&db).await?;
         let line = format!("reject {} {rest}", approval_of(&db, task).await?);
-        devart(&db.url(), &words(&line))?.ok();
+        in_clone(&db, &words(&line))?.ok();
         assert_eq!(note_of(&db, task).await?, why);
     }
     Ok(())

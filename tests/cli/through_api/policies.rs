@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{Admin, short, words};
 use crate::support::api::Api;
-use crate::support::cli::{Ran, command, devart, run};
+use crate::support::cli::{Ran, command, in_clone, run};
 use crate::support::http::Http;
 use crate::support::queue::claim;
 use crate::support::{Database, run_sql};
@@ -87,7 +87,7 @@ async fn a_policy_is_applied_explained_tested_reset_and_removed() -> Result<()> 
     let api = Api::start(&db).await?;
     let admin = Admin::new(&db, &api).await?;
     let http = api.anonymous.with_token(&admin.token);
-    let direct = |line: &str| anyhow::Ok(devart(&db.url(), &words(line))?.ok().stdout);
+    let direct = |line: &str| anyhow::Ok(in_clone(&db, &words(line))?.ok().stdout);
 
     let mut blocks = include_str!("../../../docs/guides/issues.md").split("```");
     let guide = blocks.find_map(|it| {

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::{Issues, RULE, comment};
 use crate::support::api::Api;
-use crate::support::cli::devart;
+use crate::support::cli::in_clone;
 use crate::support::http::{Answer, Http};
 use crate::support::{Caller, sqlstate};
 
@@ -296,7 +296,7 @@ async fn the_inbox_and_the_cli_show_a_failure_and_all_that_would_be_published() 
     );
     assert_eq!(row["cost_usd"].as_f64(), Some(0.25));
     let approval = id(&proposal["approval_id"])?.to_string();
-    let shown = devart(&it.issues.world.db.url(), &["inbox", &approval])?
+    let shown = in_clone(&it.issues.world.db, &["inbox", &approval])?
         .ok()
         .stdout;
     let parts = "Verification failed|test FAILED|> it said|lint passed|also fails|conftest.py|lib/|\

@@ -249,8 +249,7 @@ fn costs(db: &Database, arguments: &[&str]) -> Result<String> {
     let output = Command::new(program::path("devart")?)
         .arg("costs")
         .args(arguments)
-        .env("DEVART_ROOT", "/tmp")
-        .env("DATABASE_URL", db.url())
+        .envs(db.clone_variables()?)
         .output()?;
     let said = String::from_utf8([output.stdout, output.stderr].concat())?;
     ensure!(output.status.success(), "{arguments:?}: {said}");

@@ -98,9 +98,7 @@ def install() -> None:
 
 def run_a_task_in_the_runner() -> None:
     """Follow runners.md with the base image. The next upgrade removes the runner."""
-    url = "DATABASE_URL=postgresql://postgres@/devart?host=/run/postgresql"
-    register = ["env", url, "devart", "agent", "register", "coder", "--capability=coding"]
-    key = kubectl("-n", DATABASE, "exec", "postgres", "--", *register)
+    key = sql("select devart.register_agent('coder', '{coding}') ->> 'api_key'")
     run("sh", "-ec", block("runners.md", "kubectl create").replace("dva_...", key), env=ENV)
     write_values(sandboxes=False, runner=True)
     follow("helm upgrade")

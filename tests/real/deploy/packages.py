@@ -91,8 +91,10 @@ with Scratch() as scratch:
         return run(*root, "psql", url, "-XAtc", statement)
 
     prices = ["--input-price=1", "--output-price=4", "--budget=5/day"]
-    run(*root, "devart", "model", "add", "mock", "--provider=mock", *prices)
-    key = run(*root, "devart", "agent", "register", "first", "--capability=chat")
+    script = f'set -a; . /etc/devart/api.env; API_URL=http://127.0.0.1:{api}; exec devart "$@"'
+    devart = [*root, "sh", "-c", script, "sh"]
+    run(*devart, "model", "add", "mock", "--provider=mock", *prices)
+    key = run(*devart, "agent", "register", "first", "--capability=chat")
     sql("select devart.create_task('Hello', required_capabilities => '{chat}')")
 
     python = scratch.venv("agent", f"{next(dist.glob('*.whl'))}[openai]")

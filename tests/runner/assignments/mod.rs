@@ -14,7 +14,6 @@ use devart_stack::ports;
 use serde_json::{Value, json};
 
 use crate::support::api::Api;
-use crate::support::caller::JWT_SECRET;
 use crate::support::cli::{self, Folder, Ran};
 use crate::support::cluster::{self, DATABASE, Own};
 use crate::support::gateway::{Gateway, MockProvider, PROVIDER_KEY};
@@ -82,6 +81,8 @@ impl Site {
                 + "/usr/bin:/bin",
             postgres,
         };
+        let record = cli::clone_record(&site.postgres.url(DATABASE), &site.api);
+        site.home.write("devart/.devart/env", record)?;
         site.start_bridge()?;
         site.push_and_clone(files)?;
         site.sql("select devart_private.put_user('ada@example.org', null, 'admin')")?;
@@ -132,10 +133,9 @@ impl Site {
             .env_clear()
             .envs(["HOME", "TMPDIR"].map(|it| (it, self.home.path(""))))
             .env("PATH", &self.path)
-            .env("DEVART_ROOT", "/tmp")
+            .env("DEVART_ROOT", self.home.path("devart"))
             .env("DATABASE_URL", self.postgres.url(DATABASE))
-            .env("DEVART_API_URL", &self.api.url)
-            .env("SUPABASE_JWT_SECRET", JWT_SECRET);
+            .env("DEVART_API_URL", &self.api.url);
         bash
     }
 

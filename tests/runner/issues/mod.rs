@@ -202,10 +202,10 @@ impl Team {
         all.filter(|it| it["branch"].is_string()).cloned().collect()
     }
 
-    /// The output of `devart` on the database.
+    /// The output of `devart` in a clone.
     fn as_operator(&self, line: &str) -> Result<String> {
         Ok(
-            cli::devart(&self.world.db.url(), &Vec::from_iter(line.split(' ')))?
+            cli::in_clone(&self.world.db, &Vec::from_iter(line.split(' ')))?
                 .ok()
                 .stdout,
         )

@@ -1,10 +1,13 @@
 //! The turns of an issue's conversation.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use reqwest::Method;
 use serde_json::json;
 
 use super::checkouts::add_submodule;
 use super::{Team, assert_has};
+use crate::support::http::send;
+use crate::support::queue::{claim, create, make_due};
 use crate::support::wait::eventually;
 
 #[tokio::test]
@@ -188,5 +191,43 @@ async fn are_refused(cases: &[(&str, &str)]) -> Result<()> {
     team.as_user(&format!("task download {id} -o {folder}"))
         .await?;
     assert_eq!(std::fs::read_dir(format!("{folder}/dist"))?.count(), 501);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_turn_is_refused_to_an_older_runner_and_waits_for_another_agent() -> Result<()> {
+    let team = Team::start().await?;
+    let (db, api) = (&team.world.db, &team.world.api);
+    let check_out = async |capabilities: &[&str], client: &str| {
+        let agent = db.agent(capabilities).await?;
+        let claimed = async || claim(&db.owner, agent.id).await.ok()?;
+        let held = eventually("a task is claimed", claimed).await;
+        let path = format!("/api/tasks/{}/checkout", held.task_id);
+        let request = api.agent(&agent).request(Method::POST, &path);
+        let request = request.header("user-agent", client);
+        let response = send(request.json(&json!({"lease_token": held.lease_token}))).await?;
+        anyhow::Ok((held.task_id, response))
+    };
+    create(&db.owner, json!({"title": "No turn"})).await?;
+    assert_eq!(check_out(&[], "devart/0.11.0").await?.1.status, 404);
+
+    team.label("It crashes.").await?;
+    let (id, refused) = check_out(&["coding"], "devart/0.11.0").await?;
+    let problem = refused.expect(409);
+    assert_eq!(problem["code"], "lease_lost");
+    let detail = problem["detail"].as_str().context("a detail")?;
+    assert_has(detail, &["0.11.0", "Upgrade the runner"]);
+    assert_has(
+        &team.as_operator(&format!("why {id}"))?,
+        &["Upgrade the runner"],
+    );
+    let retries = sqlx::query_scalar("select retry_count from devart.tasks where id = $1");
+    let retries: i32 = retries.bind(id).fetch_one(&db.owner).await?;
+    assert_eq!(retries, 0);
+
+    make_due(&db.owner, id).await?;
+    db.maintain().await?;
+    let (taken, served) = check_out(&["coding"], "devart-python/0.11.0").await?;
+    assert_eq!((taken, served.status), (id, 200));
     Ok(())
 }

@@ -243,8 +243,8 @@ async fn the_command_line_names_the_answers_and_asks_first_at_a_terminal() -> Re
     let mut admin = User::new(&world, "admin").await?;
     let attempt = with_other_invoice(&world, &mut admin).await?;
     let pending = attempt.pending().await?;
-    let (id, url) = (pending["id"].as_str().context("an id")?, world.db.url());
-    let shown = cli::devart(&url, &["inbox", id])?.ok().stdout;
+    let id = pending["id"].as_str().context("an id")?;
+    let shown = cli::in_clone(&world.db, &["inbox", id])?.ok().stdout;
     for part in [
         "INV-1001",
         "INV-1002",
@@ -254,7 +254,7 @@ async fn the_command_line_names_the_answers_and_asks_first_at_a_terminal() -> Re
     }
 
     // `script` gives the command a terminal, at which nothing is typed.
-    let reject = cli::command(&url, &[])?;
+    let reject = cli::clone_command(&world.db, &[])?;
     let line = format!("{} reject {id} why", reject.get_program().display());
     let mut terminal = std::process::Command::new("script");
     terminal.args(["-qec", &line, "/dev/null"]);
@@ -266,7 +266,7 @@ async fn the_command_line_names_the_answers_and_asks_first_at_a_terminal() -> Re
     );
     assert_eq!(attempt.status().await?, "AWAITING_APPROVAL");
 
-    let answered = cli::devart(&url, &["decide", id, "same-work-everywhere"])?.ok();
+    let answered = cli::in_clone(&world.db, &["decide", id, "same-work-everywhere"])?.ok();
     assert!(answered.stdout.contains("for all tasks"));
     assert_eq!(attempt.status().await?, "TODO");
     Ok(())

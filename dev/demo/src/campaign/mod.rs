@@ -90,14 +90,14 @@ pub async fn await_diffs(api: &Api, run_id: Uuid, runner: &mut ExampleAgent) -> 
 }
 
 /// Prints the campaign's table.
-pub async fn print(database: &mut PgConnection, run_id: Uuid) -> Result<()> {
+pub async fn print(admin: &Api, run_id: Uuid) -> Result<()> {
     let steps = Steps::begin("Campaigns: one prompt replaces utcnow() in many repositories.");
     steps.say(match has_namespaces() {
         true => "its goal ran first, and no model was paid where it passed already",
         false => "a goal needs a sandbox, so this campaign names the repositories to change",
     });
     say!("");
-    follow::show(database, run_id, false).await
+    follow::show(&admin.into(), run_id, false).await
 }
 
 /// The mock forgets its repositories when it restarts, and the waiting diffs need theirs.

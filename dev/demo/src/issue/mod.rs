@@ -83,7 +83,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     ));
     steps.say("approve it, and devart opens a pull request: devart logs github-mock");
     say!("");
-    campaign::print(database, run_id).await
+    campaign::print(admin, run_id).await
 }
 
 /// The mock forgets its repositories when it restarts, and a waiting proposal needs its own.

@@ -1,7 +1,6 @@
 //! Notes on standard error that say what a report or a list leaves out.
 
 use anyhow::Result;
-use sqlx::PgConnection;
 
 use crate::remote::Remote;
 
@@ -15,36 +14,15 @@ pub async fn note_project(remote: &Remote) -> Result<()> {
         }
     }
     let name = me["project"].as_str().unwrap_or(crate::project::DEFAULT);
-    only(
-        name,
-        if me["reads_all_costs"] == true {
-            "--all-projects"
-        } else {
-            "--project NAME"
-        },
-    );
+    let option = match me["reads_all_costs"] == true {
+        true => "--all-projects",
+        false => "--project NAME",
+    };
+    warn!("note: this covers only the project {name}. For others, use {option}");
     Ok(())
 }
 
-/// As [`note_project`], for a report from the database.
-pub async fn note_project_of_database(db: &mut PgConnection) -> Result<()> {
-    let has_others: bool = sqlx::query_scalar("select count(*) > 1 from devart.projects")
-        .fetch_one(db)
-        .await?;
-    if has_others {
-        only(
-            crate::project::selected().unwrap_or(crate::project::DEFAULT),
-            "--all-projects",
-        );
-    }
-    Ok(())
-}
-
-fn only(project: &str, option: &str) {
-    warn!("note: this covers only the project {project}. For others, use {option}");
-}
-
-/// Prints a note if a list from the database has reached its limit.
+/// Prints a note if a list without pages has reached its limit.
 pub fn note_limit(rows: usize, limit: i64) {
     if rows as i64 >= limit {
         warn!("note: only the first {rows} are listed; there may be more");

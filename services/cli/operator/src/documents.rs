@@ -22,8 +22,8 @@ const EXTENSIONS: [&str; 13] = [
     "md", "markdown", "mdx", "rst", "txt", "text", "html", "htm", "xhtml", "csv", "tsv", "docx",
     "pdf",
 ];
-/// The limit of `devart.add_knowledge`.
-const MAX_PART_BYTES: usize = 1024 * 1024;
+/// A request is limited to 1 MiB, and JSON escaping can double the size of a text.
+const MAX_PART_BYTES: usize = 500 * 1024;
 /// The size limit of a text file, or of the XML in a Word file.
 const MAX_TEXT_BYTES: u64 = 64 * 1024 * 1024;
 const MAX_TITLE_CHARS: usize = 480;
@@ -154,17 +154,12 @@ fn from_text(extension: &str, bytes: &[u8]) -> Result<(Option<String>, String)> 
 }
 
 impl Document {
-    /// The document in parts that the database accepts, cut between paragraphs where possible.
+    /// The document in parts that the API accepts, cut between paragraphs where possible.
     pub fn into_parts(self) -> Vec<Document> {
-        self.into_parts_of(MAX_PART_BYTES)
-    }
-
-    /// As [`Self::into_parts`], with parts of at most `max_bytes`.
-    pub fn into_parts_of(self, max_bytes: usize) -> Vec<Document> {
         let mut parts = Vec::new();
         let mut rest = self.content.as_str();
         while !rest.is_empty() {
-            let most = &rest[..rest.floor_char_boundary(max_bytes)];
+            let most = &rest[..rest.floor_char_boundary(MAX_PART_BYTES)];
             let gaps = ["\n\n", "\n", " "]
                 .into_iter()
                 .filter_map(|gap| most.rfind(gap));

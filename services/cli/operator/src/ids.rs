@@ -51,7 +51,7 @@ impl GivenId {
         self.0.len() == 8 && self.0.bytes().all(|it| it.is_ascii_hexdigit())
     }
 
-    /// Resolves the full id. `kinds` are the kinds of objects to search, as
+    /// Resolves a full or short id in the database. `kinds` are the kinds of objects to search, as
     /// `devart.find_by_short_id` names them.
     pub async fn resolve(&self, db: &mut PgConnection, kinds: &[&str]) -> Result<Uuid> {
         if let Some(id) = self.full() {
@@ -69,24 +69,9 @@ impl GivenId {
             }
             return Ok(id);
         }
-        let mut ids: Vec<Uuid> = sqlx::query_scalar(
-            "select id from devart.agents where 'agent' = any ($2) and name = $1
-               and project_id = (select devart.current_project())
-             union all
-             select id from devart.service_registry where 'service' = any ($2) and name = $1
-               and (not $3 or devart_private.service_usable(id, devart.current_project()))",
-        )
-        .bind(&self.0)
-        .bind(kinds)
-        .bind(crate::project::other_than_default().is_some())
-        .fetch_all(&mut *db)
-        .await
-        .context("looking up the name")?;
-        if ids.is_empty() && self.is_short() {
-            let sql = "select id from devart.find_by_short_id($1) where kind = any ($2)";
-            let query = sqlx::query_scalar(sql).bind(&self.0).bind(kinds);
-            ids = query.fetch_all(db).await.context("looking up the id")?;
-        }
+        let sql = "select id from devart.find_by_short_id($1) where kind = any ($2)";
+        let query = sqlx::query_scalar(sql).bind(&self.0).bind(kinds);
+        let ids: Vec<Uuid> = query.fetch_all(db).await.context("looking up the id")?;
         self.only(&ids, &kinds.join(" or "))
     }
 

@@ -1,4 +1,5 @@
-//! The commands that operate any devart installation, through its database or its API.
+//! The commands that operate any devart installation, through its API. A few use
+//! its database.
 
 // The print macros panic on a closed pipe or a full disk; `output` does not.
 #![deny(clippy::print_stdout, clippy::print_stderr)]
@@ -14,7 +15,6 @@ pub mod coverage;
 pub mod documents;
 pub mod given_keys;
 pub mod ids;
-pub mod lists;
 pub mod names;
 pub mod people;
 pub mod postgres_tools;

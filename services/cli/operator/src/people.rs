@@ -11,6 +11,12 @@ use serde::Serialize;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
+/// In a clone, the placeholder that registers agents and starts runs. Their requests are then not
+/// the admin's own, so the admin can approve them.
+pub const OPERATOR: &str = "operator@devart.local";
+/// In a clone, the placeholder that votes. It requests nothing, so it can approve anything.
+pub const APPROVER: &str = "approver@devart.local";
+
 /// Rejects a password that is too short or too long.
 pub fn require_password(text: &str) -> Result<()> {
     ensure!(

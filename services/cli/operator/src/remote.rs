@@ -34,6 +34,8 @@ pub struct Remote {
 enum Credential {
     /// A token or service key from the environment.
     Given(String),
+    /// The one that the client already has.
+    OfClient,
     /// The stored session.
     Session,
     /// Tokens are signed as they are needed.
@@ -68,6 +70,12 @@ impl Refusal {
         error.downcast_ref::<Self>().map(|it| it.status)
     }
 
+    /// Whether an error is a response of the API with this `code`.
+    pub fn has_code(error: &Error, code: &str) -> bool {
+        let refusal = error.downcast_ref::<Self>();
+        refusal.is_some_and(|it| it.problem["code"] == code)
+    }
+
     /// Whether the API refused a request that it would also refuse later.
     pub fn is_final(error: &Error) -> bool {
         let refusal = error.downcast_ref::<Self>();
@@ -85,6 +93,16 @@ impl fmt::Display for Refusal {
 }
 
 impl std::error::Error for Refusal {}
+
+impl From<&Api> for Remote {
+    fn from(api: &Api) -> Self {
+        Self {
+            api: api.clone(),
+            credential: Credential::OfClient,
+            origin: "with a given token".to_owned(),
+        }
+    }
+}
 
 impl Remote {
     /// Says on standard error which installation a command is about to change.
@@ -108,6 +126,7 @@ impl Remote {
     pub async fn api(&self) -> Result<Api> {
         let token = match &self.credential {
             Credential::Given(token) => token.clone(),
+            Credential::OfClient => return Ok(self.api.clone()),
             Credential::Session => Session::access_token(&self.api.url).await?,
             Credential::Minted {
                 secret,
@@ -214,7 +233,8 @@ impl Remote {
         }
     }
 
-    async fn send(&self, method: Method, path: &str, body: Option<&Value>) -> Result<Value> {
+    /// Sends any request.
+    pub async fn send(&self, method: Method, path: &str, body: Option<&Value>) -> Result<Value> {
         let url = &self.api.url;
         let response = self.api().await?.send(method, path, body).await;
         let response = response.with_context(|| format!("could not use the API at {url}"))?;

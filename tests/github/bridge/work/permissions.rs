@@ -15,6 +15,9 @@ impl Work {
             .current_dir("/")
             .env_clear()
             .env("DATABASE_URL", self.db.url());
+        if arguments != "doctor" {
+            command.envs(self.db.clone_variables()?);
+        }
         Ok(String::from_utf8(command.output().await?.stdout)?)
     }
 }

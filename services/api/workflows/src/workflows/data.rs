@@ -105,6 +105,20 @@ pub async fn create(
         .await
 }
 
+/// Fails as [`create`] would, but stores nothing.
+pub async fn check(
+    db: &mut PgConnection,
+    workflow: &NewWorkflow,
+    how: &WorkflowOverwrite,
+) -> sqlx::Result<()> {
+    sqlx::query("savepoint dry_run").execute(&mut *db).await?;
+    create(db, workflow, how).await?;
+    sqlx::query("rollback to savepoint dry_run")
+        .execute(db)
+        .await?;
+    Ok(())
+}
+
 /// Activates or deactivates a version.
 pub async fn activate(db: &mut PgConnection, id: Uuid, active: bool) -> sqlx::Result<Workflow> {
     sqlx::query_as(ACTIVATE)

@@ -119,6 +119,8 @@ pub struct WorkflowOverwrite {
     pub overwrite: Option<bool>,
     /// The id of the version that was edited.
     pub based_on: Option<Uuid>,
+    /// Only validate the definition: nothing is stored, and the status is 204.
+    pub dry_run: Option<bool>,
 }
 
 /// Whether a version can be started.

@@ -51,14 +51,20 @@ async fn list(
 #[utoipa::path(
     post, path = "/api/workflows", tag = "workflows", params(WorkflowOverwrite),
     request_body = NewWorkflow,
-    responses((status = 201, body = Workflow), Problems),
+    responses((status = 201, body = Workflow), (status = 204), Problems),
 )]
 async fn create(
     UrlQuery(how): UrlQuery<WorkflowOverwrite>,
     change: Change<NewWorkflow>,
 ) -> ApiResult<Response> {
     change
-        .run(async |db, workflow| Reply::created(&data::create(db, &workflow, &how).await?))
+        .run(async |db, workflow| {
+            if how.dry_run == Some(true) {
+                data::check(db, &workflow, &how).await?;
+                return Ok(Reply::no_content());
+            }
+            Reply::created(&data::create(db, &workflow, &how).await?)
+        })
         .await
 }
 

@@ -2,13 +2,11 @@
 
 use anyhow::{Context, Result, anyhow};
 use clap::{Args, Subcommand};
-use devart_common::database;
-use serde_json::{Value, json};
-use sqlx::Connection;
+use serde_json::json;
 
 use crate::api;
 use crate::ids::GivenId;
-use crate::remote::Remote;
+use crate::remote::{Refusal, Remote};
 use crate::table::{Column, Format};
 
 const COLUMNS: &[Column] = &[
@@ -67,37 +65,15 @@ async fn set_active(given: &GivenId, active: bool) -> Result<()> {
 
 /// Registers an agent and returns its API key, which cannot be retrieved later.
 pub async fn register(name: &str, capabilities: &[String]) -> Result<String> {
-    if let Some(remote) = Remote::instead_of_database(false)? {
-        let body = json!({"name": name, "capabilities": capabilities});
-        let agent = remote.post("/api/agents/register", &body).await;
-        let agent = agent.with_context(|| format!("registering the agent {name}"))?;
-        return api::text(&agent, "api_key");
-    }
-    let mut connection = super::connect_to_change().await?;
-    let row: Value = sqlx::query_scalar("select devart.register_agent($1, $2)")
-        .bind(name)
-        .bind(capabilities)
-        .fetch_one(&mut connection)
-        .await
-        .map_err(refusal)
-        .with_context(|| format!("registering the agent {name}"))?;
-    connection.close().await?;
-    let key = row
-        .get("api_key")
-        .and_then(Value::as_str)
-        .context("the database returned no key")?;
-    Ok(key.to_owned())
-}
-
-fn refusal(error: sqlx::Error) -> anyhow::Error {
-    let is_taken = error
-        .as_database_error()
-        .is_some_and(|it| it.code().as_deref() == Some("23505"));
-    if is_taken {
-        return anyhow!(
+    let remote = Remote::to_operate(false).await?;
+    let body = json!({"name": name, "capabilities": capabilities});
+    let agent = match remote.post("/api/agents/register", &body).await {
+        Err(error) if Refusal::has_code(&error, "duplicate") => Err(anyhow!(
             "it already exists. Choose another name, or create a new key for it in the console \
              (Agents, Create key) or with POST /api/agents/ID/keys"
-        );
-    }
-    database::explain(error)
+        )),
+        agent => agent,
+    };
+    let agent = agent.with_context(|| format!("registering the agent {name}"))?;
+    api::text(&agent, "api_key")
 }

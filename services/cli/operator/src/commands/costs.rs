@@ -1,19 +1,18 @@
 //! `devart costs`: spending, forecasts, and the reasons why a task is flagged.
 
 mod report;
-mod through_api;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::Result;
 use clap::Args;
-use devart_common::{database, output};
+use devart_common::output;
 use rust_decimal::Decimal;
-use sqlx::types::Json;
-use sqlx::{Connection, PgConnection};
+use serde_json::{Map, Value, json};
+use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use crate::ids::GivenId;
 use crate::remote::Remote;
-use crate::table::Format;
+use crate::table::{self, Format, decimal, plain};
 use crate::{columns, coverage, names};
 
 /// The arguments of `devart costs`.
@@ -37,82 +36,48 @@ fn reason(text: &str) -> Result<String, String> {
     names::line(text, 1000)
 }
 
-/// A part of the overview: its heading, the names of its columns, and their query.
+/// A part of the overview: a heading and its columns.
 struct Table {
+    /// Its name in JSON.
+    name: &'static str,
     about: &'static str,
     columns: &'static [&'static str],
     /// The indexes of the columns that are amounts of money.
     amounts: &'static [usize],
-    rows: &'static str,
+    /// The member in each column.
+    members: &'static str,
 }
 
 const TABLES: [Table; 4] = [
     Table {
+        name: "days",
         about: "Spent, day by day (UTC)",
         columns: &["day", "USD", "calls"],
         amounts: &[1],
-        rows: "
-            select array[day::text, spent_usd::text, calls::text]
-            from devart.usage_by('{day}', (now() at time zone 'UTC')::date - $1 + 1)
-            order by day desc",
+        members: "day spent_usd calls",
     },
     Table {
+        name: "kinds",
         about: "Tasks, by kind",
         columns: &["kind", "tasks", "USD", "average", "p95", "failed", "wasted"],
         amounts: &[2, 3, 4, 6],
-        rows: "
-            select array[
-                kind, tasks::text, total_usd::text, average_usd::text,
-                p95_usd::text, failed_percent || ' %', wasted_usd::text]
-            from devart.costs_by_kind((now() at time zone 'UTC')::date - $1 + 1)",
+        members: "kind tasks total_usd average_usd p95_usd failed_percent wasted_usd",
     },
     Table {
+        name: "services",
         about: "Services, with projected spend at the end of the budget window",
         columns: &["service", "spent", "limit", "expected", "±", "window ends"],
         amounts: &[1, 2, 3, 4],
-        rows: "
-            select array[
-                service, spent_usd::text, coalesce(budget_usd::text, '-'),
-                coalesce(case when days_known >= 1 then expected_usd::text end, '-'),
-                coalesce(give_or_take_usd::text, '-'),
-                coalesce(to_char(window_end at time zone 'UTC', 'YYYY-MM-DD HH24:MI'), 'never')]
-            from (
-                select * from devart.spending_forecast
-                where devart_private.service_usable(service_id, devart.current_project())) f
-            where $1 > 0 and (spent_usd > 0 or expected_usd > 0)
-            order by coalesce(expected_usd, spent_usd) desc",
+        members: "service spent_usd budget_usd expected_usd give_or_take_usd window_end",
     },
     Table {
+        name: "anomalies",
         about: "Cost anomalies (details: devart costs TASK)",
         columns: &["task", "kind", "USD", "usually"],
         amounts: &[2, 3],
-        rows: "
-            select array[
-                task_id::text, kind, cost_usd::text, usual_usd::text]
-            from devart.task_flags
-            where project_id = (select devart.current_project())
-              and ended_at is null and flagged_at > now() - $1 * interval '1 day'
-            order by flagged_at desc",
+        members: "task_id kind cost_usd usual_usd",
     },
 ];
-
-const OF_TASK: &str = "
-    select coalesce(t.title::text, ''), c.kind, c.own_usd::text, c.children_usd::text,
-           c.wasted_usd::text, devart.task_presumed_cost($1), c.attempts
-    from devart.task_costs($1) c left join devart.tasks t on t.id = $1";
-const FLAG: &str = "
-    select format(
-        case method
-            when 'mean' then '%s USD is more than %s: the mean of %s tasks, %s, plus %s standard '
-                || 'deviations of %s'
-            else '%s USD is more than %s: the median of %s tasks, %s, plus %s deviations of %s'
-        end,
-        round(cost_usd, digits), round(most_usd, digits), tasks, round(usual_usd, digits),
-        deviations, round(spread_usd, digits)),
-        ended_at is null, reason
-    from devart.task_flags,
-        lateral (select case when usual_usd < 0.01 then 6 else 4 end as digits) d
-    where task_id = $1";
 
 /// An attempt as `devart.task_costs` returns it.
 #[derive(serde::Deserialize)]
@@ -126,45 +91,69 @@ struct Attempt {
 /// Prints the costs of one task, or an overview.
 ///
 /// # Errors
-/// When the task does not exist, is to be unflagged but is not flagged, or the database is
+/// When the task does not exist, is to be unflagged but is not flagged, or the API is
 /// unavailable.
 pub async fn run(it: &Costs) -> Result<()> {
     if it.report.is_wanted() {
         return it.report.run(it.days, it.format).await;
     }
-    let remote = match it.format.json {
-        true => Some(Remote::to_read().await?),
-        false => Remote::instead_of_database(it.unflag.is_none())?,
-    };
-    if let Some(remote) = remote {
-        return through_api::run(&remote, it).await;
-    }
-    let mut connection = super::connect_for(it.unflag.is_none()).await?;
-    let task_id = match &it.task {
-        Some(task) => Some(task.resolve(&mut connection, &["task"]).await?),
-        None => None,
-    };
+    let remote = &Remote::to_operate(it.unflag.is_none()).await?;
+    let task_id = remote.resolve_option(it.task.as_ref(), "task").await?;
     match (task_id, &it.unflag) {
-        (Some(task_id), Some(reason)) => unflag(&mut connection, task_id, reason).await?,
-        (Some(task_id), None) => tell_of(&mut connection, task_id).await?,
-        (None, _) => overview(&mut connection, it.days).await?,
+        (Some(id), Some(reason)) => {
+            let path = format!("/api/tasks/{id}/unflag");
+            remote.post(&path, &json!({"reason": reason})).await?;
+            say!("The task {id} is no longer flagged.");
+        }
+        (Some(id), None) if it.format.json => {
+            table::print_json(&remote.get(&format!("/api/tasks/{id}/costs")).await?);
+        }
+        (Some(id), None) => tell_of(remote, id).await?,
+        (None, _) => {
+            let lists = overview(remote, it.days).await?.into_iter().zip(&TABLES);
+            if it.format.json {
+                let named = lists.map(|(items, it)| (it.name.to_owned(), items.into()));
+                table::print_json(&named.collect::<Map<_, _>>().into());
+            } else {
+                let tables = lists.map(|(items, it)| rows(&items, it.members));
+                print_overview(tables.collect(), it.days);
+            }
+            coverage::note_project(remote).await?;
+        }
     }
-    connection.close().await.context("closing the connection")
+    Ok(())
 }
 
-async fn overview(connection: &mut PgConnection, days: i32) -> Result<()> {
-    let mut tables = Vec::new();
-    for table in &TABLES {
-        let rows: Vec<Vec<String>> = sqlx::query_scalar(table.rows)
-            .bind(days)
-            .fetch_all(&mut *connection)
-            .await
-            .map_err(database::explain)
-            .context("reading the costs")?;
-        tables.push(rows);
+async fn overview(remote: &Remote, days: i32) -> Result<[Vec<Value>; TABLES.len()]> {
+    let today = OffsetDateTime::now_utc().date();
+    let since = (today - Duration::days(i64::from(days) - 1)).to_string();
+    let filter = json!({"by": "day", "since": since});
+    let mut by_day = remote.list("/api/analytics/service-usage", &filter).await?;
+    by_day.sort_by_key(|it| std::cmp::Reverse(plain(&it["day"])));
+    let filter = json!({"since": since});
+    let kinds = remote.list("/api/analytics/task-costs", &filter).await?;
+    let mut services = remote.all("/api/analytics/forecast").await?;
+    let is_positive = |usd: &Value| usd.as_f64().is_some_and(|it| it > 0.0);
+    services.retain(|it| is_positive(&it["spent_usd"]) || is_positive(&it["expected_usd"]));
+    let mut flags = remote.all("/api/analytics/outliers").await?;
+    flags.retain(|it| it["ended_at"].is_null() && plain(&it["flagged_at"]) >= since);
+    Ok([by_day, kinds, services, flags])
+}
+
+fn rows(items: &[Value], members: &str) -> Vec<Vec<String>> {
+    let row = |item| members.split(' ').map(|it| cell(item, it)).collect();
+    items.iter().map(row).collect()
+}
+
+fn cell(item: &Value, member: &str) -> String {
+    let text = plain(&item[member]);
+    match member {
+        "window_end" => text.get(..16).unwrap_or("never").replace('T', " "),
+        "expected_usd" if item["days_known"].as_f64() < Some(1.0) => "-".to_owned(),
+        _ if text.is_empty() => "-".to_owned(),
+        "failed_percent" => format!("{text} %"),
+        _ => text,
     }
-    print_overview(tables, days);
-    coverage::note_project_of_database(connection).await
 }
 
 /// Prints the rows of each of [`TABLES`].
@@ -212,41 +201,48 @@ fn amount(text: &str) -> String {
     }
 }
 
-async fn tell_of(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
-    type Row = (
-        String,
-        String,
-        String,
-        String,
-        String,
-        Decimal,
-        Json<Vec<Attempt>>,
-    );
-    let row: Option<Row> = sqlx::query_as(OF_TASK)
-        .bind(task_id)
-        .fetch_optional(&mut *connection)
-        .await
-        .map_err(database::explain)
-        .context("reading the task's cost")?;
-    let (title, kind, own, children, wasted, presumed, Json(attempts)) =
-        row.with_context(|| format!("there is no task {task_id}"))?;
+async fn tell_of(remote: &Remote, id: Uuid) -> Result<()> {
+    let title = plain(&remote.get(&format!("/api/tasks/{id}")).await?["title"]);
+    let mut costs = remote.get(&format!("/api/tasks/{id}/costs")).await?;
+    let (own, children) = (&costs["own_usd"], &costs["children_usd"]);
+    let kind = plain(&costs["kind"]);
     say!("{title:?} ({kind:?}) has cost {own} USD, and its descendants {children}");
-    for attempt in attempts {
-        say!("  {}", attempt.line());
-    }
+    let attempts: Vec<Attempt> = serde_json::from_value(costs["attempts"].take())?;
+    attempts.iter().for_each(|it| say!("  {}", it.line()));
+    let (wasted, flag) = (&costs["wasted_usd"], &costs["flag"]);
     say!("  wasted on failed and recovered attempts: {wasted}");
-    print_presumed(presumed);
-    let flag: Option<(String, bool, Option<String>)> = sqlx::query_as(FLAG)
-        .bind(task_id)
-        .fetch_optional(connection)
-        .await
-        .context("reading the task's cost anomaly")?;
-    match flag {
-        Some((why, true, _)) => say!("It is flagged: {why}"),
-        Some((why, false, Some(reason))) => say!("It was flagged: {why}\nuntil: {reason:?}"),
-        _ => say!("It is not flagged"),
+    print_presumed(decimal(&costs["presumed_usd"]).unwrap_or_default());
+    let why = why_flagged(flag);
+    match flag["reason"].as_str() {
+        _ if flag.is_object() && flag["ended_at"].is_null() => say!("It is flagged: {why}"),
+        Some(reason) => say!("It was flagged: {why}\nuntil: {reason:?}"),
+        None => say!("It is not flagged"),
     }
     Ok(())
+}
+
+fn why_flagged(flag: &Value) -> String {
+    let exact = |member: &str| decimal(&flag[member]).unwrap_or_default();
+    let digits: u32 = if exact("usual_usd") < Decimal::new(1, 2) {
+        6
+    } else {
+        4
+    };
+    let [cost, most, usual, spread] =
+        ["cost_usd", "most_usd", "usual_usd", "spread_usd"].map(|it| {
+            let mut usd = exact(it);
+            usd.rescale(digits);
+            usd
+        });
+    let (average, kind) = match flag["method"] == "mean" {
+        true => ("mean", "standard deviations"),
+        false => ("median", "deviations"),
+    };
+    let (tasks, deviations) = (&flag["tasks"], &flag["deviations"]);
+    format!(
+        "{cost} USD is more than {most}: the {average} of {tasks} tasks, {usual}, plus \
+         {deviations} {kind} of {spread}"
+    )
 }
 
 fn print_presumed(usd: Decimal) {
@@ -269,24 +265,6 @@ impl Attempt {
         };
         format!("{which}: {} ({outcome}{wasted})", self.spent_usd)
     }
-}
-
-async fn unflag(connection: &mut PgConnection, task_id: Uuid, reason: &str) -> Result<()> {
-    let unflagged = sqlx::query("select devart.unflag_task($1, $2)")
-        .bind(task_id)
-        .bind(reason)
-        .execute(connection)
-        .await;
-    if let Err(error) = &unflagged {
-        let refusal = error.as_database_error();
-        ensure!(
-            refusal.and_then(|it| it.code()).as_deref() != Some("55000"),
-            "the task {task_id} is not flagged"
-        );
-    }
-    unflagged.map_err(database::explain)?;
-    say!("The task {task_id} is no longer flagged.");
-    Ok(())
 }
 
 #[cfg(test)]

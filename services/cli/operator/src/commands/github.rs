@@ -7,15 +7,19 @@ use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use devart_common::output;
 use rust_decimal::Decimal;
-use sqlx::{Connection, PgConnection};
+use serde::Deserialize;
+use serde_json::json;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
+use url::form_urlencoded::byte_serialize;
 use uuid::Uuid;
 
-use super::workflow::refusal;
-use crate::lists;
 use crate::names;
-use crate::table::Format;
+use crate::remote::{Remote, without_nulls};
+use crate::table::{self, Format, plain};
+
+const RULES: &str = "/api/github/rules";
+const DELIVERIES: &str = "/api/webhooks/deliveries";
 
 /// The subcommands of `devart github`.
 #[derive(Debug, Subcommand)]
@@ -122,55 +126,27 @@ pub struct SetRule {
     checkout: bool,
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// Runs the command.
 pub async fn run(command: Github) -> Result<()> {
-    if let Github::Rules {
-        command: None,
-        format,
-    } = &command
-        && lists::GITHUB_RULES
-            .print(*format, &serde_json::json!({}))
-            .await?
-    {
-        return Ok(());
-    }
-    if let Github::Deliveries { limit, format } = &command
-        && lists::DELIVERIES
-            .print(*format, &serde_json::json!({"limit": limit}))
-            .await?
-    {
-        return Ok(());
-    }
-    if let Github::Issues(it) = &command {
-        return issues::list(it).await;
-    }
-    if let Github::AppManifest(it) = &command {
-        return app::show(it);
-    }
-    let is_read_only = matches!(
-        command,
-        Github::Rules { command: None, .. } | Github::Deliveries { .. }
-    );
-    let mut connection = super::connect_for(is_read_only).await?;
-    let db = &mut connection;
     match command {
-        Github::Rules { command: None, .. } => list_rules(db).await?,
-        Github::Rules {
-            command: Some(Rules::Set(it)),
-            ..
-        } => set_rule(db, &it).await?,
-        Github::Rules {
-            command: Some(Rules::Remove { repository, event }),
-            ..
-        } => remove_rule(db, &repository, &event).await?,
-        Github::Deliveries { limit, .. } => deliveries(db, limit).await?,
-        Github::Redeliver { delivery_id } => redeliver(db, &delivery_id).await?,
-        Github::AppManifest(_) | Github::Issues(_) => unreachable!("it needs no database"),
+        Github::Rules { command, format } => {
+            let remote = &Remote::to_operate(command.is_none()).await?;
+            match command {
+                None => list_rules(remote, format).await,
+                Some(Rules::Set(it)) => set_rule(remote, &it).await,
+                Some(Rules::Remove { repository, event }) => {
+                    remove_rule(remote, &repository, &event).await
+                }
+            }
+        }
+        Github::Issues(it) => issues::list(&it).await,
+        Github::Deliveries { limit, format } => deliveries(limit, format).await,
+        Github::Redeliver { delivery_id } => redeliver(&delivery_id).await,
+        Github::AppManifest(it) => app::show(&it),
     }
-    connection.close().await.context("closing the connection")
 }
 
-#[derive(sqlx::FromRow)]
+#[derive(Deserialize)]
 struct Rule {
     repository: String,
     event: String,
@@ -222,78 +198,59 @@ impl Rule {
     }
 }
 
-async fn list_rules(db: &mut PgConnection) -> Result<()> {
-    let rules: Vec<Rule> = sqlx::query_as(
-        "select repository, event, workflow, required_capabilities, priority::text, trust::text,
-                label::text, budget_usd::numeric, needs_approval, checkout, submodules, ready,
-                assignable, base, branch_prefix
-         from devart.github_rules where project_id = (select devart.current_project())
-         order by lower(repository), event",
-    )
-    .fetch_all(db)
-    .await?;
+async fn list_rules(remote: &Remote, format: Format) -> Result<()> {
+    let mut rules = remote.all(RULES).await?;
+    rules.sort_by_key(|it| (plain(&it["repository"]).to_lowercase(), plain(&it["event"])));
+    if format.json {
+        table::print_json(&rules.into());
+        return Ok(());
+    }
     if rules.is_empty() {
         say!("There are no rules: each pull request becomes a task for an agent with code-review.");
     }
-    rules.iter().for_each(|rule| say!("{}", rule.line()));
+    for rule in rules {
+        say!("{}", Rule::deserialize(rule)?.line());
+    }
     Ok(())
 }
 
-async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
-    let capabilities = it.workflow.is_none().then_some(&it.capabilities);
-    let rule: Rule = sqlx::query_as(
-        "select repository, event, workflow, required_capabilities, priority::text, trust::text,
-                label::text, budget_usd::numeric, needs_approval, checkout, submodules, ready,
-                assignable, base, branch_prefix
-         from devart.set_github_rule(
-            repository => $1, event => $2, workflow => $3, required_capabilities => $4,
-            priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust,
-            label => $7, budget_usd => $8, needs_approval => $9, checkout => $10,
-            submodules => $11, ready => $12, assignable => $13, base => $14,
-            branch_prefix => $15)",
-    )
-    .bind(&it.repository)
-    .bind(&it.event)
-    .bind(&it.workflow)
-    .bind(capabilities)
-    .bind(it.priority.to_uppercase())
-    .bind(if it.trusted { "internal" } else { "external" })
-    .bind(&it.label)
-    .bind(it.budget)
-    .bind(!it.no_approval)
-    .bind(it.checkout)
-    .bind(&it.submodules)
-    .bind(it.ready)
-    .bind(it.assignable)
-    .bind(&it.base)
-    .bind(&it.branch_prefix)
-    .fetch_one(db)
-    .await
-    .map_err(refusal)?;
+async fn set_rule(remote: &Remote, it: &SetRule) -> Result<()> {
+    let body = without_nulls(json!({
+        "repository": it.repository,
+        "event": it.event,
+        "workflow": it.workflow,
+        "required_capabilities": it.workflow.is_none().then_some(&it.capabilities),
+        "priority": it.priority.to_uppercase(),
+        "trust": if it.trusted { "internal" } else { "external" },
+        "label": it.label,
+        "budget_usd": it.budget.map(table::number),
+        "needs_approval": !it.no_approval,
+        "checkout": it.checkout,
+        "submodules": it.submodules,
+        "ready": it.ready,
+        "assignable": it.assignable,
+        "base": it.base,
+        "branch_prefix": it.branch_prefix,
+    }));
+    let rule = Rule::deserialize(remote.post(RULES, &body).await?)?;
     say!("{}", rule.line());
     Ok(())
 }
 
-async fn remove_rule(db: &mut PgConnection, repository: &str, event: &str) -> Result<()> {
-    let id: Option<Uuid> = sqlx::query_scalar(
-        "select id from devart.github_rules where lower(repository) = lower($1) and event = $2
-           and project_id = (select devart.current_project())",
-    )
-    .bind(repository)
-    .bind(event)
-    .fetch_optional(&mut *db)
-    .await?;
-    let id = id.with_context(|| format!("there is no rule for {event} of {repository}"))?;
-    sqlx::query("select devart.delete_github_rule($1)")
-        .bind(id)
-        .execute(db)
-        .await
-        .map_err(refusal)?;
+async fn remove_rule(remote: &Remote, repository: &str, event: &str) -> Result<()> {
+    let rules = remote.all(RULES).await?;
+    let rule = rules.iter().find(|it| {
+        plain(&it["repository"]).eq_ignore_ascii_case(repository) && it["event"] == event
+    });
+    let rule = rule.with_context(|| format!("there is no rule for {event} of {repository}"))?;
+    remote
+        .delete(&format!("{RULES}/{}", plain(&rule["id"])))
+        .await?;
     say!("There is no rule for {event} of {repository} any more.");
     Ok(())
 }
 
-#[derive(sqlx::FromRow)]
+#[derive(Deserialize)]
 struct Delivery {
     delivery_id: String,
     event: String,
@@ -303,6 +260,7 @@ struct Delivery {
     status: String,
     reason: Option<String>,
     task_id: Option<Uuid>,
+    #[serde(with = "time::serde::rfc3339")]
     received_at: OffsetDateTime,
 }
 
@@ -331,26 +289,28 @@ impl Delivery {
     }
 }
 
-async fn deliveries(db: &mut PgConnection, limit: i32) -> Result<()> {
-    let deliveries: Vec<Delivery> =
-        sqlx::query_as("select * from devart.webhook_deliveries(max_rows => $1)")
-            .bind(limit)
-            .fetch_all(db)
-            .await?;
-    crate::coverage::note_limit(deliveries.len(), limit.into());
+async fn deliveries(limit: i32, format: Format) -> Result<()> {
+    let remote = Remote::to_operate(true).await?;
+    let deliveries = remote.list(DELIVERIES, &json!({"limit": limit})).await?;
+    if format.json {
+        table::print_json(&deliveries.into());
+        return Ok(());
+    }
     if deliveries.is_empty() {
         say!("No deliveries yet. The App's settings on GitHub list attempted deliveries.");
     }
-    deliveries.iter().for_each(|it| say!("{}", it.line()));
+    for delivery in deliveries {
+        say!("{}", Delivery::deserialize(delivery)?.line());
+    }
     Ok(())
 }
 
-async fn redeliver(db: &mut PgConnection, delivery_id: &str) -> Result<()> {
-    sqlx::query("select devart.redeliver_github($1)")
-        .bind(delivery_id)
-        .execute(db)
-        .await
-        .map_err(refusal)?;
+async fn redeliver(delivery_id: &str) -> Result<()> {
+    let remote = Remote::to_operate(false).await?;
+    let id: String = byte_serialize(delivery_id.as_bytes()).collect();
+    remote
+        .post_empty(&format!("{DELIVERIES}/{id}/redelivery"))
+        .await?;
     say!("Requested redelivery of {delivery_id}.");
     Ok(())
 }

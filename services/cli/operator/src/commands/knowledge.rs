@@ -2,25 +2,29 @@
 
 mod collection;
 mod import;
-mod through_api;
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
-use devart_common::{database, output};
-use sqlx::{Connection, PgConnection};
+use devart_common::output;
+use serde::Deserialize;
+use serde_json::json;
 
-use crate::lists;
 use crate::remote::Remote;
-use crate::table::{self, Format};
+use crate::table::{self, Column, Format};
 
 pub use collection::{Collection, Store};
 pub use import::{Imported, import};
 
-/// How long a search waits for its query to be embedded.
-const TIMEOUT: Duration = Duration::from_secs(2);
+const COLUMNS: &[Column] = &[
+    ("STATUS", "status"),
+    ("TRUST", "trust"),
+    ("PASSAGES", "passages"),
+    ("TITLE", "title"),
+    ("SOURCE", "source"),
+    ("ERROR", "error"),
+];
 
 /// The subcommands of `devart knowledge`.
 #[derive(Debug, Subcommand)]
@@ -73,39 +77,31 @@ pub struct Remove {
     source: String,
 }
 
-/// Runs the command on the database, or through the API.
+/// Runs the command.
 pub async fn run(command: Knowledge) -> Result<()> {
-    if let Knowledge::List(format) = &command
-        && lists::DOCUMENTS
-            .print(*format, &serde_json::json!({}))
-            .await?
-    {
-        return Ok(());
-    }
     let is_read_only = matches!(command, Knowledge::Search(_) | Knowledge::List(_));
-    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
-        return through_api::run(&remote, command).await;
-    }
-    let mut connection = super::connect_for(is_read_only).await?;
-    let db = &mut connection;
+    let remote = &Remote::to_operate(is_read_only).await?;
     match command {
-        Knowledge::Import(it) => import::run(db, &it).await?,
-        Knowledge::Search(it) => search(db, &it).await?,
-        Knowledge::List(_) => list(db).await?,
-        Knowledge::Remove(it) => remove(db, &it.source).await?,
+        Knowledge::Import(it) => import::run(&Store::open(remote).await?, &it).await?,
+        Knowledge::Search(it) => {
+            let body = json!({"query": it.words.join(" "), "max_results": it.results});
+            let found = remote.post("/api/knowledge/search", &body).await?;
+            print_found(&Vec::deserialize(&found["items"])?, it.format)?;
+        }
+        Knowledge::List(format) => {
+            let advice = "No documents. Add some: devart knowledge import FOLDER";
+            format.list(remote.all(collection::DOCUMENTS).await?, COLUMNS, advice);
+        }
+        Knowledge::Remove(Remove { source }) => {
+            let is_removed = Store::open(remote).await?.remove(&source).await?;
+            ensure!(is_removed, "there is no such document: {source}");
+            say!("{source} is deleted");
+        }
     }
-    connection.close().await.context("closing the connection")
+    Ok(())
 }
 
-/// Shows the messages of devart's own errors unchanged.
-fn refusal(error: sqlx::Error) -> anyhow::Error {
-    match error.as_database_error() {
-        Some(it) if it.code().as_deref() == Some("22023") => anyhow!("{}", it.message()),
-        _ => database::explain(error),
-    }
-}
-
-#[derive(serde::Serialize, serde::Deserialize, sqlx::FromRow)]
+#[derive(serde::Serialize, Deserialize)]
 struct Found {
     document_id: uuid::Uuid,
     content: String,
@@ -118,11 +114,6 @@ struct Found {
     text_rank: Option<i32>,
     vector_rank: Option<i32>,
     embedding_model: Option<String>,
-}
-
-async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
-    let query = it.words.join(" ");
-    print_found(&find(db, &query, it.results).await?, it.format)
 }
 
 fn print_found(found: &[Found], format: Format) -> Result<()> {
@@ -159,86 +150,10 @@ fn print_found(found: &[Found], format: Format) -> Result<()> {
     Ok(())
 }
 
-async fn find(db: &mut PgConnection, query: &str, results: i32) -> Result<Vec<Found>> {
-    let began_at = Instant::now();
-    loop {
-        let is_ready: bool = sqlx::query_scalar("select devart.prepare_search($1)")
-            .bind(query)
-            .fetch_one(&mut *db)
-            .await
-            .map_err(refusal)?;
-        if is_ready || began_at.elapsed() > TIMEOUT {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    sqlx::query_as(
-        "select document_id, content, title, headings, highlights, source, trust::text, score,
-            text_rank, vector_rank, embedding_model
-         from devart.search_knowledge($1, $2)",
-    )
-    .bind(query)
-    .bind(results)
-    .fetch_all(db)
-    .await
-    .map_err(refusal)
-}
-
 /// The label after the source of an untrusted document.
 fn mark(is_from_outside: bool) -> &'static str {
     match is_from_outside {
         true => " (untrusted input)",
         false => "",
     }
-}
-
-#[derive(sqlx::FromRow)]
-struct Listed {
-    title: String,
-    source: Option<String>,
-    is_from_outside: bool,
-    status: String,
-    passages: i64,
-    error: Option<String>,
-}
-
-async fn list(db: &mut PgConnection) -> Result<()> {
-    let documents: Vec<Listed> = sqlx::query_as(
-        "select k.title, k.source, k.trust = 'external' as is_from_outside,
-            k.status::text as status,
-            greatest(1, (
-                select count(*) from devart.knowledge_base p where p.chunk_of = k.id)) as passages,
-            k.error
-         from devart.knowledge_base k where k.chunk_of is null
-           and k.project_id = (select devart.current_project())
-         order by k.id desc",
-    )
-    .fetch_all(db)
-    .await?;
-    for it in documents {
-        let source = it.source.unwrap_or_default();
-        let mark = mark(it.is_from_outside);
-        let error = it.error.map(|it| format!(": {it}")).unwrap_or_default();
-        let (status, passages, title) = (it.status, it.passages, it.title);
-        let line = format!("{status:<7} {passages:>4} passages  {title}  {source}{mark}{error}");
-        say!("{}", output::one_line(&line));
-    }
-    Ok(())
-}
-
-async fn remove(db: &mut PgConnection, source: &str) -> Result<()> {
-    let removed: Vec<bool> = sqlx::query_scalar(
-        "select devart.delete_knowledge(k.id) from devart.knowledge_base k
-         where k.chunk_of is null and (k.source = $1 or k.source ^@ ($1 || '#') and k.metadata ? 'part')
-           and k.project_id = (select devart.current_project())",
-    )
-    .bind(source)
-    .fetch_all(db)
-    .await?;
-    ensure!(
-        removed.contains(&true),
-        "there is no such document: {source}"
-    );
-    say!("{source} is deleted");
-    Ok(())
 }

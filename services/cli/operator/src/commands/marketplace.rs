@@ -3,21 +3,21 @@
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use anyhow::{Context, Error, Result, anyhow, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Subcommand};
-use devart_common::{database, output};
+use devart_common::output;
 use devart_core::marketplace::AGENT_SCHEMA;
 use devart_core::status::ItemStatus;
 use rust_decimal::Decimal;
 use serde::Deserialize;
-use serde_json::Value;
-use sqlx::types::Json;
-use sqlx::{Connection, PgConnection};
+use serde_json::{Value, json};
 
-use super::workflow::{explain, open};
-use crate::lists;
-use crate::table::Format;
+use super::workflow::{locate, open};
+use crate::remote::{Refusal, Remote, without_nulls};
+use crate::table::{Format, plain, print_json};
 use crate::variables;
+
+const MARKETPLACE: &str = "/api/marketplace";
 
 /// The subcommands of `devart marketplace`.
 #[derive(Debug, Subcommand)]
@@ -105,7 +105,7 @@ pub struct Search {
 impl Search {
     /// The filter as the API's query parameters.
     fn filter(&self) -> Value {
-        serde_json::json!({
+        json!({
             "q": self.words.join(" "),
             "tag": self.tag,
             "type": self.kind.as_deref().map(str::to_uppercase),
@@ -153,13 +153,8 @@ pub struct Card {
     url: String,
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// Runs the command.
 pub async fn run(command: Marketplace) -> Result<()> {
-    if let Marketplace::Search(it) = &command
-        && lists::MARKETPLACE.print(it.format, &it.filter()).await?
-    {
-        return Ok(());
-    }
     if let Marketplace::Schema = command {
         output::print(AGENT_SCHEMA);
         return Ok(());
@@ -168,30 +163,19 @@ pub async fn run(command: Marketplace) -> Result<()> {
         command,
         Marketplace::Search(_) | Marketplace::Show(_) | Marketplace::Card(_)
     );
-    let mut connection = super::connect_for(is_read_only).await?;
-    let db = &mut connection;
+    let remote = &Remote::to_operate(is_read_only).await?;
     match command {
-        Marketplace::Publish(it) => publish(db, &it).await?,
-        Marketplace::Search(it) => search(db, &it).await?,
-        Marketplace::Show(it) => show(db, &it.item).await?,
-        Marketplace::Install(it) => install(db, &it).await?,
-        Marketplace::Yank(it) => judge(db, &it, ItemStatus::Yanked).await?,
-        Marketplace::Deprecate(it) => judge(db, &it, ItemStatus::Deprecated).await?,
-        Marketplace::Restore(it) => judge(db, &it, ItemStatus::Active).await?,
-        Marketplace::Card(it) => card(db, &it).await?,
+        Marketplace::Publish(it) => publish(remote, &it).await?,
+        Marketplace::Search(it) => search(remote, &it).await?,
+        Marketplace::Show(it) => show(remote, &it.item).await?,
+        Marketplace::Install(it) => install(remote, &it).await?,
+        Marketplace::Yank(it) => judge(remote, &it, ItemStatus::Yanked).await?,
+        Marketplace::Deprecate(it) => judge(remote, &it, ItemStatus::Deprecated).await?,
+        Marketplace::Restore(it) => judge(remote, &it, ItemStatus::Active).await?,
+        Marketplace::Card(it) => card(remote, &it).await?,
         Marketplace::Schema => {}
     }
-    connection.close().await.context("closing the connection")
-}
-
-/// Shows the messages of devart's own errors unchanged.
-fn refusal(error: sqlx::Error) -> Error {
-    match error.as_database_error() {
-        Some(it) if matches!(it.code().as_deref(), Some("22023" | "55000")) => {
-            anyhow!("{}", it.message())
-        }
-        _ => database::explain(error),
-    }
+    Ok(())
 }
 
 fn version_of(item: &Item) -> Result<&str> {
@@ -199,31 +183,27 @@ fn version_of(item: &Item) -> Result<&str> {
     version.with_context(|| format!("a version is required, as in {}@1.0.0", item.name))
 }
 
-async fn publish(db: &mut PgConnection, it: &Publish) -> Result<()> {
+async fn publish(remote: &Remote, it: &Publish) -> Result<()> {
     let version = version_of(&it.item)?;
     let document = open(&it.file)?;
     let is_workflow = document.value.get("templates").is_some();
-    let status: String = sqlx::query_scalar(
-        "select status::text from devart.publish_item(
-            $1, $2, $3::text::devart.item_type, $4, $5, $6, $7)",
-    )
-    .bind(&it.item.name)
-    .bind(version)
-    .bind(if is_workflow { "WORKFLOW" } else { "AGENT" })
-    .bind(Json(&document.value))
-    .bind(&it.description)
-    .bind(&it.tags)
-    .bind(&it.repository_url)
-    .fetch_one(db)
-    .await
-    .map_err(|error| match error.as_database_error() {
-        Some(told) if told.code().as_deref() == Some("22023") => {
-            explain(error, &it.file, &document)
+    let body = without_nulls(json!({
+        "name": it.item.name,
+        "version": version,
+        "type": if is_workflow { "WORKFLOW" } else { "AGENT" },
+        "manifest": document.value,
+        "description": it.description,
+        "tags": it.tags,
+        "repository_url": it.repository_url,
+    }));
+    let published = match remote.post(MARKETPLACE, &body).await {
+        Err(error) if Refusal::status_of(&error) == Some(422) => {
+            return Err(locate(error, &it.file, &document));
         }
-        _ => refusal(error),
-    })?;
+        published => published?,
+    };
     let name = &it.item.name;
-    match status.parse()? {
+    match plain(&published["status"]).parse()? {
         ItemStatus::Proposed => say!("{name} {version} waits for an approval: devart inbox"),
         _ => say!("{name} {version} can be installed: devart marketplace install {name}"),
     }
@@ -256,15 +236,15 @@ impl Figures {
     }
 }
 
-#[derive(sqlx::FromRow)]
+#[derive(Deserialize)]
 struct Line {
     name: String,
     version: String,
-    kind: String,
+    r#type: String,
     status: String,
     status_reason: Option<String>,
     description: Option<String>,
-    figures: Json<Figures>,
+    observed: Figures,
 }
 
 impl Line {
@@ -274,29 +254,23 @@ impl Line {
             (status, None) => format!(", {status}"),
             (status, Some(reason)) => format!(", {status}: {reason}"),
         };
-        let line = format!("{} {}  {}{status}", self.name, self.version, self.kind);
+        let kind = self.r#type.to_lowercase();
+        let line = format!("{} {}  {kind}{status}", self.name, self.version);
         say!("{}", output::one_line(&line));
         if let Some(line) = self.description.as_deref().and_then(|it| it.lines().next()) {
             say!("    {line}");
         }
-        say!("    {}", self.figures.told());
+        say!("    {}", self.observed.told());
     }
 }
 
-async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
-    let lines: Vec<Line> = sqlx::query_as(
-        "select m.name, m.version, lower(m.type::text) as kind, m.status::text as status,
-                m.status_reason, m.description, devart.item_figures(m.name) as figures
-         from devart.search_marketplace($1, $2, upper($3)::devart.item_type, $4) s
-         join devart.marketplace_items m on m.id = s.item_id
-         order by s.place",
-    )
-    .bind(it.words.join(" "))
-    .bind(&it.tag)
-    .bind(&it.kind)
-    .bind(it.by_use)
-    .fetch_all(db)
-    .await?;
+async fn search(remote: &Remote, it: &Search) -> Result<()> {
+    let items = Value::from(remote.list(MARKETPLACE, &it.filter()).await?);
+    if it.format.json {
+        print_json(&items);
+        return Ok(());
+    }
+    let lines = Vec::<Line>::deserialize(items)?;
     match lines.is_empty() {
         true => say!("No matching items in the marketplace."),
         false => lines.iter().for_each(Line::say),
@@ -304,41 +278,34 @@ async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
     Ok(())
 }
 
-async fn show(db: &mut PgConnection, item: &Item) -> Result<()> {
-    let version = existing_version(db, item).await?;
-    let line: Line = sqlx::query_as(
-        "select name, version, lower(type::text) as kind, status::text as status, status_reason,
-                description, devart.item_figures(name, version) as figures
-         from devart.marketplace_items where name = $1 and version = $2",
-    )
-    .bind(&item.name)
-    .bind(&version)
-    .fetch_one(&mut *db)
-    .await?;
-    line.say();
-    let manifest: Value = sqlx::query_scalar(
-        "select manifest from devart.marketplace_items where name = $1 and version = $2",
-    )
-    .bind(&item.name)
-    .bind(&version)
-    .fetch_one(db)
-    .await?;
-    output::print(&(output::json(&manifest) + "\n"));
+async fn show(remote: &Remote, item: &Item) -> Result<()> {
+    let found = remote.get(&path_of(remote, item).await?).await?;
+    Line::deserialize(&found)?.say();
+    print_json(&found["manifest"]);
     Ok(())
 }
 
-/// The requested version, or the one that would be installed.
-async fn existing_version(db: &mut PgConnection, item: &Item) -> Result<String> {
-    let version = sqlx::query_scalar(
-        "select i.version from devart.marketplace_items i
-         where i.name = $1 and i.version = coalesce(
-             $2, (select m.version from devart.marketplace m where m.name = $1))",
-    )
-    .bind(&item.name)
-    .bind(&item.version)
-    .fetch_optional(db)
-    .await?;
-    version.with_context(|| format!("not found in the marketplace: {}", item.name))
+/// The API path of the requested version, or of the one that would be installed.
+async fn path_of(remote: &Remote, item: &Item) -> Result<String> {
+    let missing = || format!("not found in the marketplace: {}", item.name);
+    let version = match &item.version {
+        Some(version) => version.clone(),
+        None => {
+            let items = remote.all(MARKETPLACE).await?;
+            let found = items.iter().find(|it| it["name"] == item.name);
+            plain(&found.with_context(missing)?["version"])
+        }
+    };
+    // Arbitrary text must not end up in a URL.
+    let is_plain = |part: &str| {
+        let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-+.".contains(it);
+        part.starts_with(char::is_alphanumeric) && part.chars().all(is_allowed)
+    };
+    ensure!(
+        item.name.split('/').all(is_plain) && is_plain(&version),
+        missing()
+    );
+    Ok(format!("{MARKETPLACE}/{}/{version}", item.name))
 }
 
 /// The members of the result of `devart.install_item` that this command prints.
@@ -353,26 +320,19 @@ struct Installed {
     configuration: Option<Value>,
 }
 
-async fn install(db: &mut PgConnection, it: &Install) -> Result<()> {
-    let manifest: Option<Value> = sqlx::query_scalar(
-        "select i.manifest from devart.marketplace_items i
-         where i.name = $1 and i.version = coalesce(
-             $2, (select m.version from devart.marketplace m where m.name = $1))",
-    )
-    .bind(&it.item.name)
-    .bind(&it.item.version)
-    .fetch_optional(&mut *db)
-    .await?;
-    let schema = &manifest.unwrap_or_default()["configuration_schema"];
-    let Json(installed): Json<Installed> =
-        sqlx::query_scalar("select devart.install_item($1, $2, $3, $4)")
-            .bind(&it.item.name)
-            .bind(&it.item.version)
-            .bind(&it.agent_name)
-            .bind(Json(variables::parse(&it.configuration, schema)?))
-            .fetch_one(db)
-            .await
-            .map_err(refusal)?;
+async fn install(remote: &Remote, it: &Install) -> Result<()> {
+    let path = path_of(remote, &it.item).await?;
+    let schema = &remote.get(&path).await?["manifest"]["configuration_schema"];
+    let body = without_nulls(json!({
+        "agent_name": it.agent_name,
+        "configuration": variables::parse(&it.configuration, schema)?,
+    }));
+    let installed = match remote.post(&format!("{path}/install"), &body).await {
+        Err(error) if Refusal::has_code(&error, "duplicate") => {
+            bail!("it already exists. Choose another name for an agent with --as")
+        }
+        installed => Installed::deserialize(installed?)?,
+    };
     let (name, version) = (&installed.name, &installed.version);
     if installed.status == ItemStatus::Deprecated.as_str() {
         let reason = installed.status_reason.as_deref();
@@ -396,31 +356,22 @@ async fn install(db: &mut PgConnection, it: &Install) -> Result<()> {
     Ok(())
 }
 
-async fn judge(db: &mut PgConnection, it: &Judge, status: ItemStatus) -> Result<()> {
+async fn judge(remote: &Remote, it: &Judge, status: ItemStatus) -> Result<()> {
     let version = version_of(&it.item)?;
-    sqlx::query("select devart.set_item_status($1, $2, $3::text::devart.item_status, $4)")
-        .bind(&it.item.name)
-        .bind(version)
-        .bind(status.as_str())
-        .bind(&it.reason)
-        .execute(db)
-        .await
-        .map_err(refusal)?;
+    let path = path_of(remote, &it.item).await? + "/status";
+    let body = json!({"status": status.as_str(), "reason": it.reason});
+    remote.put(&path, &body).await?;
     say!("{} {version} is {status}", it.item.name);
     Ok(())
 }
 
-async fn card(db: &mut PgConnection, it: &Card) -> Result<()> {
+async fn card(remote: &Remote, it: &Card) -> Result<()> {
     ensure!(it.url.contains("://"), "not a valid URL: {}", it.url);
-    let version = existing_version(db, &it.item).await?;
-    let card: Option<Value> = sqlx::query_scalar("select devart.agent_card($1, $2, $3)")
-        .bind(&it.item.name)
-        .bind(version)
-        .bind(&it.url)
-        .fetch_one(db)
-        .await?;
-    let card = card.with_context(|| format!("{} is not an agent", it.item.name))?;
-    output::print(&(output::json(&card) + "\n"));
+    let path = path_of(remote, &it.item).await?;
+    let is_agent = remote.get(&path).await?["type"] == "AGENT";
+    ensure!(is_agent, "{} is not an agent", it.item.name);
+    let filter = json!({"url": it.url});
+    print_json(&remote.get_filtered(&(path + "/card"), &filter).await?);
     Ok(())
 }
 

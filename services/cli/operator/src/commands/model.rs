@@ -2,21 +2,27 @@
 
 mod deployment;
 mod price_list;
-mod through_api;
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::{Args, Subcommand};
-use devart_common::{database, output};
+use devart_common::output;
 use rust_decimal::Decimal;
-use serde_json::json;
-use sqlx::{Connection, PgConnection};
+use serde_json::{Value, json};
 
 use super::share::Share;
-use crate::remote::Remote;
-use crate::table::Format;
-use crate::{columns, lists, names};
+use crate::remote::{Remote, without_nulls};
+use crate::table::{Column, Format, decimal, number, plain, print_json};
+use crate::{columns, names};
+
+const PRICE_COLUMNS: &[Column] = &[
+    ("MODEL", "model"),
+    ("UNIT", "unit"),
+    ("PRICE", "old_price"),
+    ("CATALOG", "new_price"),
+    ("RESULT", "result"),
+];
 
 /// The subcommands of `devart model`.
 #[derive(Debug, Subcommand)]
@@ -94,7 +100,6 @@ pub struct Add {
     fallback: Option<String>,
 }
 
-#[derive(sqlx::FromRow)]
 struct Row {
     name: String,
     provider: String,
@@ -113,80 +118,152 @@ struct Row {
     fallback: Option<String>,
 }
 
-/// Runs the command on the database or through the API.
+/// Runs the command.
 pub async fn run(command: Model) -> Result<()> {
-    if let Model::List(format @ Format { json: true }) = command {
-        return lists::MODELS.print(format, &json!({})).await.map(drop);
-    }
-    if let Model::Deployment(command @ deployment::Deployment::List { .. }) = command {
-        return deployment::run(&Remote::to_read().await?, command).await;
-    }
-    if matches!(
-        command,
-        Model::Test { .. } | Model::UpdatePrices { .. } | Model::Share(_) | Model::Deployment(_)
-    ) {
-        return through_api::run(&Remote::to_change().await?, command).await;
-    }
-    let is_read_only = matches!(command, Model::List(_));
-    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
-        return through_api::run(&remote, command).await;
-    }
-    let mut connection = super::connect_for(is_read_only).await?;
-    let db = &mut connection;
+    let remote = &match &command {
+        Model::List(_) => Remote::to_operate(true).await?,
+        Model::Add(_) | Model::Remove { .. } => Remote::to_operate(false).await?,
+        Model::Deployment(deployment::Deployment::List { .. }) => Remote::to_read().await?,
+        _ => Remote::to_change().await?,
+    };
     match command {
-        Model::Add(model) => add(db, &model).await?,
-        Model::List(_) => list(db, None).await?,
-        Model::Remove { name } => remove(db, &name).await?,
-        Model::Test { .. }
-        | Model::UpdatePrices { .. }
-        | Model::Share(_)
-        | Model::Deployment(_) => {
-            unreachable!("these use the API")
+        Model::Add(model) => {
+            let added = remote.post("/api/models", &body(&model)).await?;
+            print_models(vec![row(&added)]);
+        }
+        Model::List(format) => list(remote, format).await?,
+        Model::Test { name, format } => test(remote, &name, format).await?,
+        Model::UpdatePrices {
+            file,
+            url,
+            dry_run,
+            format,
+        } => {
+            let catalog = match (file, url) {
+                (Some(file), _) => Some(price_list::read(&file)?),
+                (None, Some(url)) => Some(price_list::download(&url).await?),
+                (None, None) => None,
+            };
+            update_prices(remote, catalog, dry_run, format).await?;
+        }
+        Model::Deployment(command) => deployment::run(remote, command).await?,
+        Model::Share(share) => share.run(remote, "").await?,
+        Model::Remove { name } => {
+            remote.delete(&path_of(remote, &name).await?).await?;
+            say!("Removed {name}. Its spending stays in the ledger.");
         }
     }
-    connection.close().await.context("closing the connection")
-}
-
-async fn add(db: &mut PgConnection, model: &Add) -> Result<()> {
-    sqlx::query(
-        "select devart.add_model(
-             name => $1, provider => $2, upstream => $3, input_price => $4, output_price => $5,
-             cached_input_price => $6, cache_write_price => $7, max_output_tokens => $8,
-             budget_usd => $9, period => $10::text::devart.budget_period, fallback => $11)",
-    )
-    .bind(&model.name)
-    .bind(&model.provider)
-    .bind(&model.upstream)
-    .bind(model.input_price)
-    .bind(model.output_price)
-    .bind(model.cached_input_price)
-    .bind(model.cache_write_price)
-    .bind(model.max_output_tokens)
-    .bind(model.budget.map(|(usd, _)| usd))
-    .bind(model.budget.map(|(_, period)| period))
-    .bind(&model.fallback)
-    .execute(&mut *db)
-    .await
-    .map_err(database::explain)?;
-    list(db, Some(&model.name)).await
-}
-
-/// Prints all models, or the one with this name.
-async fn list(db: &mut PgConnection, name: Option<&str>) -> Result<()> {
-    let models: Vec<Row> = sqlx::query_as(
-        "select name::text, provider, upstream, lower(status::text) as status, input_price,
-                output_price, budget_usd::numeric, period::text, spent_usd::numeric, fallback::text,
-                is_pattern, health, last_error, retirement, price_warning
-         from devart.model_status where name = $1 or $1::text is null and (
-             devart.current_project() = devart.default_project()
-             or devart_private.service_usable(id, devart.current_project()))
-         order by name",
-    )
-    .bind(name)
-    .fetch_all(db)
-    .await?;
-    print_models(models);
     Ok(())
+}
+
+async fn list(remote: &Remote, format: Format) -> Result<()> {
+    let mut models = remote.all("/api/models").await?;
+    // The API also shows an admin of the installation the models that the project cannot use.
+    if let Some(project) = crate::project::other_than_default() {
+        let is_withheld = |service: &Value| {
+            let projects = service["shared_with"].as_array();
+            service["shared"] == false || projects.is_some_and(|it| !it.contains(&project.into()))
+        };
+        let services = remote.all("/api/services").await?;
+        models.retain(|model| {
+            services
+                .iter()
+                .any(|it| it["id"] == model["id"] && !is_withheld(it))
+        });
+    }
+    models.sort_by_key(|it| plain(&it["name"]));
+    match format.json {
+        true => print_json(&models.into()),
+        false => print_models(models.iter().map(row).collect()),
+    }
+    Ok(())
+}
+
+async fn path_of(remote: &Remote, name: &str) -> Result<String> {
+    let models = remote.all("/api/models").await?;
+    let model = models.iter().find(|it| it["name"] == name);
+    let advice = || format!("no model is named {name}; see `devart model list`");
+    Ok(format!(
+        "/api/models/{}",
+        plain(&model.with_context(advice)?["id"])
+    ))
+}
+
+async fn test(remote: &Remote, name: &str, format: Format) -> Result<()> {
+    let result = remote
+        .post_empty(&(path_of(remote, name).await? + "/test"))
+        .await?;
+    if format.json {
+        print_json(&result);
+    } else if result["ok"] == true {
+        let cost = decimal(&result["cost_usd"]).unwrap_or_default().normalize();
+        say!(
+            "{name} works. The call took {} ms and cost ${cost}.",
+            result["duration_ms"]
+        );
+    }
+    ensure!(
+        result["ok"] == true,
+        "the test of {name} failed: {}",
+        plain(&result["error"])
+    );
+    Ok(())
+}
+
+async fn update_prices(
+    remote: &Remote,
+    catalog: Option<Vec<Value>>,
+    dry_run: bool,
+    format: Format,
+) -> Result<()> {
+    let body = without_nulls(json!({"catalog": catalog, "dry_run": dry_run}));
+    let mut response = remote.post("/api/model-prices", &body).await?;
+    let mut changes: Vec<Value> = serde_json::from_value(response["items"].take())?;
+    for change in &mut changes {
+        change["result"] = json!(match (change["is_override"] == true, dry_run) {
+            (true, _) => "kept (override)",
+            (false, true) => "would be updated",
+            (false, false) => "updated",
+        });
+    }
+    format.list(changes, PRICE_COLUMNS, "All prices match the catalog.");
+    Ok(())
+}
+
+fn body(model: &Add) -> Value {
+    without_nulls(json!({
+        "name": model.name,
+        "provider": model.provider,
+        "upstream": model.upstream,
+        "input_price": model.input_price.map(number),
+        "output_price": model.output_price.map(number),
+        "cached_input_price": model.cached_input_price.map(number),
+        "cache_write_price": model.cache_write_price.map(number),
+        "max_output_tokens": model.max_output_tokens,
+        "budget_usd": model.budget.map(|(usd, _)| number(usd)),
+        "period": model.budget.map(|(_, period)| period),
+        "fallback": model.fallback,
+    }))
+}
+
+fn row(model: &Value) -> Row {
+    Row {
+        name: plain(&model["name"]),
+        provider: plain(&model["provider"]),
+        upstream: plain(&model["upstream"]),
+        status: plain(&model["status"]).to_lowercase(),
+        input_price: decimal(&model["input_price"]),
+        output_price: decimal(&model["output_price"]),
+        budget_usd: decimal(&model["budget_usd"]),
+        period: plain(&model["period"]),
+        spent_usd: decimal(&model["spent_usd"]).unwrap_or_default(),
+        is_pattern: model["is_pattern"] == true,
+        health: plain(&model["health"]),
+        last_error: model["last_error"].as_str().map(str::to_owned),
+        retirement: model["retirement"].as_str().map(str::to_owned),
+        price_warning: model["price_warning"].as_str().map(str::to_owned),
+        fallback: model["fallback"].as_str().map(str::to_owned),
+    }
 }
 
 fn print_models(models: Vec<Row>) {
@@ -204,17 +281,6 @@ fn print_models(models: Vec<Row>) {
     columns::aligned(&rows).iter().for_each(|it| say!("{it}"));
     problems.iter().for_each(|it| say!("\n{it}"));
     warnings.iter().for_each(|it| warn!("warning: {it}"));
-}
-
-async fn remove(db: &mut PgConnection, name: &str) -> Result<()> {
-    sqlx::query("select devart.remove_model(id) from devart.model_status where name = $1")
-        .bind(name)
-        .fetch_optional(db)
-        .await
-        .map_err(database::explain)?
-        .with_context(|| format!("no model is named {name}; see `devart model list`"))?;
-    say!("Removed {name}. Its spending stays in the ledger.");
-    Ok(())
 }
 
 impl Row {

@@ -2,12 +2,14 @@
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
-use sqlx::{Connection, PgConnection};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use sqlx::Connection;
 use time::OffsetDateTime;
 
-use crate::lists;
 use crate::names;
-use crate::table::Format;
+use crate::remote::Remote;
+use crate::table::{self, Format};
 
 /// The subcommands of `devart outbox`.
 #[derive(Debug, Subcommand)]
@@ -64,43 +66,31 @@ pub struct Purge {
     topic: Option<String>,
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// Runs the command.
 pub async fn run(command: Outbox) -> Result<()> {
-    if let Outbox::List(it) = &command {
-        // With `--json` or through the API, messages are listed even without a filter.
-        let filter = serde_json::json!({"topic": it.topic, "buried": it.buried, "limit": it.limit});
-        if lists::OUTBOX.print(it.format, &filter).await? {
-            return Ok(());
-        }
-    }
-    let is_read_only = matches!(command, Outbox::List(_));
-    let mut connection = super::connect_for(is_read_only).await?;
     match command {
-        Outbox::List(list) if list.topic.is_some() || list.buried => {
-            messages(&mut connection, &list).await?;
+        Outbox::List(it) if it.topic.is_some() || it.buried || it.format.json => {
+            messages(&Remote::to_operate(true).await?, &it).await
         }
-        Outbox::List(_) => topics(&mut connection).await?,
-        Outbox::Replay(it) => replay(&mut connection, &it).await?,
-        Outbox::Purge(it) => purge(&mut connection, &it).await?,
+        Outbox::List(_) => topics(&Remote::to_operate(true).await?).await,
+        Outbox::Replay(it) => replay(&Remote::to_operate(false).await?, &it).await,
+        Outbox::Purge(it) => purge(&it).await,
     }
-    connection.close().await.context("closing the connection")
 }
 
-#[derive(sqlx::FromRow)]
+#[derive(Deserialize)]
 struct Topic {
     topic: String,
     waiting: i64,
     leased: i64,
     buried: i64,
+    #[serde(with = "time::serde::rfc3339::option")]
     oldest_at: Option<OffsetDateTime>,
     last_error: Option<String>,
 }
 
-async fn topics(connection: &mut PgConnection) -> Result<()> {
-    let topics: Vec<Topic> = sqlx::query_as("select * from devart_private.outbox_topics()")
-        .fetch_all(connection)
-        .await
-        .context("reading the outbox")?;
+async fn topics(remote: &Remote) -> Result<()> {
+    let topics = Vec::<Topic>::deserialize(&remote.get("/api/health").await?["outbox"])?;
     if topics.is_empty() {
         say!("The outbox is empty.");
         return Ok(());
@@ -128,30 +118,27 @@ async fn topics(connection: &mut PgConnection) -> Result<()> {
     Ok(())
 }
 
-#[derive(sqlx::FromRow)]
+#[derive(Deserialize)]
 struct Message {
     id: i64,
     topic: String,
     key: Option<String>,
     state: String,
     attempt: i32,
+    #[serde(with = "time::serde::rfc3339")]
     created_at: OffsetDateTime,
     last_error: Option<String>,
-    payload: String,
+    payload: Value,
 }
 
-async fn messages(connection: &mut PgConnection, list: &List) -> Result<()> {
-    let messages: Vec<Message> = sqlx::query_as(
-        "select id, topic, key, state, attempt, created_at, last_error, payload::text
-         from devart_private.outbox_rows($1, $2, $3)",
-    )
-    .bind(&list.topic)
-    .bind(list.buried)
-    .bind(list.limit)
-    .fetch_all(connection)
-    .await
-    .context("reading the outbox")?;
-    crate::coverage::note_limit(messages.len(), list.limit.into());
+async fn messages(remote: &Remote, list: &List) -> Result<()> {
+    let filter = json!({"topic": list.topic, "buried": list.buried, "limit": list.limit});
+    let messages = remote.list("/api/outbox", &filter).await?.into();
+    if list.format.json {
+        table::print_json(&messages);
+        return Ok(());
+    }
+    let messages = Vec::<Message>::deserialize(messages)?;
     if messages.is_empty() {
         say!("There are no such messages.");
     }
@@ -168,61 +155,58 @@ async fn messages(connection: &mut PgConnection, list: &List) -> Result<()> {
         if let Some(error) = it.last_error {
             say!("    error    {}", one_line(&error));
         }
-        say!("    payload  {}", one_line(&it.payload));
+        say!("    payload  {}", one_line(&it.payload.to_string()));
     }
     Ok(())
 }
 
-/// How many rows one call of the database's functions takes.
+/// The most messages that one request or statement changes.
 const STEP: usize = 1000;
 
-async fn replay(connection: &mut PgConnection, it: &Replay) -> Result<()> {
-    let call = "select devart_private.replay_outbox(null, $1)";
-    let count = if it.ids.is_empty() {
-        let ids = buried(connection, it.topic.as_deref()).await?;
-        each_once(connection, call, &ids).await?
-    } else {
-        each_once(connection, call, &it.ids).await?
-    };
+/// Takes the dead letters that exist when it starts. A replayed message may fail again, and the
+/// command would otherwise never end.
+async fn replay(remote: &Remote, it: &Replay) -> Result<()> {
+    let mut ids = it.ids.clone();
+    if ids.is_empty() {
+        let filter = json!({"topic": it.topic, "buried": true});
+        let dead_letters = remote.list("/api/outbox", &filter).await?;
+        ids.extend(dead_letters.iter().filter_map(|it| it["id"].as_i64()));
+    }
+    let mut count = 0;
+    for step in ids.chunks(STEP) {
+        let replayed = remote
+            .post("/api/outbox/replay", &json!({"ids": step}))
+            .await?;
+        count += replayed["count"].as_i64().unwrap_or_default();
+    }
     say!("{count} messages will be delivered again");
     missing(&it.ids, count, "buried")
 }
 
-async fn purge(connection: &mut PgConnection, it: &Purge) -> Result<()> {
-    let count = if it.buried {
-        let call = "select devart_private.purge_outbox(null, $1, p_only_buried => true)";
-        let ids = buried(connection, it.topic.as_deref()).await?;
-        each_once(connection, call, &ids).await?
-    } else {
-        let call = "select devart_private.purge_outbox(null, $1)";
-        each_once(connection, call, &it.ids).await?
+/// Uses the database, because the API deletes only dead letters.
+async fn purge(it: &Purge) -> Result<()> {
+    let mut connection = super::connect_to_change().await?;
+    let ids: Vec<i64> = match it.buried {
+        true => sqlx::query_scalar("select devart_private.buried_outbox_ids($1)")
+            .bind(&it.topic)
+            .fetch_one(&mut connection)
+            .await
+            .context("reading the outbox")?,
+        false => it.ids.clone(),
     };
-    say!("{count} messages deleted");
-    missing(&it.ids, count, "there")
-}
-
-/// The ids that are dead-lettered at this moment. Later ones are excluded, because a replayed
-/// message may fail again, and the command would then never end.
-async fn buried(connection: &mut PgConnection, topic: Option<&str>) -> Result<Vec<i64>> {
-    sqlx::query_scalar("select devart_private.buried_outbox_ids($1)")
-        .bind(topic)
-        .fetch_one(connection)
-        .await
-        .context("reading the outbox")
-}
-
-/// Calls the function on the ids in batches, and returns how many rows it changed.
-async fn each_once(connection: &mut PgConnection, call: &'static str, ids: &[i64]) -> Result<i64> {
     let mut count = 0;
     for step in ids.chunks(STEP) {
-        let changed: i32 = sqlx::query_scalar(call)
+        let deleted: i32 = sqlx::query_scalar("select devart_private.purge_outbox(null, $1, $2)")
             .bind(step)
-            .fetch_one(&mut *connection)
+            .bind(it.buried)
+            .fetch_one(&mut connection)
             .await
             .context("changing the outbox")?;
-        count += i64::from(changed);
+        count += i64::from(deleted);
     }
-    Ok(count)
+    connection.close().await.context("closing the connection")?;
+    say!("{count} messages deleted");
+    missing(&it.ids, count, "there")
 }
 
 fn missing(ids: &[i64], count: i64, what: &str) -> Result<()> {

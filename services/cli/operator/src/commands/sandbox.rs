@@ -6,26 +6,22 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Subcommand};
-use devart_common::{database, output};
+use devart_common::output;
 use devart_core::status::SandboxStatus;
 use reqwest::Method;
+use rust_decimal::Decimal;
 use serde::Deserialize;
 use serde_json::json;
-use sqlx::types::Decimal;
-use sqlx::{Connection, PgConnection};
+use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::api::Api;
 use crate::ids::GivenId;
-use crate::lists;
-use crate::remote::Remote;
-use crate::table::Format;
+use crate::remote::{Remote, without_nulls};
+use crate::table::{self, Format, plain};
 use crate::{columns, names};
 
 /// How long to wait for a requested sandbox to start.
 const TIMEOUT: Duration = Duration::from_secs(120);
-
-const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
 
 /// The subcommands of `devart sandbox`.
 #[derive(Debug, Subcommand)]
@@ -116,62 +112,41 @@ fn reason(text: &str) -> Result<String, String> {
     names::line(text, 1000)
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's. Operations inside a
-/// sandbox go through the API.
+/// Runs the command.
 pub async fn run(command: Sandbox) -> Result<()> {
-    if let Sandbox::List(it) = &command
-        && lists::SANDBOXES
-            .print(it.format, &json!({"live": (!it.all).then_some(true)}))
-            .await?
-    {
-        return Ok(());
-    }
     match command {
-        Sandbox::Run(it) => run_in(&it).await,
-        Sandbox::Logs(it) => logs(&it).await,
-        Sandbox::List(it) => with_database(true, async |db| list(db, it.all).await).await,
-        Sandbox::Request(it) => with_database(false, async |db| request(db, &it).await).await,
-        Sandbox::Extend(it) => with_database(false, async |db| extend(db, &it).await).await,
-        Sandbox::Stop(it) => with_database(false, async |db| stop(db, &it).await).await,
+        Sandbox::Run(it) => run_in(&Remote::to_read().await?, &it).await,
+        Sandbox::Logs(it) => logs(&Remote::to_read().await?, &it).await,
+        Sandbox::List(it) => list(&Remote::to_operate(true).await?, &it).await,
+        Sandbox::Request(it) => request(&Remote::to_operate(false).await?, &it).await,
+        Sandbox::Extend(it) => extend(&Remote::to_operate(false).await?, &it).await,
+        Sandbox::Stop(it) => stop(&Remote::to_operate(false).await?, &it).await,
     }
 }
 
-async fn with_database(
-    is_read_only: bool,
-    work: impl AsyncFnOnce(&mut PgConnection) -> Result<()>,
-) -> Result<()> {
-    let mut connection = super::connect_for(is_read_only).await?;
-    work(&mut connection).await?;
-    connection.close().await.context("closing the connection")
-}
-
-#[derive(sqlx::FromRow)]
+#[derive(Deserialize)]
 struct Row {
     id: Uuid,
-    agent: String,
+    agent: Option<String>,
     status: String,
     image: String,
-    seconds_left: i64,
+    #[serde(with = "time::serde::rfc3339::option")]
+    expires_at: Option<OffsetDateTime>,
+    #[serde(with = "time::serde::rfc3339::option")]
+    ended_at: Option<OffsetDateTime>,
     cost_usd: Decimal,
-    why: Option<String>,
+    reason: Option<String>,
+    phase_reason: Option<String>,
 }
 
-const LIST: &str = "
-    select s.id, a.name::text as agent, s.status::text as status, s.image, s.cost_usd,
-           case when s.ended_at is null
-               then greatest(0, extract(epoch from s.expires_at - now()))::bigint else 0
-           end as seconds_left,
-           coalesce(s.reason, s.phase_reason) as why
-    from devart.agent_sandboxes s join devart.agents a on a.id = s.agent_id
-    where ($1 or s.ended_at is null) and s.project_id = (select devart.current_project())
-    order by s.id desc";
-
-async fn list(db: &mut PgConnection, all: bool) -> Result<()> {
-    let rows: Vec<Row> = sqlx::query_as(LIST)
-        .bind(all)
-        .fetch_all(db)
-        .await
-        .context("reading the sandboxes")?;
+async fn list(remote: &Remote, it: &List) -> Result<()> {
+    let filter = json!({"live": (!it.all).then_some(true)});
+    let sandboxes = remote.list("/api/sandboxes", &filter).await?.into();
+    if it.format.json {
+        table::print_json(&sandboxes);
+        return Ok(());
+    }
+    let rows = Vec::<Row>::deserialize(sandboxes)?;
     if rows.is_empty() {
         say!("There are no sandboxes. To make one: devart sandbox request AGENT");
         return Ok(());
@@ -183,7 +158,7 @@ async fn list(db: &mut PgConnection, all: bool) -> Result<()> {
     lines.by_ref().take(1).for_each(|heads| say!("{heads}"));
     for (row, line) in rows.iter().zip(lines) {
         say!("{line}");
-        if let Some(why) = &row.why {
+        if let Some(why) = row.why() {
             say!("    {}", output::one_line(why));
         }
     }
@@ -191,13 +166,18 @@ async fn list(db: &mut PgConnection, all: bool) -> Result<()> {
 }
 
 impl Row {
+    fn why(&self) -> Option<&str> {
+        self.reason.as_deref().or(self.phase_reason.as_deref())
+    }
+
     fn cells(&self) -> Vec<String> {
+        let end = self.expires_at.filter(|_| self.ended_at.is_none());
         vec![
             self.id.to_string(),
             self.status.clone(),
-            output::one_line(&self.agent),
+            output::one_line(self.agent.as_deref().unwrap_or("-")),
             output::one_line(&self.image),
-            left(self.seconds_left),
+            left(end.map_or(0, |at| (at - OffsetDateTime::now_utc()).whole_seconds())),
             self.cost_usd.normalize().to_string(),
         ]
     }
@@ -205,90 +185,68 @@ impl Row {
 
 fn left(seconds: i64) -> String {
     match seconds {
-        0 => "-".to_owned(),
+        ..=0 => "-".to_owned(),
         1..120 => format!("{seconds} s"),
         120..7_200 => format!("{} min", seconds / 60),
         _ => format!("{} h", seconds / 3_600),
     }
 }
 
-async fn request(db: &mut PgConnection, it: &Request) -> Result<()> {
-    let agent: Option<Uuid> = sqlx::query_scalar(
-        "select id from devart.agents
-         where name = $1 and project_id = (select devart.current_project())",
-    )
-    .bind(&it.agent)
-    .fetch_optional(&mut *db)
-    .await
-    .context("looking for the agent")?;
+async fn request(remote: &Remote, it: &Request) -> Result<()> {
+    let agent = remote.path_of("/api/agents", &it.agent).await?;
     let agent = agent.with_context(|| format!("there is no agent {:?}", it.agent))?;
-    let id: Uuid = sqlx::query_scalar(
-        "select id from devart.request_sandbox(
-             agent_id => $1, image => $2, egress => $3, ttl_seconds => $4)",
-    )
-    .bind(agent)
-    .bind(&it.image)
-    .bind(&it.egress)
-    .bind(it.seconds)
-    .fetch_one(&mut *db)
-    .await
-    .map_err(database::explain)
-    .context("requesting a sandbox")?;
-    wait_until_it_runs(db, id).await?;
+    let body = json!({"image": it.image, "egress": it.egress, "ttl_seconds": it.seconds});
+    let requested = remote
+        .post(&format!("{agent}/request-sandbox"), &without_nulls(body))
+        .await;
+    let id = plain(&requested.context("requesting a sandbox")?["id"]);
+    wait_until_it_runs(remote, &id).await?;
     say!("{id}");
     Ok(())
 }
 
-async fn wait_until_it_runs(db: &mut PgConnection, id: Uuid) -> Result<()> {
-    let give_up_at = Instant::now() + TIMEOUT;
+async fn wait_until_it_runs(remote: &Remote, id: &str) -> Result<()> {
+    let deadline = Instant::now() + TIMEOUT;
+    let path = format!("/api/sandboxes/{id}?wait_seconds=10");
     loop {
-        let (status, why): (String, Option<String>) = sqlx::query_as(
-            "select status::text, coalesce(reason, phase_reason)
-             from devart.agent_sandboxes where id = $1",
-        )
-        .bind(id)
-        .fetch_one(&mut *db)
-        .await
-        .context("reading the sandbox")?;
-        let why = why.unwrap_or_else(|| "no reason is known".to_owned());
+        let sandbox = Row::deserialize(remote.poll(&path).await?)?;
+        let (status, why) = (
+            &sandbox.status,
+            sandbox.why().unwrap_or("no reason is known"),
+        );
         match status.parse()? {
             SandboxStatus::Running => return Ok(()),
             SandboxStatus::Requested | SandboxStatus::Provisioning => ensure!(
-                Instant::now() < give_up_at,
+                Instant::now() < deadline,
                 "sandbox {id} is not running yet: {why}"
             ),
             _ => bail!("sandbox {id} is {status}: {why}"),
         }
-        tokio::time::sleep(BETWEEN_LOOKS).await;
     }
 }
 
-async fn extend(db: &mut PgConnection, it: &Extend) -> Result<()> {
-    let until: String = sqlx::query_scalar(
-        "select to_char(expires_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS \"UTC\"')
-         from devart.extend_sandbox($1, $2)",
-    )
-    .bind(it.id.resolve(db, &["sandbox"]).await?)
-    .bind(it.seconds)
-    .fetch_one(db)
-    .await
-    .map_err(database::explain)
-    .context("extending the sandbox")?;
-    say!("It lasts until {until}.");
+async fn extend(remote: &Remote, it: &Extend) -> Result<()> {
+    let path = path_of(remote, &it.id).await? + "/extend";
+    let extended = remote.post(&path, &json!({"seconds": it.seconds})).await;
+    let until = plain(&extended.context("extending the sandbox")?["expires_at"]);
+    let until = until.get(..19).unwrap_or(&until).replace('T', " ");
+    say!("It lasts until {until} UTC.");
     Ok(())
 }
 
-async fn stop(db: &mut PgConnection, it: &Stop) -> Result<()> {
-    let status: String =
-        sqlx::query_scalar("select status::text from devart.terminate_sandbox($1, $2)")
-            .bind(it.id.resolve(db, &["sandbox"]).await?)
-            .bind(&it.reason)
-            .fetch_one(db)
-            .await
-            .map_err(database::explain)
-            .context("ending the sandbox")?;
-    say!("It is {status}.");
+async fn stop(remote: &Remote, it: &Stop) -> Result<()> {
+    let (path, body) = (path_of(remote, &it.id).await?, json!({"reason": it.reason}));
+    let ended = remote.send(Method::DELETE, &path, Some(&body)).await;
+    say!(
+        "It is {}.",
+        plain(&ended.context("ending the sandbox")?["status"])
+    );
     Ok(())
+}
+
+async fn path_of(remote: &Remote, given: &GivenId) -> Result<String> {
+    let id = remote.resolve(given, &["sandbox"]).await?;
+    Ok(format!("/api/sandboxes/{id}"))
 }
 
 /// The result of a command.
@@ -301,10 +259,10 @@ struct Outcome {
 }
 
 /// Runs a command in a sandbox, and exits with its exit code.
-async fn run_in(it: &Run) -> Result<()> {
+async fn run_in(remote: &Remote, it: &Run) -> Result<()> {
     let body = json!({"command": it.command, "timeout_seconds": it.timeout});
-    let api = api().await?;
-    let path = format!("/api/sandboxes/{}/exec", full_id(&api, &it.id).await?);
+    let api = remote.api().await?;
+    let path = path_of(remote, &it.id).await? + "/exec";
     let answer = api.follow(Method::POST, &path, Some(&body)).await?;
     let outcome: Outcome = answer
         .json()
@@ -322,13 +280,10 @@ async fn run_in(it: &Run) -> Result<()> {
     }
 }
 
-async fn logs(it: &Logs) -> Result<()> {
+async fn logs(remote: &Remote, it: &Logs) -> Result<()> {
     let which = format!("follow={}&tail_lines={}", it.follow, it.lines);
-    let api = api().await?;
-    let path = format!(
-        "/api/sandboxes/{}/logs?{which}",
-        full_id(&api, &it.id).await?
-    );
+    let api = remote.api().await?;
+    let path = format!("{}/logs?{which}", path_of(remote, &it.id).await?);
     let mut answer = api.follow(Method::GET, &path, None).await?;
     let is_terminal = stdout().is_terminal();
     let mut cut = Vec::new();
@@ -366,23 +321,6 @@ fn write(target: &mut impl Write, text: &str, is_terminal: bool) {
     };
     let _ = target.write_all(text.as_bytes());
     let _ = target.flush();
-}
-
-async fn full_id(api: &Api, given: &GivenId) -> Result<Uuid> {
-    if let Some(id) = given.full() {
-        return Ok(id);
-    }
-    let found = api.get(&format!("/api/ids/{given}")).await?;
-    let items = found["items"].as_array().into_iter().flatten();
-    let sandboxes = items.filter(|it| it["kind"] == "sandbox");
-    let ids: Vec<Uuid> = sandboxes
-        .filter_map(|it| it["id"].as_str()?.parse().ok())
-        .collect();
-    given.only(&ids, "sandbox")
-}
-
-async fn api() -> Result<Api> {
-    Remote::to_read().await?.api().await
 }
 
 #[cfg(test)]

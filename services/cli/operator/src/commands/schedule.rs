@@ -1,23 +1,30 @@
 //! `devart schedule`: cron schedules that start workflows.
 
-mod through_api;
-
-use anyhow::{Context, Error, Result, anyhow};
+use anyhow::{Context, Result};
 use clap::{Args, Subcommand, ValueEnum};
-use devart_common::{database, output};
+use devart_common::output;
 use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
-use sqlx::types::Json;
-use sqlx::{Connection, PgConnection, QueryBuilder};
+use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
-use crate::lists;
-use crate::remote::Remote;
-use crate::table::{self, Format};
+use super::workflow;
+use crate::remote::{Remote, without_nulls};
+use crate::table::{self, Column, Format};
 use crate::{names, variables};
+
+const SCHEDULES: &str = "/api/schedules";
+const COLUMNS: &[Column] = &[
+    ("NAME", "name"),
+    ("WORKFLOW", "workflow"),
+    ("CRON", "cron"),
+    ("TIME ZONE", "time_zone"),
+    ("ACTIVE", "is_active"),
+    ("NEXT", "next_at"),
+    ("REASON", "reason"),
+];
 
 /// The subcommands of `devart schedule`.
 #[derive(Debug, Subcommand)]
@@ -108,7 +115,7 @@ pub struct Starts {
     format: Format,
 }
 
-#[derive(Serialize, Deserialize, sqlx::FromRow)]
+#[derive(Serialize, Deserialize)]
 struct Start {
     #[serde(with = "time::serde::rfc3339")]
     planned_at: OffsetDateTime,
@@ -116,130 +123,80 @@ struct Start {
     reason: Option<String>,
 }
 
-/// Runs the command on the database, or through the API.
+/// Runs the command.
 pub async fn run(command: Schedule) -> Result<()> {
-    if let Schedule::List(format) = &command
-        && lists::SCHEDULES.print(*format, &json!({})).await?
-    {
-        return Ok(());
-    }
     let is_read_only = matches!(
         command,
         Schedule::List(_) | Schedule::Next(_) | Schedule::Starts(_)
     );
-    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
-        return through_api::run(&remote, command).await;
-    }
-    let mut connection = super::connect_for(is_read_only).await?;
-    let db = &mut connection;
+    let remote = &Remote::to_operate(is_read_only).await?;
     match command {
-        Schedule::Add(it) => add(db, &it).await?,
-        Schedule::List(_) => list(db).await?,
-        Schedule::Next(it) => next(db, &it).await?,
-        Schedule::Starts(it) => starts(db, &it).await?,
-        Schedule::Pause(it) => activate(db, &it.name, false).await?,
-        Schedule::Resume(it) => activate(db, &it.name, true).await?,
-        Schedule::Remove(it) => remove(db, &it.name).await?,
+        Schedule::Add(it) => add(remote, &it).await?,
+        Schedule::Next(it) => {
+            let path = path(remote, &it.name).await?;
+            let next = remote.get(&format!("{path}/next?n={}", it.n)).await?;
+            print_next(&Vec::deserialize(&next["items"])?, it.format);
+        }
+        Schedule::Starts(it) => {
+            let path = path(remote, &it.name).await?;
+            let starts = remote.get(&format!("{path}/starts")).await?;
+            print_starts(Vec::deserialize(&starts["items"])?, it.format)?;
+        }
+        Schedule::Pause(it) => {
+            activate(remote, &it.name, false).await?;
+            say!("{} is paused", it.name);
+        }
+        Schedule::Resume(it) => {
+            let schedule = activate(remote, &it.name, true).await?;
+            say!("{} resumes at {}", it.name, next_at(&schedule));
+        }
+        Schedule::Remove(it) => {
+            remote.delete(&path(remote, &it.name).await?).await?;
+            say!("{} was removed", it.name);
+        }
+        Schedule::List(format) => {
+            let advice = "No schedules. Add one: devart schedule add NAME";
+            format.list(remote.all(SCHEDULES).await?, COLUMNS, advice);
+        }
     }
-    connection.close().await.context("closing the connection")
+    Ok(())
 }
 
-fn refusal(error: sqlx::Error) -> Error {
-    match error.as_database_error() {
-        Some(it) if it.code().as_deref() == Some("22023") => anyhow!("{}", it.message()),
-        _ => database::explain(error),
-    }
-}
-
-async fn add(db: &mut PgConnection, it: &Add) -> Result<()> {
-    let definition: Option<serde_json::Value> = sqlx::query_scalar(
-        "select definition from devart.workflows where name = $1
-           and project_id = (select devart.current_project())
-         order by is_active desc, version desc limit 1",
-    )
-    .bind(&it.workflow)
-    .fetch_optional(&mut *db)
-    .await?;
-    let schema = &definition.unwrap_or_default()["variables_schema"];
-    let mut call = QueryBuilder::new("select next_at from devart.create_schedule(");
-    for text in [&it.name, &it.workflow, &it.cron, &it.time_zone] {
-        call.push_bind(text).push(", ");
-    }
-    call.push_bind(Json(variables::parse(&it.variables, schema)?));
-    if let Some(overlap) = it.overlap {
-        call.push(", overlap => ").push_bind(overlap.as_str());
-    }
-    if let Some(seconds) = it.catch_up_seconds {
-        call.push(", catch_up_seconds => ").push_bind(seconds);
-    }
-    if let Some(budget) = it.budget {
-        call.push(", budget_usd => ").push_bind(budget);
-    }
-    let created = call.push(")").build_query_scalar().fetch_one(db);
-    let next_at: Option<OffsetDateTime> = created.await.map_err(refusal)?;
+async fn add(remote: &Remote, it: &Add) -> Result<()> {
+    let workflow = workflow::find(remote, &it.workflow, None).await?;
+    let schema = &workflow["definition"]["variables_schema"];
+    let body = json!({
+        "name": it.name,
+        "workflow": it.workflow,
+        "cron": it.cron,
+        "time_zone": it.time_zone,
+        "overlap": it.overlap.map(Overlap::as_str),
+        "catch_up_seconds": it.catch_up_seconds,
+        "budget_usd": it.budget.map(table::number),
+        "variables": variables::parse(&it.variables, schema)?,
+    });
+    let schedule = remote.post(SCHEDULES, &without_nulls(body)).await?;
     say!(
         "{} starts {} next at {}",
         it.name,
         it.workflow,
-        shown(next_at)
+        next_at(&schedule)
     );
     Ok(())
 }
 
-fn shown(at: Option<OffsetDateTime>) -> String {
-    at.and_then(|at| at.format(&Rfc3339).ok())
-        .unwrap_or_else(|| "no time".to_owned())
+async fn activate(remote: &Remote, name: &str, is_active: bool) -> Result<Value> {
+    let body = json!({"is_active": is_active});
+    remote.put(&path(remote, name).await?, &body).await
 }
 
-async fn list(db: &mut PgConnection) -> Result<()> {
-    type Row = (
-        String,
-        String,
-        String,
-        String,
-        bool,
-        Option<String>,
-        Option<OffsetDateTime>,
-    );
-    let schedules: Vec<Row> = sqlx::query_as(
-        "select name, workflow, cron, time_zone, is_active, reason, next_at
-         from devart.schedules where project_id = (select devart.current_project()) order by name",
-    )
-    .fetch_all(db)
-    .await?;
-    for (name, workflow, cron, time_zone, is_active, reason, next_at) in schedules {
-        let state = match (is_active, reason) {
-            (true, _) => format!("next at {}", shown(next_at)),
-            (false, Some(reason)) => format!("paused: {reason}"),
-            (false, None) => "paused".to_owned(),
-        };
-        let line = format!("{name}  {workflow}  {cron}  {time_zone}  {state}");
-        say!("{}", output::one_line(&line));
-    }
-    Ok(())
+fn next_at(schedule: &Value) -> &str {
+    schedule["next_at"].as_str().unwrap_or("no time")
 }
 
-async fn find(db: &mut PgConnection, name: &str) -> Result<Uuid> {
-    let id = sqlx::query_scalar(
-        "select id from devart.schedules
-         where name = $1 and project_id = (select devart.current_project())",
-    )
-    .bind(name)
-    .fetch_optional(db)
-    .await?;
-    id.with_context(|| format!("there is no such schedule: {name}"))
-}
-
-async fn next(db: &mut PgConnection, it: &Next) -> Result<()> {
-    let id = find(db, &it.name).await?;
-    let starts: Vec<OffsetDateTime> = sqlx::query_scalar("select devart.next_starts($1, $2)")
-        .bind(id)
-        .bind(it.n)
-        .fetch_all(db)
-        .await?;
-    let starts: Vec<String> = starts.into_iter().map(Some).map(shown).collect();
-    print_next(&starts, it.format);
-    Ok(())
+async fn path(remote: &Remote, name: &str) -> Result<String> {
+    let path = remote.path_of(SCHEDULES, name).await?;
+    path.with_context(|| format!("there is no such schedule: {name}"))
 }
 
 fn print_next(starts: &[String], format: Format) {
@@ -247,18 +204,6 @@ fn print_next(starts: &[String], format: Format) {
         true => table::print_json(&json!(starts)),
         false => starts.iter().for_each(|at| say!("{at}")),
     }
-}
-
-async fn starts(db: &mut PgConnection, it: &Starts) -> Result<()> {
-    let id = find(db, &it.name).await?;
-    let starts = sqlx::query_as(
-        "select planned_at, run_id, reason from devart.schedule_starts
-         where schedule_id = $1 order by planned_at desc limit 50",
-    )
-    .bind(id)
-    .fetch_all(db)
-    .await?;
-    print_starts(starts, it.format)
 }
 
 fn print_starts(starts: Vec<Start>, format: Format) -> Result<()> {
@@ -279,35 +224,9 @@ fn print_starts(starts: Vec<Start>, format: Format) -> Result<()> {
             .unwrap_or_default();
         say!(
             "{}  {}",
-            shown(Some(planned_at)),
+            planned_at.format(&Rfc3339)?,
             output::one_line(&outcome)
         );
     }
-    Ok(())
-}
-
-async fn activate(db: &mut PgConnection, name: &str, active: bool) -> Result<()> {
-    let id = find(db, name).await?;
-    let next_at: Option<OffsetDateTime> =
-        sqlx::query_scalar("select next_at from devart.update_schedule($1, $2)")
-            .bind(id)
-            .bind(Json(json!({"is_active": active})))
-            .fetch_one(db)
-            .await
-            .map_err(refusal)?;
-    match active {
-        true => say!("{name} resumes at {}", shown(next_at)),
-        false => say!("{name} is paused"),
-    }
-    Ok(())
-}
-
-async fn remove(db: &mut PgConnection, name: &str) -> Result<()> {
-    let id = find(db, name).await?;
-    sqlx::query("select devart.delete_schedule($1)")
-        .bind(id)
-        .execute(db)
-        .await?;
-    say!("{name} was removed");
     Ok(())
 }

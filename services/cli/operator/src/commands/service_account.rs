@@ -1,20 +1,24 @@
 //! `devart service-account`: service accounts and their keys.
 
-mod through_api;
-
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::{Args, Subcommand, ValueEnum};
-use devart_common::database;
-use serde_json::Value;
-use sqlx::{Connection, PgConnection};
-use time::OffsetDateTime;
-use uuid::Uuid;
+use serde_json::{Value, json};
+use time::format_description::well_known::Rfc3339;
+use time::{Duration, OffsetDateTime};
 
-use crate::lists;
 use crate::names;
 use crate::people::Role;
 use crate::remote::Remote;
-use crate::table::Format;
+use crate::table::{Column, Format};
+
+const ACCOUNTS: &str = "/api/service-accounts";
+const COLUMNS: &[Column] = &[
+    ("NAME", "name"),
+    ("ROLE", "role"),
+    ("SCOPES", "scopes"),
+    ("KEYS", "keys"),
+    ("PROBLEM", "problem"),
+];
 
 /// The subcommands of `devart service-account`.
 #[derive(Debug, Subcommand)]
@@ -97,149 +101,60 @@ impl Scope {
     }
 }
 
-/// Runs the command on the database, or through the API.
+/// Runs the command.
 pub async fn run(command: ServiceAccount) -> Result<()> {
-    if let ServiceAccount::List(format) = &command
-        && lists::SERVICE_ACCOUNTS
-            .print(*format, &serde_json::json!({}))
-            .await?
-    {
-        return Ok(());
-    }
-    if matches!(command, ServiceAccount::Adopt(_)) {
-        return through_api::run(&Remote::to_change().await?, command).await;
-    }
-    let is_read_only = matches!(command, ServiceAccount::List(_));
-    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
-        return through_api::run(&remote, command).await;
-    }
-    let mut connection = super::connect_for(is_read_only).await?;
+    let remote = &match command {
+        ServiceAccount::Adopt(_) => Remote::to_change().await?,
+        _ => Remote::to_operate(matches!(command, ServiceAccount::List(_))).await?,
+    };
     match command {
-        ServiceAccount::Add(it) => add(&mut connection, &it).await?,
-        ServiceAccount::List(_) => list(&mut connection).await?,
-        ServiceAccount::Adopt(_) => unreachable!("it uses the API"),
-        ServiceAccount::Rotate(it) => rotate(&mut connection, &it.name).await?,
-        ServiceAccount::Revoke(it) => revoke(&mut connection, &it).await?,
-        ServiceAccount::Remove(it) => remove(&mut connection, &it.name).await?,
-    }
-    connection.close().await.context("closing the connection")
-}
-
-async fn add(connection: &mut PgConnection, it: &Add) -> Result<()> {
-    let scopes: Vec<&str> = it.scopes.iter().copied().map(Scope::as_str).collect();
-    let created: Value = sqlx::query_scalar(
-        "select devart.create_service_account(
-            $1, $2::text::devart.app_role, $3::text[]::devart.area[],
-            now() + make_interval(days => $4))",
-    )
-    .bind(&it.name)
-    .bind(it.role.name())
-    .bind(scopes)
-    .bind(it.days.map(i32::from))
-    .fetch_one(connection)
-    .await
-    .map_err(database::explain)
-    .with_context(|| format!("creating the service account {}", it.name))?;
-    print_key(&created)
-}
-
-#[derive(sqlx::FromRow)]
-struct Account {
-    name: String,
-    role: String,
-    scopes: String,
-    problem: Option<String>,
-    key_id: Option<String>,
-    expires_at: Option<OffsetDateTime>,
-}
-
-async fn list(connection: &mut PgConnection) -> Result<()> {
-    let accounts: Vec<Account> = sqlx::query_as(
-        "select a.name, a.role::text, array_to_string(a.scopes, ',') as scopes, k.key_id,
-            k.expires_at, devart.service_account_problem(a.id) as problem
-         from devart.service_accounts a
-         left join lateral jsonb_to_recordset(devart.service_account_keys(a.id))
-             as k (key_id text, expires_at timestamptz) on true
-         where a.project_id = (select devart.current_project())
-         order by a.name, k.key_id",
-    )
-    .fetch_all(connection)
-    .await
-    .context("reading the service accounts")?;
-    if accounts.is_empty() {
-        say!("There are no service accounts.");
-        return Ok(());
-    }
-    say!(
-        "{:<24} {:<10} {:<12} {:<10}  SCOPES",
-        "NAME",
-        "ROLE",
-        "KEY",
-        "UNTIL"
-    );
-    for it in accounts {
-        let until = it.expires_at.map(|at| at.date().to_string());
-        say!(
-            "{:<24} {:<10} {:<12} {:<10}  {}",
-            it.name,
-            it.role,
-            it.key_id.as_deref().unwrap_or("-"),
-            until.as_deref().unwrap_or("-"),
-            it.scopes
-        );
-        if let Some(problem) = it.problem {
-            say!("  {problem}");
+        ServiceAccount::Add(it) => add(remote, &it).await?,
+        ServiceAccount::Adopt(it) => {
+            let account = path(remote, &it.name).await?;
+            remote.post_empty(&format!("{account}/adopt")).await?;
+            say!("Adopted {}. Its keys now depend on your role.", it.name);
+            say!("Their issuer may have kept a copy: rotate and revoke them when you can.");
+        }
+        ServiceAccount::Rotate(it) => {
+            let keys = format!("{}/keys", path(remote, &it.name).await?);
+            print_key(&remote.post(&keys, &json!({})).await?)?;
+        }
+        ServiceAccount::Revoke(it) => {
+            ensure!(
+                it.key_id.chars().all(|it| it.is_ascii_alphanumeric()),
+                "expected a key id, as shown by `devart service-account list`"
+            );
+            let account = path(remote, &it.name).await?;
+            remote
+                .delete(&format!("{account}/keys/{}", it.key_id))
+                .await?;
+            say!("Revoked.");
+        }
+        ServiceAccount::Remove(it) => {
+            remote.delete(&path(remote, &it.name).await?).await?;
+            say!("Removed.");
+        }
+        ServiceAccount::List(format) => {
+            let accounts = remote.all(ACCOUNTS).await?;
+            format.list(accounts, COLUMNS, "There are no service accounts.");
         }
     }
     Ok(())
 }
 
-async fn rotate(connection: &mut PgConnection, name: &str) -> Result<()> {
-    let id = id_of(connection, name).await?;
-    let key: Value = sqlx::query_scalar("select devart.rotate_service_key($1)")
-        .bind(id)
-        .fetch_one(connection)
-        .await
-        .map_err(database::explain)
-        .with_context(|| format!("creating a key for {name}"))?;
-    print_key(&key)
+async fn add(remote: &Remote, it: &Add) -> Result<()> {
+    let scopes: Vec<&str> = it.scopes.iter().copied().map(Scope::as_str).collect();
+    let mut body = json!({"name": it.name, "role": it.role.name(), "scopes": scopes});
+    if let Some(days) = it.days {
+        let expires_at = OffsetDateTime::now_utc() + Duration::days(days.into());
+        body["expires_at"] = json!(expires_at.format(&Rfc3339)?);
+    }
+    print_key(&remote.post(ACCOUNTS, &body).await?)
 }
 
-async fn revoke(connection: &mut PgConnection, it: &Revoke) -> Result<()> {
-    let id = id_of(connection, &it.name).await?;
-    sqlx::query("select devart.revoke_service_key($1, $2)")
-        .bind(id)
-        .bind(&it.key_id)
-        .execute(connection)
-        .await
-        .map_err(database::explain)
-        .with_context(|| format!("revoking the key {}", it.key_id))?;
-    say!("Revoked.");
-    Ok(())
-}
-
-async fn remove(connection: &mut PgConnection, name: &str) -> Result<()> {
-    let id = id_of(connection, name).await?;
-    sqlx::query("select devart.delete_service_account($1)")
-        .bind(id)
-        .execute(connection)
-        .await
-        .map_err(database::explain)
-        .with_context(|| format!("removing {name}"))?;
-    say!("Removed.");
-    Ok(())
-}
-
-async fn id_of(connection: &mut PgConnection, name: &str) -> Result<Uuid> {
-    sqlx::query_scalar(
-        "select id from devart.service_accounts
-         where name = $1 and project_id = (select devart.current_project())",
-    )
-    .bind(name)
-    .fetch_optional(connection)
-    .await
-    .context("looking for the service account")?
-    .with_context(|| format!("there is no service account {name}"))
+async fn path(remote: &Remote, name: &str) -> Result<String> {
+    let path = remote.path_of(ACCOUNTS, name).await?;
+    path.with_context(|| format!("there is no service account {name}"))
 }
 
 fn print_key(answer: &Value) -> Result<()> {

@@ -1,17 +1,11 @@
 //! `devart settings`: the settings that operators can change at runtime.
 
-mod through_api;
-
-use anyhow::{Context, Error, Result, anyhow};
+use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
-use devart_common::database;
-use serde_json::Value;
-use sqlx::types::Json;
-use sqlx::{Connection, PgConnection};
+use serde_json::{Value, json};
 
-use crate::lists;
 use crate::remote::Remote;
-use crate::table::Format;
+use crate::table::{self, Format, plain};
 
 /// The subcommands of `devart settings`.
 #[derive(Debug, Subcommand)]
@@ -39,86 +33,61 @@ pub struct Set {
     value: String,
 }
 
-#[derive(serde::Deserialize, sqlx::FromRow)]
+#[derive(serde::Deserialize)]
 struct Setting {
     key: String,
-    value: Json<Value>,
-    default_value: Option<Json<Value>>,
+    value: Value,
+    default_value: Option<Value>,
     unit: Option<String>,
     description: String,
-    schema: Json<Value>,
+    schema: Value,
 }
 
-/// Runs the command on the database, or through the API. Without a
-/// command: shows all.
+/// Runs the command. Without a command, lists all settings.
 pub async fn run(command: Option<Settings>, format: Format) -> Result<()> {
-    if command.is_none()
-        && lists::SETTINGS
-            .print(format, &serde_json::json!({}))
-            .await?
-    {
+    let remote = &Remote::to_operate(matches!(command, None | Some(Settings::Get(_)))).await?;
+    match command {
+        Some(Settings::Get(it)) => find(remote, &it.key).await?.show(),
+        Some(Settings::Set(it)) => {
+            let body = json!({"value": it.json()});
+            remote.put(&path(remote, &it.key).await?, &body).await?;
+            say!("{}", find(remote, &it.key).await?.line());
+        }
+        Some(Settings::Reset(it)) => {
+            remote.delete(&path(remote, &it.key).await?).await?;
+            say!("{}", find(remote, &it.key).await?.line());
+        }
+        None => list(remote, format).await?,
+    }
+    Ok(())
+}
+
+/// The API path of a setting. The key is looked up first, so that arbitrary text never ends up in a
+/// URL.
+async fn path(remote: &Remote, key: &str) -> Result<String> {
+    Ok(format!("/api/settings/{}", find(remote, key).await?.key))
+}
+
+async fn find(remote: &Remote, key: &str) -> Result<Setting> {
+    let settings = remote.all("/api/settings").await?;
+    let found = settings.into_iter().find(|it| it["key"] == key);
+    let found = found.with_context(|| format!("there is no such setting: {key}"))?;
+    Ok(serde_json::from_value(found)?)
+}
+
+async fn list(remote: &Remote, format: Format) -> Result<()> {
+    let mut settings = remote.all("/api/settings").await?;
+    settings.sort_by_key(|it| plain(&it["key"]));
+    if format.json {
+        table::print_json(&settings.into());
         return Ok(());
     }
-    let is_read_only = matches!(command, None | Some(Settings::Get(_)));
-    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
-        return through_api::run(&remote, command).await;
-    }
-    let mut connection = super::connect_for(is_read_only).await?;
-    let db = &mut connection;
-    match command {
-        None => list(db).await?,
-        Some(Settings::Get(it)) => find(db, &it.key).await?.show(),
-        Some(Settings::Set(it)) => set(db, &it).await?,
-        Some(Settings::Reset(it)) => reset(db, &it.key).await?,
-    }
-    connection.close().await.context("closing the connection")
-}
-
-async fn list(db: &mut PgConnection) -> Result<()> {
-    let settings: Vec<Setting> = sqlx::query_as("select * from devart.settings() order by key")
-        .fetch_all(db)
-        .await?;
-    for it in settings {
+    for setting in settings {
+        let it: Setting = serde_json::from_value(setting)?;
         say!("{}", it.line());
         say!("    {}", it.description);
     }
     Ok(())
-}
-
-async fn find(db: &mut PgConnection, key: &str) -> Result<Setting> {
-    let found = sqlx::query_as("select * from devart.settings() where key = $1")
-        .bind(key)
-        .fetch_optional(db)
-        .await?;
-    found.with_context(|| format!("there is no such setting: {key}"))
-}
-
-async fn set(db: &mut PgConnection, it: &Set) -> Result<()> {
-    sqlx::query("select devart.set_setting($1, $2)")
-        .bind(&it.key)
-        .bind(Json(it.json()))
-        .execute(&mut *db)
-        .await
-        .map_err(refusal)?;
-    say!("{}", find(db, &it.key).await?.line());
-    Ok(())
-}
-
-async fn reset(db: &mut PgConnection, key: &str) -> Result<()> {
-    sqlx::query("select devart.reset_setting($1)")
-        .bind(key)
-        .execute(&mut *db)
-        .await
-        .map_err(refusal)?;
-    say!("{}", find(db, key).await?.line());
-    Ok(())
-}
-
-fn refusal(error: sqlx::Error) -> Error {
-    match error.as_database_error() {
-        Some(it) if it.code().as_deref() == Some("22023") => anyhow!("{}", it.message()),
-        _ => database::explain(error),
-    }
 }
 
 impl Set {
@@ -132,32 +101,31 @@ impl Setting {
     fn line(&self) -> String {
         let unit = self.unit.as_ref().map(|unit| format!(" {unit}"));
         let default = self.default_value.as_ref().filter(|it| **it != self.value);
-        let default = default.map(|it| format!(", default {}", it.0));
+        let default = default.map(|it| format!(", default {it}"));
         let (unit, default) = (unit.unwrap_or_default(), default.unwrap_or_default());
-        format!("{} = {}{unit}{default}", self.key, self.value.0)
+        format!("{} = {}{unit}{default}", self.key, self.value)
     }
 
     fn show(&self) {
         say!("{}", self.line());
         say!("{}", self.description);
-        say!("It must match the JSON Schema {}", self.schema.0);
+        say!("It must match the JSON Schema {}", self.schema);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     #[test]
     fn changed_setting_shows_its_default() {
         let setting = |value: i32| Setting {
             key: "lease_seconds".to_owned(),
-            value: Json(json!(value)),
-            default_value: Some(Json(json!(60))),
+            value: json!(value),
+            default_value: Some(json!(60)),
             unit: Some("seconds".to_owned()),
             description: String::new(),
-            schema: Json(json!({})),
+            schema: json!({}),
         };
         assert_eq!(setting(60).line(), "lease_seconds = 60 seconds");
         assert_eq!(setting(5).line(), "lease_seconds = 5 seconds, default 60");

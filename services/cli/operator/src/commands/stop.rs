@@ -1,16 +1,17 @@
-//! `devart stop`, `devart pause` and `devart resume`.
-
-mod through_api;
+//! `devart stop`, `devart pause` and `devart resume`. A stop and its end also work with the
+//! database alone, because the API may be down in an emergency.
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
 use devart_common::database;
+use serde_json::json;
 use sqlx::Connection;
 use uuid::Uuid;
 
 use crate::ids::GivenId;
 use crate::names;
 use crate::remote::Remote;
+use crate::table::plain;
 
 /// The kinds of things that can be paused individually.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -69,13 +70,22 @@ impl Kind {
             Self::Task => "task",
         }
     }
+
+    fn collection(self) -> &'static str {
+        match self {
+            Self::Agent => "/api/agents",
+            Self::Service => "/api/services",
+            Self::Run => "/api/workflow-runs",
+            Self::Task => "/api/tasks",
+        }
+    }
 }
 
 /// Stops everything.
 pub async fn stop(it: &Stop) -> Result<()> {
     match Remote::instead_of_database(false)? {
         Some(remote) => {
-            let body = serde_json::json!({"reason": it.reason});
+            let body = json!({"reason": it.reason});
             remote.post("/api/stop", &body).await?;
         }
         None => stop_in_database(it).await?,
@@ -98,43 +108,39 @@ async fn stop_in_database(it: &Stop) -> Result<()> {
 
 /// Pauses an agent, a service, a run or a task.
 pub async fn pause(it: &Pause) -> Result<()> {
-    let id = match Remote::instead_of_database(false)? {
-        Some(remote) => through_api::pause(&remote, it).await?,
-        None => pause_in_database(it).await?,
-    };
+    let remote = Remote::to_operate(false).await?;
+    let id = remote.resolve(&it.id, &[it.kind.as_str()]).await?;
+    let path = format!("{}/{id}/pause", it.kind.collection());
+    remote.post(&path, &json!({"reason": it.reason})).await?;
     say!("Paused. To resume: devart resume {} {id}", it.kind.as_str());
     Ok(())
 }
 
-async fn pause_in_database(it: &Pause) -> Result<Uuid> {
-    let kind = it.kind.as_str();
-    let mut connection = super::connect_to_change().await?;
-    let id = it.id.resolve(&mut connection, &[kind]).await?;
-    sqlx::query("select devart.pause($1, $2, $3)")
-        .bind(kind)
-        .bind(id)
-        .bind(&it.reason)
-        .execute(&mut connection)
-        .await
-        .map_err(database::explain)
-        .with_context(|| format!("pausing the {kind} {id}"))?;
-    close(connection).await?;
-    Ok(id)
-}
-
 /// Lifts a pause, or the global stop.
 pub async fn resume(it: &Resume) -> Result<()> {
-    if let Some(remote) = Remote::instead_of_database(false)? {
-        return through_api::resume(&remote, it).await;
-    }
-    let mut connection = super::connect_to_change().await?;
-    let query = match it.kind.zip(it.id.as_ref()) {
-        Some((kind, id)) => sqlx::query_scalar("select devart.resume($1, $2)")
-            .bind(kind.as_str())
-            .bind(id.resolve(&mut connection, &[kind.as_str()]).await?),
-        None => sqlx::query_scalar("select devart.resume_work()"),
+    let (remote, path) = if let Some((kind, given)) = it.kind.zip(it.id.as_ref()) {
+        let remote = Remote::to_operate(false).await?;
+        let id = remote.resolve(given, &[kind.as_str()]).await?;
+        (remote, format!("{}/{id}/resume", kind.collection()))
+    } else if let Some(remote) = Remote::instead_of_database(false)? {
+        (remote, "/api/stop/release".to_owned())
+    } else {
+        return resume_in_database().await;
     };
-    let was_stopped: bool = query
+    print_resumed(remote.post_empty(&path).await?["resumed"] == true);
+    let remaining = remote.get("/api/stop").await?;
+    for stop in remaining["stops"].as_array().into_iter().flatten() {
+        print_stop(
+            &plain(&stop["scope"]),
+            plain(&stop["scope_id"]).parse().ok(),
+        );
+    }
+    Ok(())
+}
+
+async fn resume_in_database() -> Result<()> {
+    let mut connection = super::connect_to_change().await?;
+    let was_stopped: bool = sqlx::query_scalar("select devart.resume_work()")
         .fetch_one(&mut connection)
         .await
         .map_err(database::explain)

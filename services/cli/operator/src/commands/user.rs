@@ -13,13 +13,13 @@ use devart_common::{database, random};
 use devart_kit::mail::{MailArgs, Mailer, Template};
 use devart_kit::password;
 use devart_kit::secret::Secret;
+use serde_json::Value;
 use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 
-use crate::lists;
 use crate::people::{self, Role};
 use crate::remote::Remote;
-use crate::table::Format;
+use crate::table::{self, Format};
 use crate::target::Target;
 use crate::{given_keys, names, project};
 
@@ -103,11 +103,6 @@ impl Permission {
 
 /// Runs the command on the database, or through the API.
 pub async fn run(command: User) -> Result<()> {
-    if let User::List(format) = &command
-        && lists::USERS.print(*format, &serde_json::json!({})).await?
-    {
-        return Ok(());
-    }
     let is_read_only = matches!(command, User::List(_));
     if let Some(remote) = Remote::instead_of_database(is_read_only)? {
         return through_api::run(&remote, command).await;
@@ -127,6 +122,7 @@ pub async fn run(command: User) -> Result<()> {
         } => reset(&mut connection, &email, password_stdin).await?,
         User::Suspend { email } => set_suspended(&mut connection, &email, true).await?,
         User::Unsuspend { email } => set_suspended(&mut connection, &email, false).await?,
+        User::List(Format { json: true }) => list_as_json(&mut connection).await?,
         User::List(_) => list(&mut connection).await?,
         User::Remove { email } => remove(&mut connection, &email).await?,
     }
@@ -401,6 +397,20 @@ async fn list(connection: &mut PgConnection) -> Result<()> {
         };
         say!("{role:<10} {since:<26} {}{known}", it.email);
     }
+    Ok(())
+}
+
+async fn list_as_json(connection: &mut PgConnection) -> Result<()> {
+    let users: Value = sqlx::query_scalar(
+        "select coalesce(json_agg(r), '[]') from (
+             select id, email, role, last_sign_in_at, invited_until, known_at, suspended_at
+             from devart_private.list_users() left join devart.suspended_users() on user_id = id
+             order by email) r",
+    )
+    .fetch_one(connection)
+    .await
+    .context("reading accounts")?;
+    table::print_json(&users);
     Ok(())
 }
 

@@ -17,7 +17,7 @@ const FIELDS: &[Column] = &[
     ("database", "database"),
 ];
 
-/// Prints the account that commands act as in the API, and the database if one is used.
+/// Prints the account that commands act as in the API, and the database of those that can use it.
 pub async fn run(format: Format) -> Result<()> {
     let remote = Remote::to_read().await?;
     let mut me = remote.get("/api/me").await?;

@@ -1,32 +1,17 @@
 //! `devart why`: explains what a task waits for, or lists the stuck tasks.
 
 mod task_limit;
-mod through_api;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::Args;
-use devart_common::{database, output};
+use devart_common::output;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
 use crate::ids::GivenId;
-use crate::lists;
 use crate::remote::Remote;
 use crate::table::{self, Format};
-
-const STUCK: &str = "
-    select task_id, title::text, status::text, problem from devart.stuck
-    where exists (select from devart.tasks t
-        where t.id = task_id and t.project_id = (select devart.current_project()))
-    order by since";
-
-const ERRORS: &str = "
-    select attempt, devart_private.error_summary(detail ->> 'error'), detail ->> 'error'
-    from devart.task_events
-    where task_id = $1 and from_status = 'IN_PROGRESS' and detail ->> 'error' is not null
-    order by id";
 
 /// The arguments of `devart why`.
 #[derive(Debug, Args)]
@@ -95,50 +80,39 @@ struct Mover {
 /// Explains why the task is not done, or lists the stuck tasks.
 ///
 /// # Errors
-/// When the task does not exist, or the database is unavailable.
+/// When the task does not exist, or the API is unavailable.
 pub async fn run(it: &Why) -> Result<()> {
-    let Some(task) = &it.task else {
-        return overview(it.format).await;
-    };
-    if let Some(remote) = Remote::instead_of_database(true)? {
-        return through_api::tell(&remote, task, it.format).await;
+    let remote = &Remote::to_operate(true).await?;
+    match remote.resolve_option(it.task.as_ref(), "task").await? {
+        Some(id) => tell(remote, id, it.format).await,
+        None => overview(remote, it.format).await,
     }
-    let mut connection = super::connect().await?;
-    let task_id = task.resolve(&mut connection, &["task"]).await?;
-    tell(&mut connection, task_id, it.format).await?;
-    connection.close().await.context("closing the connection")
 }
 
 /// Lists the stuck tasks, then the agents at their task limit.
-async fn overview(format: Format) -> Result<()> {
-    let filter = json!({"kind": "stuck"});
+async fn overview(remote: &Remote, format: Format) -> Result<()> {
+    let mut stuck = remote.list("/api/inbox", &json!({"kind": "stuck"})).await?;
+    let at_limit = task_limit::find(remote).await?;
     if format.json {
-        let mut items = lists::STUCK.items(&filter).await?;
-        items.extend(
-            task_limit::find()
-                .await?
-                .iter()
-                .map(task_limit::AtLimit::json),
-        );
-        table::print_json(&Value::Array(items));
+        stuck.extend(at_limit.iter().map(task_limit::AtLimit::json));
+        table::print_json(&stuck.into());
         return Ok(());
     }
-    if !lists::STUCK.print(format, &filter).await? {
-        let mut connection = super::connect().await?;
-        list_stuck(&mut connection).await?;
-        connection.close().await?;
+    if stuck.is_empty() {
+        say!("No task is stuck. This check skips tasks that wait for an agent or an approval.");
+        say!("To see what needs your attention: devart inbox");
+        say!("To see why a task has not finished: devart why TASK");
     }
-    task_limit::print(task_limit::find().await?);
+    for task in stuck {
+        let [id, title, problem] = ["id", "title", "why"].map(|it| table::plain(&task[it]));
+        say!("{id} {title:?}: {}", output::one_line(&problem));
+    }
+    task_limit::print(at_limit);
     Ok(())
 }
 
-async fn tell(connection: &mut PgConnection, task_id: Uuid, format: Format) -> Result<()> {
-    let answer: Value = sqlx::query_scalar("select devart.why($1)")
-        .bind(task_id)
-        .fetch_one(&mut *connection)
-        .await
-        .map_err(database::explain)
-        .with_context(|| format!("reading the task {task_id}"))?;
+async fn tell(remote: &Remote, id: Uuid, format: Format) -> Result<()> {
+    let answer = remote.get(&format!("/api/tasks/{id}/why")).await?;
     if format.json {
         table::print_json(&answer);
         return Ok(());
@@ -146,44 +120,39 @@ async fn tell(connection: &mut PgConnection, task_id: Uuid, format: Format) -> R
     for line in serde_json::from_value::<Answer>(answer)?.lines() {
         say!("{line}");
     }
-    show_errors(connection, task_id).await
-}
-
-/// For each failed attempt: the exception, then the traceback with its own line breaks.
-async fn show_errors(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
-    let errors: Vec<(i32, String, String)> = sqlx::query_as(ERRORS)
-        .bind(task_id)
-        .fetch_all(connection)
-        .await
-        .context("reading the errors of the task's attempts")?;
-    for (attempt, summary, error) in errors {
-        say!("\nAttempt {attempt}: {}", output::one_line(&summary));
-        let details = error.trim().strip_prefix(&summary).unwrap_or(&error);
-        for line in details.lines().skip_while(|it| it.trim().is_empty()) {
-            say!("    {}", line.replace('\t', "    "));
-        }
-    }
-    Ok(())
-}
-
-async fn list_stuck(connection: &mut PgConnection) -> Result<()> {
-    let stuck: Vec<(Uuid, String, String, String)> = sqlx::query_as(STUCK)
-        .fetch_all(connection)
-        .await
-        .map_err(database::explain)
-        .context("listing stuck tasks")?;
-    if stuck.is_empty() {
-        say!("No task is stuck. This check skips tasks that wait for an agent or an approval.");
-        say!("To see what needs your attention: devart inbox");
-        say!("To see why a task has not finished: devart why TASK");
-    }
-    for (task_id, title, status, problem) in stuck {
-        say!(
-            "{task_id} {status} {title:?}: {}",
-            output::one_line(&problem)
+    let mut events = remote.all(&format!("/api/tasks/{id}/events")).await?;
+    events.retain(|it| it["from_status"] == "IN_PROGRESS" && !it["detail"]["error"].is_null());
+    events.sort_by_key(|it| it["id"].as_i64());
+    for event in events {
+        print_error(
+            &event["attempt"],
+            table::plain(&event["detail"]["error"]).trim(),
         );
     }
     Ok(())
+}
+
+/// The line of an error that names it. A Python traceback has that line last.
+pub(super) fn error_summary(error: &str) -> &str {
+    let mut lines = error.trim().lines();
+    let summary = match error
+        .trim_start()
+        .starts_with("Traceback (most recent call last)")
+    {
+        true => lines.next_back(),
+        false => lines.next(),
+    };
+    summary.unwrap_or_default().trim()
+}
+
+/// Prints the exception, and then the traceback with its own line breaks.
+fn print_error(attempt: &Value, error: &str) {
+    let summary = error_summary(error);
+    say!("\nAttempt {attempt}: {}", output::one_line(summary));
+    let details = error.strip_prefix(summary).unwrap_or(error);
+    for line in details.lines().skip_while(|it| it.trim().is_empty()) {
+        say!("    {}", line.replace('\t', "    "));
+    }
 }
 
 impl Answer {

@@ -2,28 +2,31 @@
 
 mod campaign;
 pub mod follow;
-pub(super) mod through_api;
 
+use std::cmp::Reverse;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Error, Result, anyhow, bail, ensure};
+use anyhow::{Context, Error, Result, anyhow, ensure};
 use clap::{Args, Subcommand};
-use devart_common::{database, output, text_file};
+use devart_common::{output, text_file};
 use devart_core::marketplace::AGENT_SCHEMA;
 use devart_core::workflow::JSON_SCHEMA;
 use rust_decimal::Decimal;
-use serde_json::{Map, Value};
-use sqlx::types::Json;
-use sqlx::{Connection, PgConnection, QueryBuilder};
-use uuid::Uuid;
+use serde_json::{Map, Value, json};
 
 use crate::ids::GivenId;
-use crate::lists;
-use crate::remote::Remote;
-use crate::table::Format;
-use crate::variables;
+use crate::remote::{Refusal, Remote, without_nulls};
+use crate::table::{self, Column, Format, plain};
 use crate::yaml::{self, Document};
+use crate::{api, variables};
+
+const COLUMNS: &[Column] = &[
+    ("NAME", "name"),
+    ("VERSION", "version"),
+    ("ACTIVE", "is_active"),
+    ("DESCRIPTION", "description"),
+];
 
 /// The subcommands of `devart workflow`.
 #[derive(Debug, Subcommand)]
@@ -119,7 +122,7 @@ pub struct Fork {
     follow: bool,
 }
 
-/// Runs the command on the database or through the API.
+/// Runs the command.
 pub async fn run(command: Workflow) -> Result<()> {
     if let Workflow::Schema = command {
         output::print(JSON_SCHEMA);
@@ -129,36 +132,140 @@ pub async fn run(command: Workflow) -> Result<()> {
         command,
         Workflow::Diff(_) | Workflow::List(_) | Workflow::Show(_) | Workflow::Status(_)
     );
-    // The API cannot validate a file without storing it.
-    let needs_database = matches!(&command, Workflow::Show(it) if it.is_file());
-    if !needs_database && let Some(remote) = Remote::instead_of_database(is_read_only)? {
-        return through_api::run(&remote, command).await;
-    }
-    if let Workflow::List(format) = command
-        && lists::WORKFLOWS
-            .print(format, &serde_json::json!({}))
-            .await?
-    {
-        return Ok(());
-    }
-    let mut connection = super::connect_for(is_read_only).await?;
-    let db = &mut connection;
+    let remote = &Remote::to_operate(is_read_only).await?;
     match command {
-        Workflow::Apply(it) => apply(db, &it.file).await?,
-        Workflow::Diff(it) => diff(db, &it.file).await?,
-        Workflow::List(_) => list(db).await?,
-        Workflow::Show(it) => show(db, &it).await?,
-        Workflow::Run(it) => start(db, &it).await?,
-        Workflow::Status(it) => {
-            let run_id = it.id.resolve(db, &["run"]).await?;
-            follow::show(db, run_id, it.follow).await?;
+        Workflow::Apply(it) => apply(remote, &it.file).await?,
+        Workflow::Diff(it) => {
+            let document = open(&it.file)?;
+            match check(remote, &it.file, &document).await {
+                Err(error) if Refusal::status_of(&error) == Some(403) => {
+                    warn!("note: the file was not validated, because you may not apply it");
+                }
+                checked => checked?,
+            }
+            let before = newest(remote, &document.value).await?;
+            print_changes(before, &document.value);
         }
-        Workflow::Cancel(it) => change(db, "cancel_run", &it).await?,
-        Workflow::Retry(it) => change(db, "retry_run", &it).await?,
-        Workflow::Fork(it) => fork(db, &it).await?,
+        Workflow::List(format) => list(remote, format).await?,
+        Workflow::Show(it) if it.is_file() => {
+            let file = Path::new(&it.workflow);
+            let document = open(file)?;
+            check(remote, file, &document).await?;
+            table::print_json(&document.value);
+        }
+        Workflow::Show(it) => {
+            table::print_json(&find(remote, &it.workflow, it.version).await?["definition"]);
+        }
+        Workflow::Run(it) => {
+            let workflow = find(remote, &it.workflow.name, it.workflow.version).await?;
+            let schema = &workflow["definition"]["variables_schema"];
+            let body = without_nulls(json!({
+                "variables": variables::parse(&it.variables, schema)?,
+                "budget_usd": it.budget.map(table::number),
+            }));
+            let path = format!("/api/workflows/{}/trigger", api::text(&workflow, "id")?);
+            started(remote, &remote.post(&path, &body).await?, it.follow).await?;
+        }
+        Workflow::Status(it) => {
+            let id = remote.resolve(&it.id, &["run"]).await?;
+            follow::show(remote, id, it.follow).await?;
+        }
+        Workflow::Cancel(it) => change(remote, "cancel", &it).await?,
+        Workflow::Retry(it) => change(remote, "retry", &it).await?,
+        Workflow::Fork(it) => fork(remote, &it).await?,
         Workflow::Schema => {}
     }
-    connection.close().await.context("closing the connection")
+    Ok(())
+}
+
+async fn apply(remote: &Remote, file: &Path) -> Result<()> {
+    let document = open(file)?;
+    let before = newest(remote, &document.value).await?;
+    let applied = remote.post("/api/workflows", &document.value).await;
+    let workflow = applied.map_err(|error| locate(error, file, &document))?;
+    let (name, version) = (plain(&workflow["name"]), &workflow["version"]);
+    match before {
+        _ if workflow["is_active"] == false => {
+            say!("{name}, version {version}, is unchanged and not active");
+        }
+        Some((before, _)) if *version == before => say!("{name}, version {version}, is unchanged"),
+        _ => say!("{name}, version {version}, can be started: devart workflow run {name}"),
+    }
+    let starts_it = |schedule: &Value| schedule["workflow"] == workflow["name"];
+    let schedules = remote.all("/api/schedules").await;
+    warn_of_schedules(schedules.map(|all| all.into_iter().filter(starts_it).collect()));
+    Ok(())
+}
+
+async fn list(remote: &Remote, format: Format) -> Result<()> {
+    let mut workflows = remote.all("/api/workflows").await?;
+    workflows.sort_by_key(|it| (plain(&it["name"]), Reverse(it["version"].as_i64())));
+    workflows.dedup_by_key(|it| plain(&it["name"]));
+    let advice = "No workflows. Add one: devart workflow apply FILE";
+    format.list(workflows, COLUMNS, advice);
+    Ok(())
+}
+
+/// The newest version of the workflow that a definition names, and its definition.
+pub(super) async fn newest(remote: &Remote, definition: &Value) -> Result<Option<(i32, Value)>> {
+    let Some(name) = definition["name"].as_str() else {
+        return Ok(None);
+    };
+    let versions = remote
+        .list("/api/workflows", &json!({"name": name}))
+        .await?;
+    let versions = versions.into_iter().filter_map(|mut it| {
+        let version = i32::try_from(it["version"].as_i64()?).ok()?;
+        Some((version, it["definition"].take()))
+    });
+    Ok(versions.max_by_key(|(version, _)| *version))
+}
+
+/// The given version, or else the newest active one.
+pub(super) async fn find(remote: &Remote, name: &str, version: Option<i32>) -> Result<Value> {
+    let versions = remote
+        .list("/api/workflows", &json!({"name": name}))
+        .await?;
+    versions
+        .into_iter()
+        .filter(|it| version.is_none_or(|version| it["version"] == version))
+        .max_by_key(|it| (it["is_active"].as_bool(), it["version"].as_i64()))
+        .with_context(|| format!("there is no such workflow: {name}"))
+}
+
+async fn started(remote: &Remote, run: &Value, follow: bool) -> Result<()> {
+    let id = api::text(run, "id")?;
+    say!("run {id}");
+    if follow {
+        follow::show(remote, id.parse()?, true).await?;
+    }
+    Ok(())
+}
+
+async fn change(remote: &Remote, action: &str, it: &OfRun) -> Result<()> {
+    let id = remote.resolve(&it.id, &["run"]).await?;
+    let path = format!("/api/workflow-runs/{id}/{action}");
+    let run = remote.post(&path, &json!({})).await?;
+    say!("run {id} is {}", api::text(&run, "status")?);
+    if it.follow {
+        follow::show(remote, id, true).await?;
+    }
+    Ok(())
+}
+
+async fn fork(remote: &Remote, it: &Fork) -> Result<()> {
+    let id = remote.resolve(&it.id, &["run"]).await?;
+    let path = format!("/api/workflow-runs/{id}");
+    let workflow_id = api::text(&remote.get(&path).await?, "workflow_id")?;
+    let workflow = remote.get(&format!("/api/workflows/{workflow_id}")).await?;
+    let schema = &workflow["definition"]["variables_schema"];
+    let body = json!({
+        "from_key": it.from,
+        "variables": variables::parse(&it.variables, schema)?,
+        "without": it.without,
+    });
+    let run = remote.post(&format!("{path}/fork"), &body).await?;
+    started(remote, &run, it.follow).await
 }
 
 /// Reads a file in YAML or JSON.
@@ -176,47 +283,23 @@ pub(super) fn open(file: &Path) -> Result<Document> {
     Ok(document)
 }
 
-/// Adds the file and line to a validation error from the database.
-pub(super) fn explain(error: sqlx::Error, file: &Path, document: &Document) -> Error {
-    let refusal = error.as_database_error();
-    let Some(refusal) =
-        refusal.filter(|it| matches!(it.code().as_deref(), Some("22023" | "55000")))
-    else {
-        return database::explain(error);
-    };
-    let text = refusal.message().to_owned();
-    let field = text.split(' ').next().unwrap_or_default();
-    match document.line_of(field) {
-        Some(line) => anyhow!("{}, line {line}: {text}", file.display()),
-        None => anyhow!("{}: {text}", file.display()),
+/// Adds the file to an error about its content, and the line of the field that the API names.
+pub(super) fn locate(error: Error, file: &Path, document: &Document) -> Error {
+    let refusal = error.downcast_ref::<Refusal>();
+    let field = refusal.and_then(|it| it.problem["field"].as_str());
+    match field.and_then(|it| document.line_of(it)) {
+        Some(line) => anyhow!("{}, line {line}: {error}", file.display()),
+        None => error.context(file.display().to_string()),
     }
 }
 
-async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
-    let document = open(file)?;
-    let before = newest(db, &document.value).await?;
-    let (name, version, is_active): (String, i32, bool) =
-        sqlx::query_as("select name, version, is_active from devart.create_workflow($1)")
-            .bind(Json(&document.value))
-            .fetch_one(&mut *db)
-            .await
-            .map_err(|error| explain(error, file, &document))?;
-    match before {
-        _ if !is_active => say!(
-            "{name}, version {version}, is unchanged and not active: activate it with \
-             devart.set_workflow_activation"
-        ),
-        Some((before, _)) if before == version => say!("{name}, version {version}, is unchanged"),
-        _ => say!("{name}, version {version}, can be started: devart workflow run {name}"),
-    }
-    let schedules = sqlx::query_scalar(
-        "select jsonb_build_object('name', name, 'problem', devart.schedule_problem(id))
-         from devart.schedules
-         where workflow = $1 and project_id = (select devart.current_project()) order by id desc",
-    );
-    let schedules = schedules.bind(&name).fetch_all(&mut *db).await;
-    warn_of_schedules(schedules.map_err(Error::from));
-    Ok(())
+/// Fails if `apply` would refuse the file.
+async fn check(remote: &Remote, file: &Path, document: &Document) -> Result<()> {
+    let checked = remote.post("/api/workflows?dry_run=true", &document.value);
+    checked
+        .await
+        .map(drop)
+        .map_err(|error| locate(error, file, document))
 }
 
 /// Warns of the schedules that cannot start an applied workflow. It is stored by now, so a failure
@@ -234,36 +317,6 @@ fn warn_of_schedules(schedules: Result<Vec<Value>>) {
             );
         }
     }
-}
-
-/// The newest version of the workflow that a definition names, and its stored definition.
-async fn newest(db: &mut PgConnection, definition: &Value) -> Result<Option<(i32, Value)>> {
-    let found = sqlx::query_as(
-        "select version, definition from devart.workflows where name = $1
-           and project_id = (select devart.current_project())
-         order by version desc limit 1",
-    )
-    .bind(definition["name"].as_str())
-    .fetch_optional(db)
-    .await?;
-    Ok(found)
-}
-
-/// Reads a file and validates its workflow in the database.
-async fn open_checked(db: &mut PgConnection, file: &Path) -> Result<Document> {
-    let document = open(file)?;
-    sqlx::query("select devart_private.check_workflow($1)")
-        .bind(Json(&document.value))
-        .execute(db)
-        .await
-        .map_err(|error| explain(error, file, &document))?;
-    Ok(document)
-}
-
-async fn diff(db: &mut PgConnection, file: &Path) -> Result<()> {
-    let document = open_checked(db, file).await?;
-    print_changes(newest(db, &document.value).await?, &document.value);
-    Ok(())
 }
 
 fn print_changes(before: Option<(i32, Value)>, after: &Value) {
@@ -319,40 +372,6 @@ fn members(value: &Value) -> Option<Map<String, Value>> {
     }
 }
 
-async fn list(db: &mut PgConnection) -> Result<()> {
-    let workflows: Vec<(String, i32, bool, i64, Option<String>)> = sqlx::query_as(
-        "select distinct on (w.name) w.name, w.version, w.is_active,
-            (select count(*) from devart.task_templates t where t.workflow_id = w.id),
-            w.description
-         from devart.workflows w where w.project_id = (select devart.current_project())
-         order by w.name, w.version desc",
-    )
-    .fetch_all(db)
-    .await?;
-    for (name, version, is_active, templates, description) in workflows {
-        let state = if is_active { "" } else { ", not active" };
-        let description = description.unwrap_or_default();
-        let description = description.lines().next().unwrap_or_default();
-        let name = output::one_line(&name);
-        say!("{name}  version {version}{state}, {templates} templates  {description}");
-    }
-    Ok(())
-}
-
-async fn find(db: &mut PgConnection, it: &Named) -> Result<(Uuid, Value)> {
-    let found = sqlx::query_as(
-        "select id, definition from devart.workflows
-         where name = $1 and ($2 is null or version = $2)
-           and project_id = (select devart.current_project())
-         order by is_active desc, version desc limit 1",
-    )
-    .bind(&it.name)
-    .bind(it.version)
-    .fetch_optional(db)
-    .await?;
-    found.with_context(|| format!("there is no such workflow: {}", it.name))
-}
-
 impl Shown {
     fn is_file(&self) -> bool {
         let ending = Path::new(&self.workflow)
@@ -361,94 +380,6 @@ impl Shown {
         let ending = ending.map(str::to_ascii_lowercase);
         self.version.is_none() && matches!(ending.as_deref(), Some("yaml" | "yml" | "json"))
     }
-}
-
-async fn show(db: &mut PgConnection, it: &Shown) -> Result<()> {
-    let definition = match it.is_file() {
-        true => open_checked(db, Path::new(&it.workflow)).await?.value,
-        false => {
-            let (name, version) = (it.workflow.clone(), it.version);
-            find(db, &Named { name, version }).await?.1
-        }
-    };
-    output::print(&(output::json(&definition) + "\n"));
-    Ok(())
-}
-
-async fn start(db: &mut PgConnection, it: &Run) -> Result<()> {
-    let (workflow_id, definition) = find(db, &it.workflow).await?;
-    let variables = variables::parse(&it.variables, &definition["variables_schema"])?;
-    let mut call = QueryBuilder::new("select devart.trigger_workflow(");
-    call.push_bind(workflow_id)
-        .push(", ")
-        .push_bind(Json(variables));
-    if let Some(budget) = it.budget {
-        call.push(", budget_usd => ").push_bind(budget);
-    }
-    let started = call.push(")").build_query_scalar().fetch_one(&mut *db);
-    let run_id: Uuid = started.await.map_err(refusal)?;
-    told(db, run_id, it.follow).await
-}
-
-async fn told(db: &mut PgConnection, run_id: Uuid, follow: bool) -> Result<()> {
-    say!("run {run_id}");
-    if follow {
-        follow::show(db, run_id, true).await?;
-    }
-    Ok(())
-}
-
-/// Shows the messages of devart's own errors unchanged.
-pub(super) fn refusal(error: sqlx::Error) -> Error {
-    match error.as_database_error() {
-        Some(it) if matches!(it.code().as_deref(), Some("22023" | "55000")) => {
-            anyhow!("{}", it.message())
-        }
-        _ => database::explain(error),
-    }
-}
-
-async fn change(db: &mut PgConnection, function: &str, it: &OfRun) -> Result<()> {
-    let sql = match function {
-        "cancel_run" => "select status::text from devart.cancel_run($1)",
-        "retry_run" => "select status::text from devart.retry_run($1)",
-        other => bail!("no such function: {other}"),
-    };
-    let run_id = it.id.resolve(db, &["run"]).await?;
-    let status: String = sqlx::query_scalar(sql)
-        .bind(run_id)
-        .fetch_one(&mut *db)
-        .await
-        .map_err(refusal)?;
-    say!("run {run_id} is {status}");
-    if it.follow {
-        follow::show(db, run_id, true).await?;
-    }
-    Ok(())
-}
-
-async fn fork(db: &mut PgConnection, it: &Fork) -> Result<()> {
-    let original = it.id.resolve(db, &["run"]).await?;
-    let definition: Option<Value> = sqlx::query_scalar(
-        "select w.definition from devart.workflow_runs r
-         join devart.workflows w on w.id = r.workflow_id where r.id = $1",
-    )
-    .bind(original)
-    .fetch_optional(&mut *db)
-    .await?;
-    let definition = definition.unwrap_or_default();
-    let run_id: Uuid = sqlx::query_scalar("select devart.fork_run($1, $2, $3, without => $4)")
-        .bind(original)
-        .bind(&it.from)
-        .bind(Json(variables::parse(
-            &it.variables,
-            &definition["variables_schema"],
-        )?))
-        .bind(&it.without)
-        .fetch_one(&mut *db)
-        .await
-        .map_err(refusal)?;
-    told(db, run_id, it.follow).await
 }
 
 #[cfg(test)]

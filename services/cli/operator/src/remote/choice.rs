@@ -4,13 +4,15 @@
 use anyhow::{Context, Result, bail, ensure};
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
-use sqlx::Connection;
+use sqlx::{Connection, PgConnection};
 use url::Url;
+use uuid::Uuid;
 
 use super::{Credential, Remote};
 use crate::api::Api;
 use crate::people::{self, Role};
 use crate::session::Session;
+use crate::table::plain;
 use crate::target::Target;
 
 const API_URL: &str = "DEVART_API_URL";
@@ -20,15 +22,49 @@ const CREDENTIALS: [&str; 3] = ["DEVART_TASK_TOKEN", "DEVART_TOKEN", "DEVART_SER
 const USER: &str = "DEVART_USER";
 const JWT_SECRET: &str = "SUPABASE_JWT_SECRET";
 
+/// An API, and the secret that signs its tokens.
+struct Signer {
+    url: String,
+    secret: String,
+}
+
+impl Signer {
+    /// The signer for the API of this database, if its address and secret are known.
+    fn of(target: &Target) -> Result<Option<Self>> {
+        let found = match (target.is_of_clone(), given_address()?) {
+            (true, Some(url)) if !is_of_clone(&url) => None,
+            (true, _) => {
+                let installation = Installation::open(&Layout::find()?)?;
+                let secret = installation.get(JWT_SECRET)?.to_owned();
+                Some((installation.get("API_URL")?.to_owned(), secret))
+            }
+            (false, given) => given
+                .or_else(|| variable("API_URL"))
+                .zip(variable(JWT_SECRET)),
+        };
+        Ok(found.map(|(url, secret)| Self { url, secret }))
+    }
+
+    /// A client for a user who was looked up on `connection`, which is closed.
+    async fn sign(self, connection: PgConnection, user: Uuid, email: String) -> Result<Remote> {
+        connection.close().await?;
+        let origin = format!("as {email}");
+        let credential = Credential::Minted {
+            secret: self.secret,
+            user,
+            email,
+        };
+        Remote::new(self.url.trim_end_matches('/'), credential, origin)
+    }
+}
+
 impl Remote {
-    /// For a command that can also use the database: the API, or `None` for the database.
+    /// For a command that also works with the database alone: the API, or `None` for the database.
     pub fn instead_of_database(is_read_only: bool) -> Result<Option<Self>> {
         let remote = match Target::find() {
             Ok(target) if !target.is_of_clone() => None,
             Ok(_) => match given_address() {
-                // A token for the clone's own API is meant for agents and sandboxes, so use the
-                // database.
-                Ok(Some(url)) if is_of_clone(&url) && given_credential().is_some() => None,
+                Ok(Some(url)) if is_for_programs(&url) => None,
                 Ok(Some(url)) => Self::at(&url)?,
                 _ => None,
             },
@@ -40,7 +76,7 @@ impl Remote {
         Ok(remote)
     }
 
-    /// The API, for a command that changes something and cannot use the database.
+    /// The API, for a command that changes something.
     pub async fn to_change() -> Result<Self> {
         let remote = Self::to_read().await?;
         remote.announce();
@@ -50,55 +86,85 @@ impl Remote {
     /// The API with the user's credential. A user who has the database instead gets a token for
     /// `DEVART_USER`; by default for admin@devart.local in a clone, and else for the first admin.
     pub async fn to_read() -> Result<Self> {
+        Self::choose(None).await
+    }
+
+    /// As [`Self::to_read`], but the owner of a clone acts as [`people::OPERATOR`].
+    pub async fn to_operate(is_read_only: bool) -> Result<Self> {
+        let remote = Self::choose(Some(people::OPERATOR)).await?;
+        if !is_read_only {
+            remote.announce();
+        }
+        Ok(remote)
+    }
+
+    /// As [`Self::to_read`], but the owner of a clone acts as [`people::APPROVER`].
+    pub async fn as_approver() -> Result<Self> {
+        Self::choose(Some(people::APPROVER)).await
+    }
+
+    /// The API for a vote. With the database and the secret, `voter` can be any user.
+    pub async fn to_vote(voter: Option<&str>) -> Result<Self> {
+        let target = Target::find().ok();
+        if let Some((email, target)) = voter.zip(target.as_ref())
+            && let Some(signer) = Signer::of(target)?
+        {
+            let mut connection = target.connect().await?;
+            let user = people::account(&mut connection, email).await?;
+            return signer.sign(connection, user, email.to_owned()).await;
+        }
+        let remote = Self::as_approver().await?;
+        if let Some(email) = voter {
+            let me = remote.get("/api/me").await?;
+            ensure!(
+                plain(&me["email"]).eq_ignore_ascii_case(email),
+                "--as {email} needs the database and {JWT_SECRET}. With your own credential you \
+                 vote as yourself: omit --as"
+            );
+        }
+        // A vote must not be attributed to the first admin by default.
+        let is_first_admin = matches!(remote.credential, Credential::Minted { .. })
+            && variable(USER).is_none()
+            && target.is_some_and(|it| !it.is_of_clone());
+        ensure!(!is_first_admin, "name the voter with --as EMAIL or {USER}");
+        Ok(remote)
+    }
+
+    async fn choose(placeholder: Option<&str>) -> Result<Self> {
         let target = match Target::find() {
             Ok(target) => target,
             Err(error) => return Self::without_database()?.ok_or(error),
         };
         let given = given_address()?;
-        if let Some(remote) = given.as_deref().map(Self::at).transpose()?.flatten() {
+        if let Some(url) = &given
+            && !(placeholder.is_some() && target.is_of_clone() && is_for_programs(url))
+            && let Some(remote) = Self::at(url)?
+        {
             return Ok(remote);
         }
-        let (url, secret) = match (target.is_of_clone(), given) {
-            (true, Some(url)) if !is_of_clone(&url) => bail!(not_logged_in(&url)),
-            (true, _) => {
-                let installation = Installation::open(&Layout::find()?)?;
-                let secret = installation.get(JWT_SECRET)?.to_owned();
-                (installation.get("API_URL")?.to_owned(), secret)
-            }
-            (false, given) => {
-                let url = given.or_else(|| variable("API_URL"));
-                url.zip(variable(JWT_SECRET)).context(
-                    "this command uses the API, and DATABASE_URL alone does not reach it. Set \
-                     DEVART_API_URL and DEVART_TOKEN (or SUPABASE_JWT_SECRET), or unset \
-                     DATABASE_URL and run `devart login URL`",
-                )?
-            }
+        let signer = match (Signer::of(&target)?, given) {
+            (Some(signer), _) => signer,
+            (None, Some(url)) if target.is_of_clone() => bail!(not_logged_in(&url)),
+            (None, _) => bail!(
+                "this command uses the API, and DATABASE_URL alone does not reach it. Set \
+                 DEVART_API_URL and DEVART_TOKEN (or SUPABASE_JWT_SECRET), or unset \
+                 DATABASE_URL and run `devart login URL`"
+            ),
         };
         let mut connection = target.connect().await?;
         let (user, email) = match variable(USER) {
-            Some(email) => (
-                people::account(&mut connection, &email)
-                    .await
-                    .context(USER)?,
-                email,
-            ),
+            Some(email) => {
+                let user = people::account(&mut connection, &email).await;
+                (user.context(USER)?, email)
+            }
             None if target.is_of_clone() => {
-                let email = Role::Admin.account();
-                (
-                    people::put(&mut connection, &email, None, Role::Admin).await?,
-                    email,
-                )
+                let email = placeholder.map_or_else(|| Role::Admin.account(), str::to_owned);
+                let user = people::put(&mut connection, &email, None, Role::Admin).await?;
+                (user, email)
             }
             None => people::first_admin(&mut connection).await?,
         };
-        connection.close().await?;
-        let origin = format!("as {email}");
-        let credential = Credential::Minted {
-            secret,
-            user,
-            email,
-        };
-        Self::new(url.trim_end_matches('/'), credential, origin)
+        signer.sign(connection, user, email).await
     }
 
     /// The stored session's API.
@@ -195,6 +261,12 @@ fn given_credential() -> Option<(&'static str, String)> {
 fn variable(name: &str) -> Option<String> {
     let value = std::env::var(name).ok()?;
     Some(value.trim().to_owned()).filter(|it| !it.is_empty())
+}
+
+/// Whether the environment has a credential for the clone's own API. It is meant for agents and
+/// applications, and does not limit the clone's owner.
+fn is_for_programs(url: &str) -> bool {
+    is_of_clone(url) && given_credential().is_some()
 }
 
 /// Whether this is the address of the API that `devart up` runs in this clone.

@@ -12,7 +12,7 @@ use crate::ids::GivenId;
 const NAMED: [(&str, &str); 2] = [("agent", "/api/agents"), ("service", "/api/services")];
 
 impl Remote {
-    /// As [`GivenId::resolve`].
+    /// Resolves an id or a name among the objects of these kinds.
     pub async fn resolve(&self, given: &GivenId, kinds: &[&str]) -> Result<Uuid> {
         if let Some(id) = given.full() {
             return Ok(id);

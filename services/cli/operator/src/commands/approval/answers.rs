@@ -5,8 +5,6 @@ use std::io::{IsTerminal, stdin};
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 use serde::Deserialize;
-use sqlx::PgConnection;
-use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::{Decision, Voter, comment, shown};
@@ -78,21 +76,6 @@ pub async fn decide(it: &Decide) -> Result<()> {
         amount: None,
     };
     super::decide(&decision, it.voter.person.as_deref()).await
-}
-
-pub(super) async fn from_database(
-    db: &mut PgConnection,
-    id: Uuid,
-) -> Result<Option<ReplayQuestion>> {
-    let question: Option<Json<ReplayQuestion>> = sqlx::query_scalar(
-        "select (select devart_private.replay_question(a, true) from devart.approvals a
-                 where a.id = $1 and a.status = 'PENDING')",
-    )
-    .bind(id)
-    .fetch_one(db)
-    .await
-    .context("reading the request")?;
-    Ok(question.map(|it| it.0))
 }
 
 /// Whether a user at a terminal gives a decision that does not say what it means for a question.

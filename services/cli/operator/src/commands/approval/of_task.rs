@@ -11,11 +11,8 @@ use crate::remote::Remote;
 use crate::table::plain;
 
 /// The id of the task's one pending approval.
-///
-/// It is always looked up through the API. The vote is then cast as for a given id, so an operator
-/// stays an operator, and does not become the admin account that may have created the task.
 pub(super) async fn pending(given: &GivenId) -> Result<GivenId> {
-    let remote = Remote::to_read().await?;
+    let remote = Remote::as_approver().await?;
     let unknown =
         || format!("could not read task {given} (in another project, it needs --project)");
     let id = remote.resolve(given, &["task"]).await;

@@ -1,25 +1,17 @@
 //! The policies that ask in an approval request.
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use serde::Deserialize;
-use serde_json::{Number, Value};
-use sqlx::PgConnection;
+use serde_json::Number;
 use uuid::Uuid;
 
 use super::shown;
 use crate::remote::Remote;
 
-const OF_APPROVAL: &str = "
-    select jsonb_build_object('evidence', devart.policy_evidence($1), 'items', array(
-        select to_jsonb(p) || jsonb_build_object('used', trim_scale(p.used))
-        from devart.approval_policies($1) p))";
-
 /// The policies that ask, and the context of their request.
 #[derive(Default, Deserialize)]
 pub(super) struct Policies {
     items: Vec<Policy>,
-    /// An API before 0.9.0 has none.
-    #[serde(default)]
     evidence: Evidence,
 }
 
@@ -52,22 +44,16 @@ struct Policy {
     max: Option<Number>,
 }
 
-pub(super) async fn from_api(remote: &Remote, id: Uuid) -> Result<Policies> {
-    let policies = remote.get(&format!("/api/approvals/{id}/policies")).await?;
-    Ok(serde_json::from_value(policies)?)
-}
-
-pub(super) async fn from_database(db: &mut PgConnection, id: Uuid) -> Result<Policies> {
-    let policies = sqlx::query_scalar(OF_APPROVAL).bind(id).fetch_one(db).await;
-    let policies: Value = policies.context("reading the request's policies")?;
-    Ok(serde_json::from_value(policies)?)
-}
-
 fn one_line(text: &str) -> String {
     shown(text.as_bytes()).replace('\n', " ")
 }
 
 impl Policies {
+    pub(super) async fn of(remote: &Remote, id: Uuid) -> Result<Self> {
+        let policies = remote.get(&format!("/api/approvals/{id}/policies")).await?;
+        Ok(serde_json::from_value(policies)?)
+    }
+
     pub(super) fn print(&self) {
         self.items.iter().for_each(Policy::print);
         self.evidence.other_totals.iter().for_each(Policy::print);

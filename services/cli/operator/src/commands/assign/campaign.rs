@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Assign, definition, problems};
 use crate::api;
-use crate::commands::workflow::{follow, through_api};
+use crate::commands::workflow::{self, follow};
 use crate::remote::Remote;
 use crate::table::{self, counted, plain};
 
@@ -42,7 +42,7 @@ pub async fn run(it: &Assign, prompt: &str) -> Result<()> {
         warn!("To see its progress: devart workflow status {id} --follow");
         return Ok(());
     }
-    follow::show_through_api(&remote, id.parse()?, true).await
+    follow::show(&remote, id.parse()?, true).await
 }
 
 /// Says what matches, what is open there already and what is missing. Fails if nothing can start.
@@ -132,7 +132,7 @@ fn describe(matched: &Value) -> Vec<String> {
 /// Stores the workflow, unless that would replace one that this command cannot have made.
 async fn apply(remote: &Remote, definition: &Value) -> Result<String> {
     let name = plain(&definition["name"]);
-    let before = through_api::newest(remote, definition).await?;
+    let before = workflow::newest(remote, definition).await?;
     if let Some((_, before)) = &before {
         let is_own = |it: &Value| it["key"] == definition::KEY && it["assign"].is_object();
         ensure!(

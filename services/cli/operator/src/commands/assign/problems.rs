@@ -4,8 +4,9 @@ use anyhow::{Context, Result, ensure};
 use devart_common::output::one_line;
 use serde_json::{Value, json};
 
-use crate::remote::{Refusal, Remote};
+use crate::remote::Remote;
 use crate::table::plain;
+use crate::target::Target;
 
 /// Prints everything that is missing, and fails if any of it prevents an assignment. For a
 /// pattern, that is what any repository of its owner would lack.
@@ -14,8 +15,9 @@ pub async fn report(remote: &Remote, repository: &str, is_dry_run: bool) -> Resu
     let owner = owner.unwrap_or("OWNER");
     let example = repository.contains('*').then(|| format!("{owner}/NAME"));
     let problems = list(remote, example.as_deref().unwrap_or(repository)).await?;
-    // A runner that is registered through the database belongs to no user.
+    // A runner that is registered in a clone belongs to a placeholder.
     let owns_no_runner = problems.iter().any(|it| it["code"] == "runner")
+        && Target::find().is_ok_and(|it| it.is_of_clone())
         && Remote::instead_of_database(true)?.is_none();
     for it in &problems {
         if it["code"] == "self_approval" && (owns_no_runner || is_dry_run) {
@@ -40,10 +42,5 @@ pub async fn report(remote: &Remote, repository: &str, is_dry_run: bool) -> Resu
 async fn list(remote: &Remote, repository: &str) -> Result<Vec<Value>> {
     let filter = json!({"repository": repository});
     let problems = remote.get_filtered("/api/assignments/problems", &filter);
-    match problems.await {
-        Err(error) if Refusal::status_of(&error) == Some(404) => {
-            Err(error.context("assignments need a server of 0.11.0 or later"))
-        }
-        problems => serde_json::from_value(problems?).context("the problems are no list"),
-    }
+    serde_json::from_value(problems.await?).context("the problems are no list")
 }

@@ -1,38 +1,22 @@
-//! A collection of imported documents, and how the database stores it.
+//! A collection of imported documents, and the store that has them.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::Result;
 use devart_common::hash;
 use serde_json::{Value, json};
-use sqlx::{Connection, PgConnection};
-use uuid::Uuid;
 
-use super::refusal;
-use crate::documents;
+use crate::remote::Remote;
+use crate::{api, documents};
+
+pub(super) const DOCUMENTS: &str = "/api/knowledge";
 
 /// The collection into which one folder is imported.
 pub struct Collection<'a> {
     pub name: &'a str,
     pub folder: &'a Path,
     pub trust: &'a str,
-}
-
-/// The database or the API.
-#[allow(
-    async_fn_in_trait,
-    reason = "its futures are never sent to another thread"
-)]
-pub trait Store {
-    /// The path and the folder id of each document whose source begins with `name/`.
-    async fn paths(&mut self, name: &str) -> Result<Vec<(String, Option<String>)>>;
-
-    /// Adds a file. Returns whether it is new, and whether it has changed.
-    async fn add(&mut self, to: &Collection<'_>, file: &Path, source: &str)
-    -> Result<(bool, bool)>;
-
-    /// Deletes the collection's files that have none of these sources. Returns their number.
-    async fn remove_others(&mut self, name: &str, sources: &[String]) -> Result<u64>;
 }
 
 impl Collection<'_> {
@@ -53,86 +37,103 @@ pub fn folder_id(folder: &Path) -> String {
     hash::text_sha256(&folder.to_string_lossy())[..16].to_owned()
 }
 
-impl Store for PgConnection {
-    async fn paths(&mut self, name: &str) -> Result<Vec<(String, Option<String>)>> {
-        let documents: Vec<(String, Option<String>)> = sqlx::query_as(
-            "select substr(k.source, char_length($1) + 2), k.metadata ->> 'folder_id'
-             from devart.knowledge_base k where k.chunk_of is null and k.source ^@ ($1 || '/')
-               and k.project_id = (select devart.current_project())",
-        )
-        .bind(name)
-        .fetch_all(&mut *self)
-        .await?;
-        Ok(documents)
+/// The documents that existed when the command began.
+pub struct Store<'a> {
+    remote: &'a Remote,
+    by_source: BTreeMap<String, Value>,
+}
+
+impl<'a> Store<'a> {
+    /// Reads the list of documents.
+    pub async fn open(remote: &'a Remote) -> Result<Self> {
+        let all = remote.all(DOCUMENTS).await?.into_iter();
+        let by_source = all.filter_map(|it| Some((it["source"].as_str()?.to_owned(), it)));
+        Ok(Self {
+            remote,
+            by_source: by_source.collect(),
+        })
     }
 
-    /// Adds all parts of a file, or none. Returns whether it is new, and whether it has changed.
-    async fn add(
-        &mut self,
+    /// Deletes and returns the documents that match. The predicate also gets their file's source.
+    async fn delete(&self, matches: impl Fn(&str, &Value) -> bool) -> Result<Vec<&Value>> {
+        let mut deleted = Vec::new();
+        for (source, document) in &self.by_source {
+            let file = source
+                .rsplit_once('#')
+                .filter(|_| part_number(document) > 1);
+            if matches(file.map_or(source.as_str(), |it| it.0), document) {
+                let id = api::text(document, "id")?;
+                self.remote.delete(&format!("{DOCUMENTS}/{id}")).await?;
+                deleted.push(document);
+            }
+        }
+        Ok(deleted)
+    }
+
+    /// Deletes a file with all its parts, or one part. Returns whether it existed.
+    pub async fn remove(&self, source: &str) -> Result<bool> {
+        let is_it = |file: &str, part: &Value| file == source || part["source"] == source;
+        Ok(!self.delete(is_it).await?.is_empty())
+    }
+
+    /// The path and the folder id of each document whose source begins with `name/`.
+    pub fn paths(&self, name: &str) -> Vec<(String, Option<String>)> {
+        let paths = self.by_source.iter().filter_map(|(source, document)| {
+            let path = source.strip_prefix(name)?.strip_prefix('/')?;
+            let folder_id = document["metadata"]["folder_id"].as_str();
+            Some((path.to_owned(), folder_id.map(str::to_owned)))
+        });
+        paths.collect()
+    }
+
+    /// Adds a file. Returns whether it is new, and whether it has changed.
+    pub async fn add(
+        &self,
         to: &Collection<'_>,
         file: &Path,
         source: &str,
     ) -> Result<(bool, bool)> {
         let parts = documents::read(file)?.into_parts();
-        let mut transaction = self.begin().await?;
-        let (mut is_new, mut is_changed) = (true, false);
+        let mut is_changed = false;
         for (number, part) in (1..).zip(&parts) {
             let (source, metadata) = to.part(source, number);
-            let (created, updated): (bool, bool) = sqlx::query_as(
-                "select k.created_at = now(), k.updated_at = now()
-                 from devart.add_knowledge($1, $2, $3, $4, $5::text::devart.task_trust) k",
-            )
-            .bind(&part.title)
-            .bind(&part.content)
-            .bind(metadata)
-            .bind(source)
-            .bind(to.trust)
-            .fetch_one(&mut *transaction)
-            .await
-            .map_err(refusal)?;
-            is_new &= created;
-            is_changed |= updated;
+            let body = json!({
+                "title": part.title,
+                "content": part.content,
+                "metadata": metadata,
+                "source": source,
+                "trust": to.trust,
+            });
+            let added = self.remote.post(DOCUMENTS, &body).await?;
+            let before = self.by_source.get(&source);
+            is_changed |= before.is_none_or(|it| it["updated_at"] != added["updated_at"]);
         }
         // The file may have become shorter.
-        for number in parts.len() + 1.. {
-            let deleted = sqlx::query(
-                "select devart.delete_knowledge(k.id) from devart.knowledge_base k
-                 where k.chunk_of is null and k.source = $1
-               and k.project_id = (select devart.current_project())",
-            );
-            let deleted = deleted.bind(format!("{source}#{number}"));
-            if deleted.fetch_optional(&mut *transaction).await?.is_none() {
-                break;
-            }
+        let count = parts.len() as u64;
+        if self
+            .by_source
+            .contains_key(&format!("{source}#{}", count + 1))
+        {
+            self.delete(|file, it| file == source && part_number(it) > count)
+                .await?;
             is_changed = true;
         }
-        transaction.commit().await?;
-        Ok((is_new, is_changed))
+        Ok((!self.by_source.contains_key(source), is_changed))
     }
 
-    /// Deletes the collection's documents that have none of these sources. Each is deleted in its
-    /// own transaction, to avoid a deadlock with bridges that are storing vectors of several
-    /// documents.
-    async fn remove_others(&mut self, name: &str, sources: &[String]) -> Result<u64> {
-        let documents: Vec<(Uuid, bool)> = sqlx::query_as(
-            "select k.id, not k.metadata ? 'part' from devart.knowledge_base k
-             where k.chunk_of is null and k.source ^@ ($1 || '/')
-               and k.metadata ->> 'collection' = $1
-               and k.project_id = (select devart.current_project())
-               and regexp_replace(k.source, '#[0-9]+$', '') <> all ($2)",
-        )
-        .bind(name)
-        .bind(sources)
-        .fetch_all(&mut *self)
-        .await?;
-        let mut removed = 0;
-        for (id, is_first_part) in documents {
-            let is_removed: bool = sqlx::query_scalar("select devart.delete_knowledge($1)")
-                .bind(id)
-                .fetch_one(&mut *self)
-                .await?;
-            removed += u64::from(is_removed && is_first_part);
-        }
-        Ok(removed)
+    /// Deletes the collection's files that have none of these sources. Returns their number.
+    pub async fn remove_others(&self, name: &str, sources: &[String]) -> Result<u64> {
+        let prefix = format!("{name}/");
+        let is_missing = |file: &str, document: &Value| {
+            file.starts_with(&prefix)
+                && document["metadata"]["collection"] == name
+                && !sources.iter().any(|it| it == file)
+        };
+        let deleted = self.delete(is_missing).await?;
+        Ok(deleted.iter().filter(|it| part_number(it) == 1).count() as u64)
     }
+}
+
+fn part_number(document: &Value) -> u64 {
+    document["metadata"]["part"].as_u64().unwrap_or(1)
 }

@@ -24,12 +24,12 @@ pub struct Imported {
     pub skipped: Vec<String>,
 }
 
-pub(super) async fn run(db: &mut impl Store, it: &Import) -> Result<()> {
+pub(super) async fn run(db: &Store<'_>, it: &Import) -> Result<()> {
     let folder = std::fs::canonicalize(&it.folder);
     let folder = folder.with_context(|| format!("looking for {}", it.folder.display()))?;
     let name = match &it.name {
         Some(name) => name.clone(),
-        None => default_name(db, &folder).await?,
+        None => default_name(db, &folder)?,
     };
     let stage = Stage::begin("import");
     let trust = if it.external { "external" } else { "internal" };
@@ -70,7 +70,7 @@ pub(super) async fn run(db: &mut impl Store, it: &Import) -> Result<()> {
 
 /// The default collection name: the folder's name, such as `docs`. If another folder uses that
 /// name, parent folders' names are prepended until it is unique, as in `blog-docs`.
-async fn default_name(db: &mut impl Store, folder: &Path) -> Result<String> {
+fn default_name(db: &Store<'_>, folder: &Path) -> Result<String> {
     let mut parts = folder
         .ancestors()
         .filter_map(|it| Some(it.file_name()?.to_string_lossy()));
@@ -80,7 +80,7 @@ async fn default_name(db: &mut impl Store, folder: &Path) -> Result<String> {
     }
     let mut free = None;
     for name in &names {
-        let documents = db.paths(name).await?;
+        let documents = db.paths(name);
         if documents.is_empty() {
             free = free.or(Some(name));
         } else if came_from(folder, &documents) {
@@ -103,23 +103,16 @@ async fn default_name(db: &mut impl Store, folder: &Path) -> Result<String> {
     Ok(name.clone())
 }
 
-/// Whether the documents were imported from this folder. Imports before 0.4.0 recorded no folder,
-/// so they match if most of their paths exist in it.
+/// Whether the documents were imported from this folder.
 fn came_from(folder: &Path, documents: &[(String, Option<String>)]) -> bool {
-    let recorded: Vec<&String> = documents.iter().filter_map(|(_, id)| id.as_ref()).collect();
-    let present = documents
-        .iter()
-        .filter(|(path, _)| folder.join(path).exists());
-    match recorded.is_empty() {
-        true => present.count() * 2 > documents.len(),
-        false => recorded.contains(&&folder_id(folder)),
-    }
+    let id = Some(folder_id(folder));
+    documents.iter().any(|(_, recorded)| *recorded == id)
 }
 
 /// Adds the documents of a folder as `name/path`. A file that cannot be imported does not stop the
 /// others; the list says why each failed. trust: `external` for untrusted input, else `internal`.
 pub async fn import(
-    db: &mut impl Store,
+    db: &Store<'_>,
     folder: &Path,
     name: &str,
     trust: &str,
@@ -162,7 +155,7 @@ pub async fn import(
     if remove_missing {
         done.removed = db.remove_others(name, &sources).await?;
     } else {
-        for (path, _) in db.paths(name).await? {
+        for (path, _) in db.paths(name) {
             if found.is_ignored(&folder.join(&path)) {
                 devart_common::warn!(
                     "{} is ignored, but still searchable from an earlier import. \

@@ -5,7 +5,7 @@ use clap::{Args, Subcommand, value_parser};
 use devart_common::output::one_line;
 use serde_json::{Value, json};
 
-use super::through_api::path_of;
+use super::path_of;
 use crate::names;
 use crate::remote::{Remote, without_nulls};
 use crate::table::{Column, Format, plain};

@@ -10,6 +10,14 @@ use crate::commands::project::set_member;
 use crate::given_keys::{self, GivenKey};
 use crate::project;
 use crate::remote::Remote;
+use crate::table::Column;
+
+const COLUMNS: &[Column] = &[
+    ("EMAIL", "email"),
+    ("ROLE", "role"),
+    ("LAST LOGIN", "last_sign_in_at"),
+    ("SUSPENDED", "suspended_at"),
+];
 
 pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
     match command {
@@ -55,7 +63,10 @@ pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
             say!("Removed {email}.");
             print_keys(&response)
         }
-        User::List(_) => unreachable!("the caller prints lists"),
+        User::List(format) => {
+            format.list(remote.all("/api/users").await?, COLUMNS, "No users.");
+            Ok(())
+        }
     }
 }
 

@@ -9,8 +9,6 @@ use devart_core::status::RunStatus;
 use rust_decimal::Decimal;
 use rustix::termios::tcgetwinsize;
 use serde_json::Value;
-use sqlx::types::Json;
-use sqlx::{FromRow, PgConnection};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use unicode_width::UnicodeWidthStr;
@@ -28,7 +26,6 @@ const SILENCE: Duration = Duration::from_secs(15);
 /// With names of this width, everything except the reason fits into 80 columns.
 const NAME_COLUMNS: usize = 35;
 
-#[derive(FromRow)]
 struct Run {
     workflow: String,
     version: i32,
@@ -38,7 +35,6 @@ struct Run {
     cost_usd: Decimal,
 }
 
-#[derive(FromRow)]
 struct Template {
     key: String,
     level: i32,
@@ -69,13 +65,7 @@ struct View {
 ///
 /// # Errors
 /// When the run does not exist or, with `follow`, does not succeed.
-pub async fn show(db: &mut PgConnection, run_id: Uuid, follow: bool) -> Result<()> {
-    let look = async |with_campaign| look(db, run_id, with_campaign).await;
-    draw(look, follow, None).await
-}
-
-/// As [`show`], through the API.
-pub async fn show_through_api(remote: &Remote, run_id: Uuid, follow: bool) -> Result<()> {
+pub async fn show(remote: &Remote, run_id: Uuid, follow: bool) -> Result<()> {
     let get = async |path: String| match follow {
         true => remote.poll(&path).await,
         false => remote.get(&path).await,
@@ -224,49 +214,6 @@ impl Line {
             state: self.state.clone(),
         };
         cut(&short.whole(), columns).to_owned()
-    }
-}
-
-async fn look(db: &mut PgConnection, run_id: Uuid, with_campaign: bool) -> Result<View> {
-    let run: Option<Run> = sqlx::query_as(
-        "select w.name as workflow, w.version, r.status::text as status, r.reason,
-            extract(epoch from coalesce(r.finished_at, now()) - r.started_at)::float8 as seconds,
-            devart.run_cost(r.id) as cost_usd
-         from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
-         where r.id = $1",
-    )
-    .bind(run_id)
-    .fetch_optional(&mut *db)
-    .await?;
-    let Some(run) = run else {
-        bail!("there is no such run: {run_id}");
-    };
-    let templates: Vec<Template> = sqlx::query_as(
-        "select key, level, status::text as status, reason, items, done, started_at,
-            extract(epoch from coalesce(finished_at, now()) - started_at)::float8 as seconds,
-            cost_usd
-         from devart.run_templates($1)",
-    )
-    .bind(run_id)
-    .fetch_all(&mut *db)
-    .await?;
-    let campaign = match with_campaign {
-        true => campaign(db, run_id).await?,
-        false => None,
-    };
-    Ok(View {
-        run,
-        templates,
-        campaign,
-    })
-}
-
-async fn campaign(db: &mut PgConnection, run_id: Uuid) -> Result<Option<Campaign>> {
-    let query = sqlx::query_scalar::<_, Option<Json<Campaign>>>("select devart.campaign($1)");
-    match query.bind(run_id).fetch_one(db).await {
-        // A database before 0.11.0 lacks the function.
-        Err(sqlx::Error::Database(error)) if error.code().as_deref() == Some("42883") => Ok(None),
-        found => Ok(found?.map(|it| it.0)),
     }
 }
 
