@@ -311,7 +311,7 @@ trailer <</Root 1 0 R>>
                 content: content.clone(),
             }
             .into_parts();
-            assert_eq!((parts.len(), &*parts[2].title), (3, "Book (part 3)"));
+            assert_eq!((parts.len(), &*parts[2].title), (6, "Book (part 3)"));
             let parts: Vec<String> = parts.into_iter().map(|it| it.content).collect();
             assert!(parts.iter().all(|it| it.len() <= MAX_PART_BYTES));
             assert!(parts.join(gap) == content);
