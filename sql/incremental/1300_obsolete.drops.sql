@@ -444,4 +444,4 @@ drop function if exists
     devart_private.tasks_before_requeue(), devart_private.keep_customer(),
     devart_private.tasks_before_trust_change(), devart_private.hold_assignment(),
     devart_private.finish_model_call, devart_private.finish_model_calls,
-    devart_private.bootstrap_admin;
+    devart_private.bootstrap_admin, devart_private.fits_pattern;

@@ -28,3 +28,4 @@ pub mod sidecar;
 pub mod startup_check;
 pub mod strong_secret;
 pub mod telemetry;
+pub mod version;
