@@ -169,10 +169,19 @@ async fn an_assignment_lasts_through_a_revision_and_a_review_until_its_merge() -
 
     let first = it.change(id).await?;
     let kinds = "(select jsonb_agg(kind order by kind) from devart.tasks where $1 is not null)";
-    assert_eq!(it.read(kinds, id).await?, json!(["task", "turn", "assignment"]));
+    assert_eq!(
+        it.read(kinds, id).await?,
+        json!(["task", "turn", "assignment"])
+    );
     let disguise = sqlx::query("update devart.tasks set kind = 'task'");
-    let refused = disguise.execute(&it.world.db.owner).await.expect_err("it is fixed");
-    assert!(refused.to_string().contains("kind cannot be changed"), "{refused}");
+    let refused = disguise
+        .execute(&it.world.db.owner)
+        .await
+        .expect_err("it is fixed");
+    assert!(
+        refused.to_string().contains("kind cannot be changed"),
+        "{refused}"
+    );
     assert_eq!(
         it.read("devart.proposal($1) -> 'title'", first).await?,
         "Change a"

@@ -1,13 +1,12 @@
-import { ApiError, apiQuery, isObject, type Schemas, useCan, useMe, useQuery } from "@/api";
+import { ApiError, apiQuery, type Schemas, useCan, useMe, useQuery } from "@/api";
 import { texts } from "@/texts/proposals";
 import type { Task } from "./task";
 
 const POLL_MS = 10_000;
 
-/** A fork or a replay of a turn has no conversation, but has the turn's payload. */
-export function isIssueTurn({ conversation, replay_of, payload }: Task): boolean {
-  if (conversation) return conversation.startsWith("github:");
-  return replay_of !== null && isObject(payload) && payload.source === "github" && payload.event === "work";
+/** A fork or a replay of a turn is one too. */
+export function isIssueTurn({ kind }: Task): boolean {
+  return kind === "turn";
 }
 
 /** Whether the user may read proposals, and the texts of turns. */

@@ -20,6 +20,9 @@ pub struct TaskCount {
 /// How urgent a task is, in the order in which tasks are claimed.
 pub type TaskPriority = Label<status::TaskPriority>;
 
+/// What a task is.
+pub type TaskKind = Label<status::TaskKind>;
+
 /// The status of a task.
 pub type TaskStatus = Label<status::TaskStatus>;
 

@@ -34,7 +34,7 @@ macro_rules! task_columns {
              lease_expires_at, timeout_seconds, estimated_cost_usd, is_flagged, traceparent,
              created_by, created_at, claimed_at, finished_at, trust::text as trust, repository,
              replay_of, concurrency_key, concurrency_limit, customer, conversation,
-             case when status in ('AWAITING_APPROVAL', 'WAITING') then ",
+             kind::text as kind, case when status in ('AWAITING_APPROVAL', 'WAITING') then ",
             $waits_for,
             " end as waits_for, case when conversation is not null then ",
             $is_replaced,

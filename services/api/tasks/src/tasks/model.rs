@@ -4,7 +4,7 @@ use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
 use devart_api_base::model::json::TaskJson;
 use devart_api_base::model::scalar::{Timestamp, Usd, present};
-use devart_api_base::model::task::{TaskPriority, TaskStatus, Trust};
+use devart_api_base::model::task::{TaskKind, TaskPriority, TaskStatus, Trust};
 use devart_core::traceparent;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -21,6 +21,7 @@ const BODY_MEBIBYTES: usize = 4;
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Task {
     pub id: Uuid,
+    pub kind: TaskKind,
     pub title: String,
     pub description: Option<String>,
     pub priority: TaskPriority,

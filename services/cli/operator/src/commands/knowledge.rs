@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
 use devart_common::output;
+use encoding_rs::Encoding;
 use serde::Deserialize;
 use serde_json::json;
-use encoding_rs::Encoding;
 
 use crate::remote::Remote;
 use crate::table::{self, Column, Format};

@@ -238,7 +238,8 @@ pub async fn run(command: Task) -> Result<()> {
             if task["repository"].is_string() {
                 add_withheld_texts(&remote, id, &mut task).await?;
             }
-            if table::plain(&task["conversation"]).starts_with("github:")
+            if task["kind"] == "turn"
+                && task["conversation"].is_string()
                 && let Some(issue) = proposal::issue_of(&remote, id).await?
             {
                 match format.json {
@@ -246,7 +247,7 @@ pub async fn run(command: Task) -> Result<()> {
                     false => add_issue_fields(&mut task, id, &issue),
                 }
             }
-            if !format.json && task["required_capabilities"] == json!(["devart:assignment"]) {
+            if !format.json && task["kind"] == "assignment" {
                 task["assignment"] = format!("see `devart assign --show {id}`").into();
             }
             show(&task, format);
