@@ -5,7 +5,7 @@ mod import;
 
 use std::path::PathBuf;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::{Args, Subcommand};
 use devart_common::output;
 use encoding_rs::Encoding;
