@@ -8601,6 +8601,525 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1271_removed_users.sql', 'b7c4f09b49a5b5b67f57518144dc60d236281be57256c62815eee16ec050fb9b');
 commit;
 
+-- ---- sql/incremental/1280_enveloped_results.sql ----
+
+begin;
+-- The TypeScript SDK stored some tool results as {"devart:record":{"result":TEXT,"extra":{...}}}.
+-- Their two parts move into the columns of the same names.
+
+set local role devart_owner;
+
+do $$
+declare
+    v_call record;
+    v_extra_at int;
+    v_result json;
+begin
+    for v_call in
+        select c.id, c.result from devart.tool_calls c
+        where c.server is null and c.extra is null and left(c.result, 18) = '{"devart:record":{'
+    loop
+        -- extra is the last member. It is cut out as text, since it can have escapes that the JSON
+        -- operators refuse.
+        v_extra_at := strpos(v_call.result, ',"extra":{');
+        continue when v_extra_at = 0;
+        begin
+            v_result := (left(v_call.result, v_extra_at - 1) || '}}')::json
+                #> '{devart:record,result}';
+            if json_typeof(v_result) = 'string' then
+                update devart.tool_calls c
+                set result = (v_result #>> '{}')::json::text,
+                    extra = nullif(
+                        left(substr(v_call.result, v_extra_at + 9), -2)::json::text, '{}')
+                where c.id = v_call.id;
+            end if;
+        exception when data_exception then
+            -- A tool's own result that only begins like an envelope stays as it is.
+            null;
+        end;
+    end loop;
+end
+$$;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1280_enveloped_results.sql', '9bfc3c0c9c9c322970d80b7b818eb369366933c072e56b3e1636988b3f278d9a');
+commit;
+
+-- ---- sql/incremental/1301_task_kinds.sql ----
+
+begin;
+-- A task has a kind. An assignment is WAITING because of it, and needs no row in task_waits.
+
+set local role devart_owner;
+
+create type devart.task_kind as enum ('task', 'turn', 'assignment');
+alter table devart.tasks add column kind devart.task_kind not null default 'task';
+
+update devart.tasks t set kind = 'turn'
+from devart_private.issue_turns u where u.task_id = t.id;
+update devart.tasks t set kind = 'assignment'
+from devart_private.assignments a where a.task_id = t.id;
+
+delete from devart.task_waits w where w.is_assignment;
+set constraints all immediate;
+alter table devart.task_waits drop column is_assignment;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1301_task_kinds.sql', 'a3eef3b878f2da80b956c29d3ecfa711ae73ef8d7e29cdadabef8b4ca25fa649');
+commit;
+
+-- ---- sql/incremental/1300_obsolete.drops.sql ----
+
+begin;
+-- Functions and triggers that the idempotent files no longer create, or create with another
+-- signature or result.
+
+drop trigger if exists tasks_before_insert on devart.tasks;
+drop trigger if exists tasks_after_status_change on devart.tasks;
+drop trigger if exists tasks_before_requeue on devart.tasks;
+drop trigger if exists tasks_before_edit on devart.tasks;
+drop trigger if exists tasks_before_trust_change on devart.tasks;
+drop trigger if exists tasks_titles_after_update on devart.tasks;
+drop trigger if exists tasks_keep_project on devart.tasks;
+drop trigger if exists tasks_after_edit_steps on devart.tasks;
+drop trigger if exists tasks_after_edit_invite on devart.tasks;
+drop trigger if exists tasks_after_cost_edit on devart.tasks;
+drop trigger if exists tasks_withhold_outcome on devart.tasks;
+drop trigger if exists tasks_follow_issue_turn on devart.tasks;
+drop trigger if exists tasks_cancel_turns_of_assignment on devart.tasks;
+drop trigger if exists tasks_wait_as_assignment on devart.tasks;
+drop trigger if exists tasks_after_content_edit on devart.tasks;
+drop trigger if exists tasks_keep_customer on devart.tasks;
+drop trigger if exists tasks_track_turn on devart.tasks;
+drop function if exists devart_private.role_of_script;
+drop function if exists devart_private.sees_all();
+drop function if exists devart_private.require_supervisor();
+drop function if exists devart_private.require_admin();
+drop function if exists devart_private.list_users();
+drop function if exists devart_private.authenticate_password_hash(text);
+drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
+drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
+drop function if exists devart_private.sign_in_by_link(bytea, text, text, bytea, bytea, text);
+drop function if exists devart_private.change_account(
+    uuid, uuid, boolean, text, jsonb, text, bytea);
+drop function if exists devart_private.ask_for_email_change(uuid, text, text, bytea);
+drop function if exists devart_private.letter_of_sign_up(text, uuid);
+drop function if exists devart_private.schema_violation(jsonb, jsonb);
+drop function if exists devart.set_project_member(text, text, devart.app_role);
+drop function if exists devart_private.hand_of;
+drop function if exists devart_private.begin_idempotent(text, text, bytea);
+drop function if exists devart_private.sift_outbox_keys(text, bigint[]);
+drop function if exists devart_private.claim_outbox(text, int, interval);
+drop function if exists devart_private.return_outbox(text, bigint[], uuid[]);
+drop function if exists devart_private.outbox_rows(text, boolean, int);
+drop function if exists devart_private.purge_outbox(text, bigint[]);
+drop function if exists devart_private.alert(text, text, jsonb);
+drop function if exists devart_private.mark_external(uuid, text);
+drop function if exists devart_private.outside_beside(uuid, timestamptz);
+drop function if exists devart_private.lane_of(text[]), devart_private.lane_of(text[], text),
+    devart_private.check_new_lane(text[], text), devart_private.is_served(text[]),
+    devart_private.is_capability_of_an_agent(text[]);
+drop function if exists devart_private.has_open_dependencies(uuid);
+drop function if exists devart_private.ready_status(uuid);
+drop index if exists devart.tasks_previous_key_idx;
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
+drop function if exists devart.cancel_task(uuid, text);
+drop function if exists devart.replay_task(uuid, jsonb);
+drop function if exists devart.decline_task(uuid, uuid, text);
+drop function if exists
+    devart_private.newest_tasks_by_status(
+        devart.task_status, devart.task_priority, text, uuid, int),
+    devart_private.newest_tasks_of_one(
+        text, devart.task_status, devart.task_priority, text, uuid, int),
+    devart_private.newest_tasks_of_agent(uuid, text, uuid, int),
+    devart_private.newest_tasks_of_agent(
+        uuid, devart.task_status, devart.task_priority, text, uuid, int);
+drop function if exists
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int),
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
+        devart.task_trust),
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
+        devart.task_trust, timestamptz, timestamptz, text);
+drop function if exists devart_private.count_up_to(devart.task_status, int);
+drop index if exists devart.stops_scope_idx;
+drop function if exists devart_private.put_stop(devart.stop_scope, uuid, text),
+    devart_private.check_stoppable(devart.stop_scope, uuid);
+drop function if exists devart_private.may_leave_another;
+drop function if exists devart_private.refuse_another_wait(uuid);
+drop function if exists devart.emit_event(text, jsonb, text);
+drop function if exists devart_private.agents_for(devart.tasks);
+drop function if exists devart_private.alert_limit(devart_private.money_limit, int, boolean);
+drop function if exists devart_private.limit_reached(devart_private.money_limit);
+drop function if exists
+    devart_private.next_alert(numeric, int[], int, boolean),
+    devart_private.reached_threshold(numeric, int[], int, numeric),
+    devart_private.alert_service(devart.service_registry, int, boolean),
+    devart_private.archive_window(devart.service_registry),
+    devart_private.archive_window(devart.budgets),
+    devart_private.open_service_window(uuid),
+    devart_private.open_budget_window(uuid),
+    devart_private.service_budget_before_write(),
+    devart_private.budgets_before_write();
+drop function if exists devart_private.lock_share_of_agent(uuid, boolean);
+drop function if exists devart_private.lock_budgets(uuid[], boolean);
+drop function if exists devart_private.lock_services(uuid[], boolean);
+drop function if exists devart_private.service_room(uuid);
+drop function if exists devart_private.tell_of_windows(uuid[]);
+drop function if exists devart_private.tell_of_windows;
+drop function if exists devart_private.unhold(uuid[]);
+drop function if exists devart_private.expire_holds_of(uuid[], uuid[]);
+drop function if exists devart_private.keep_holds_of_live_leases(int);
+drop function if exists devart_private.extend_hold(uuid, numeric, jsonb, jsonb, int);
+drop function if exists devart_private.check_price(numeric);
+drop function if exists devart_private.keep_prices_of_holds(uuid, text);
+drop function if exists devart_private.price_json(numeric, numeric, numeric);
+drop function if exists devart.set_service_price(uuid, text, numeric, timestamptz);
+drop function if exists devart.correct_service_price(uuid, numeric, timestamptz);
+drop function if exists devart_private.put_service_off;
+drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
+drop function if exists devart_private.said_amount;
+drop function if exists devart_private.cost_kind(uuid, int);
+drop function if exists devart_private.room_of(uuid);
+drop function if exists devart_private.budget_room(uuid);
+drop function if exists devart_private.void_grants(uuid);
+drop function if exists devart_private.take_back_raises(uuid[]);
+drop function if exists devart_private.used_by_task(uuid, uuid, timestamptz);
+drop function if exists
+    devart.dispatch_task(uuid, numeric, jsonb, uuid, uuid, text, boolean),
+    devart.dispatch_task(uuid, numeric, jsonb, uuid, uuid, text, boolean, interval);
+drop function if exists
+    devart_private.free_granted_holds(uuid, uuid),
+    devart_private.free_granted_holds(uuid, uuid, uuid);
+drop function if exists devart_private.check_amount(text, numeric, numeric);
+drop trigger if exists tasks_get_budgets on devart.tasks;
+drop function if exists devart_private.budget_new_tasks();
+drop function if exists
+    devart_private.store_chain(date, uuid, uuid[], text[]),
+    devart_private.store_model_bodies(devart.model_calls[], int[], uuid[], text[], text[], text[]);
+drop function if exists devart.gateway_token(uuid, uuid);
+drop function if exists devart_private.gateway_caller(uuid, text, bytea),
+    devart_private.gateway_caller(uuid, text, bytea, boolean);
+drop function if exists devart_private.model_id_for(text);
+drop function if exists devart_private.gateway_models(uuid, text, bytea);
+drop function if exists devart_private.read_chain(date, uuid, uuid);
+drop function if exists devart_private.model_call_parts(uuid, uuid[]);
+drop function if exists devart_private.begin_model_call(
+    uuid, text, bytea, text, text, boolean, uuid, text, bigint, int, int, int, jsonb, uuid[],
+    boolean, float8);
+drop function if exists devart_private.hard_limits_of_call(devart.model_calls, uuid);
+drop function if exists
+    devart_private.hold_margin(devart.model_calls, uuid, devart.models, jsonb, text),
+    devart_private.hold_unsized_call(
+        devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, boolean,
+        float8, boolean);
+drop function if exists devart_private.bound_refused_calls(uuid, uuid);
+drop function if exists devart_private.finish_model_calls(
+    uuid[], jsonb[], jsonb[], int[], uuid[], text[], text[], text[]);
+drop function if exists devart_private.finish_model_call(
+    uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
+drop function if exists
+    devart_private.replay_model_call(devart.model_calls),
+    devart_private.replay_model_call(devart.model_calls, boolean),
+    devart_private.replay_model_call(devart.model_calls, boolean, jsonb);
+drop function if exists
+    devart_private.as_jsonb, devart_private.stored_request, devart_private.request_lines,
+    devart_private.texts_without, devart_private.as_words, devart_private.quoted_values,
+    devart_private.time_readings, devart_private.earliest_clock, devart_private.is_time_of_request,
+    devart_private.changed_passages, devart_private.lost_values, devart_private.signs_in_request,
+    devart_private.rewording_as_difference, devart_private.only_alerts,
+    devart_private.alert_weak_sign;
+drop function if exists
+    devart_private.differing_part, devart_private.differing_messages(uuid, uuid, uuid);
+drop function if exists devart_private.broken_turn;
+drop function if exists devart.create_workflow(jsonb);
+drop function if exists
+    devart_private.end_node(devart.workflow_runs, devart.task_templates, text, text),
+    devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz),
+    devart_private.leave_to_maintain(uuid, int[], int[]),
+    devart_private.complete_run(uuid, int);
+drop function if exists devart.trigger_workflow(uuid, jsonb, text),
+    devart.trigger_workflow(uuid, jsonb, text, text);
+drop function if exists devart_private.cost_of_run(uuid, int);
+drop function if exists devart_private.newest_workflow(text);
+drop function if exists devart.create_schedule(text, text, text, text, jsonb, text, int, int, int);
+drop function if exists devart_private.pause_schedule(devart.schedules);
+drop function if exists devart_private.is_free_to_start(text);
+drop function if exists devart_private.go_on_from_nodes(devart.workflow_runs);
+drop function if exists devart_private.note_failed_below(uuid);
+drop function if exists devart_private.take_up_below;
+drop function if exists devart.fork_run(uuid, text, jsonb, text);
+drop function if exists devart_private.approval_handler(text, devart.approval_subject);
+drop function if exists
+    devart.decide_approval(uuid, text, text), devart.decide_approval(uuid, text, text, uuid);
+drop function if exists devart_private.decisions_of(devart.approval_subject);
+drop function if exists devart_private.open_approval;
+drop function if exists devart_private.conclude_approval(devart.approvals);
+drop function if exists devart_private.approval_is_current(devart.approvals);
+drop function if exists devart_private.cancel_waiting_task(uuid, text);
+drop function if exists devart_private.approval_involved_task(devart.approvals);
+drop function if exists devart_private.is_same_life;
+drop function if exists devart_private.troubles(uuid, int);
+drop function if exists devart.inbox(uuid, int);
+drop function if exists devart.inbox(uuid, int, boolean);
+drop function if exists devart.inbox(uuid, int, boolean, text);
+drop function if exists devart_private.approval_interested_task(devart.approvals);
+drop function if exists devart_private.budget_question_ends(uuid);
+drop function if exists devart_private.approval_interested_budget(devart.approvals);
+drop function if exists devart_private.raise_budgets_for(devart_private.budget_waits);
+drop function if exists devart_private.grant_budget(uuid, uuid);
+drop function if exists devart_private.may_speak_for_strangers;
+drop function if exists
+    devart_private.approval_decisions_once(),
+    devart_private.approval_is_current_once(devart.approvals),
+    devart_private.approval_granted_once(devart.approvals, uuid),
+    devart_private.approval_rejected_once(devart.approvals, text);
+drop function if exists
+    devart_private.report_tool_server(text, boolean, boolean, jsonb, text),
+    devart_private.report_tool_server(text, boolean, boolean, jsonb, text, text);
+drop function if exists
+    devart_private.confirmed_result(text, jsonb), devart_private.confirm_tool_run(uuid, jsonb);
+drop function if exists devart_private.tool_approval_request(devart.tool_calls),
+    devart_private.for_customer, devart_private.for_policies;
+drop function if exists
+    devart_private.decide_tool_call(devart.tool_calls, boolean, boolean),
+    devart_private.decide_tool_call(devart.tool_calls, boolean, jsonb),
+    devart_private.authorize_tool_call, devart_private.authorize_second_run,
+    devart_private.is_error_replayed, devart_private.is_stale_read, devart_private.has_run_since,
+    devart_private.previous_tool_call, devart_private.repeat_tool_call,
+    devart_private.is_under_policy, devart_private.apply_policies, devart_private.check_totals,
+    devart_private.policy_answer, devart_private.rejected_objections,
+    devart_private.covers_objections, devart_private.replay_denial, devart_private.guard_tool_call,
+    devart_private.require_confirmation, devart_private.doubt_restored_call;
+drop function if exists devart_private.start_tool_call, devart_private.start_under_policies;
+drop function if exists devart_private.reject_tool_call, devart_private.denial_in_words,
+    devart_private.emit_denial, devart_private.raise_for_code;
+drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
+    text);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
+    text, text, jsonb);
+drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text),
+    devart.finish_tool_call(uuid, uuid, uuid, text, text, text);
+drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8),
+    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean),
+    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, jsonb, uuid, float8, boolean);
+drop function if exists devart_private.finish_server_call(uuid, text, text, text, boolean);
+drop function if exists
+    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint),
+    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint, bigint);
+drop function if exists devart_private.output_at_deployment(devart.model_calls, bigint, bigint);
+drop function if exists devart_private.hold_within_limits(
+    devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, float8, bigint);
+drop function if exists devart_private.planned_usage(devart_private.planned_call[]);
+drop function if exists devart_private.advance_tool_authorization(uuid, text, bytea, text, text);
+drop function if exists devart_private.digests_fit, devart_private.unexplained_fields,
+    devart_private.differences_from(devart.tool_calls, devart.tool_calls, jsonb, timestamptz),
+    devart_private.place_tool_call(devart.tool_calls, jsonb, text[]);
+drop function if exists devart_private.equal_arguments;
+drop function if exists devart_private.is_about_other_item,
+    devart_private.decisions_about_run(devart.tool_calls, jsonb, devart.tool_calls),
+    devart_private.decisions_about_run(devart.tool_calls, jsonb, jsonb, devart.tool_calls),
+    devart_private.decision_about_run(uuid, uuid, int),
+    devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
+drop function if exists devart_private.asks_about_code, devart_private.alert_repeat_by_code;
+drop function if exists devart_private.has_unused_waits(devart.tool_calls);
+drop function if exists devart_private.described_tool_request(devart.tool_calls, jsonb);
+drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text),
+    devart_private.ask_about_tool_call(devart.tool_calls, jsonb, int),
+    devart_private.in_place_until;
+drop function if exists devart_private.format_pattern(text);
+drop function if exists devart_private.applied_answer_schema(jsonb, boolean);
+drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task,
+    devart_private.use_field_grants, devart_private.answer_by_field_grants,
+    devart_private.release_tasks_of_field;
+drop function if exists devart_private.use_change_grants;
+drop function if exists devart_private.changes_in_words;
+drop function if exists devart_private.restarted_runs;
+drop function if exists devart_private.changed_tool;
+drop function if exists devart_private.equip_new_turn(uuid, uuid, text, int);
+drop trigger if exists tasks_assign_customer on devart.tasks;
+drop trigger if exists tasks_record_customer on devart.tasks;
+drop function if exists devart_private.assign_customer();
+drop function if exists devart_private.record_customer();
+drop function if exists devart.equip_new_task(uuid, numeric, uuid[]),
+    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int),
+    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int, boolean);
+drop function if exists devart_private.passage_digest(text, text, text);
+drop function if exists devart.add_knowledge(text, text, jsonb, text, devart.task_trust);
+drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric),
+    devart_private.use_embedder(text, text[], text[], text, numeric, text[]);
+drop function if exists devart_private.hold_for_embedding(text, bigint);
+drop function if exists devart_private.store_embeddings(text, bytea[], real[], uuid, bigint);
+drop function if exists devart_private.return_embeddings(
+    text, bytea[], text, boolean, float8, boolean);
+drop function if exists devart_private.forget_texts(bytea[], uuid);
+drop function if exists devart_private.install_workflow(devart.marketplace_items);
+drop function if exists devart.install_item(text, text, text, jsonb);
+drop function if exists devart.search_marketplace(text, text, devart.item_type, boolean);
+drop function if exists
+    devart_private.entries_between(uuid, uuid, date),
+    devart_private.usage_between(uuid, uuid, date),
+    devart_private.units_between(uuid, uuid, date),
+    devart_private.task_costs_between(uuid, uuid);
+drop function if exists devart_private.ended_costs(text, devart_private.task_totals[]);
+drop function if exists devart.create_gateway_key(
+    text, boolean, numeric, devart.budget_period, text[], text[], timestamptz, boolean);
+drop function if exists devart_private.ended_between(timestamptz, timestamptz);
+drop function if exists devart_private.run_may_go(uuid, timestamptz);
+drop function if exists devart_private.tasks_that_may_go(uuid[], timestamptz);
+drop function if exists devart_private.erase_remarks;
+drop function if exists devart_private.invite_waiting_tasks(text);
+drop function if exists
+    devart_private.create_review_task(jsonb), devart_private.workflow_of_repository(text),
+    devart_private.begin_review(jsonb), devart_private.cancel_reviews(uuid[], text),
+    devart_private.github_time(jsonb), devart_private.follow_pull_request(jsonb);
+drop function if exists
+    devart_private.take_github_comment(jsonb, text),
+    devart_private.ask_once_more(devart_private.pull_requests, text, text, text);
+drop function if exists devart_private.rule_of_repository(text, text);
+drop function if exists
+    devart.set_github_rule(text, text, text, text[], devart.task_priority, devart.task_trust);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean, text[]);
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean, text[], boolean);
+drop function if exists
+    devart_private.create_review_task(devart.github_rules, jsonb, devart.task_trust),
+    devart_private.start_review_run(devart.github_rules, jsonb, devart.task_trust);
+drop function if exists devart_private.tell_missed_checks(bigint);
+drop function if exists devart_private.valid_words;
+drop function if exists devart_private.check_verdict;
+drop function if exists devart_private.say_conclusion(
+    devart_private.github_links, devart_private.pull_requests, jsonb);
+drop function if exists
+    devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid);
+drop function if exists
+    devart_private.summary_of_work, devart_private.results_of_work,
+    devart_private.check_of_results, devart_private.words_of_result,
+    devart_private.say_results(devart_private.github_links, jsonb[]);
+drop function if exists devart_private.report_repositories(jsonb, bigint[]);
+drop function if exists devart_private.issue_for_request(uuid, jsonb, text);
+drop function if exists devart_private.attach_log, devart_private.inherit_logs;
+drop function if exists devart.task_checkout(uuid, uuid);
+drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
+drop function if exists devart_private.set_turn_commit(
+    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb);
+drop function if exists devart_private.set_turn_commit(
+    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
+drop function if exists
+    devart_private.identify_repository(devart_private.issue_turns, bigint, text);
+drop function if exists devart.git_ticket(uuid);
+drop function if exists devart_private.state_of_issue(text, devart.task_status, text);
+drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();
+drop function if exists devart_private.commands_among, devart_private.commands_to_verify,
+    devart_private.why_not_verified;
+drop function if exists devart_private.verification_runs(jsonb, boolean);
+drop function if exists devart_private.text_of_proposal;
+drop function if exists devart.propose_change(uuid, uuid, text, text, jsonb, text, text),
+    devart_private.store_proposal(uuid, uuid, text, text, jsonb, text, text);
+drop function if exists devart_private.store_proposal_diff(uuid, jsonb);
+drop function if exists devart_private.pulls_to_check(float8, int);
+drop function if exists devart_private.checked_environment(jsonb);
+drop function if exists devart_private.require_known_exceptions(text, jsonb),
+    devart_private.unknown_exceptions(jsonb);
+drop function if exists devart_private.selected_repositories(uuid, jsonb),
+    devart_private.selected_repositories(uuid, jsonb, timestamptz);
+drop function if exists
+    devart_private.take_github_event(text, jsonb, text),
+    devart_private.receive_github_delivery(text, text, jsonb);
+drop function if exists devart.webhook_deliveries(uuid, int);
+drop function if exists devart_private.github_missed(text[]);
+drop function if exists devart_private.doubt_settlement;
+drop function if exists devart_private.lead_sandboxes(text, uuid, text, text);
+drop function if exists devart_private.desired_sandboxes(text, uuid);
+drop function if exists devart_private.desired_sandboxes(text, uuid, uuid);
+drop function if exists devart_private.report_sandboxes(text, jsonb);
+drop function if exists devart_private.sandbox_token(uuid);
+drop function if exists devart_private.exchange_sandbox_token(text);
+drop function if exists devart_private.earlier_results,
+    devart_private.policy_verdicts(devart.tool_calls, jsonb, timestamptz);
+drop function if exists devart_private.known_tools(uuid);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
+drop function if exists devart_private.begin_step_as, devart_private.complete_step_as;
+drop function if exists devart_private.charge_service_as(
+    text, text, uuid, numeric, uuid, text);
+drop function if exists devart_private.dispatch_task_as(
+    text, text, uuid, numeric, jsonb, uuid, uuid, text, boolean, interval);
+drop function if exists devart_private.release_charge_as(text, text, uuid);
+drop function if exists devart_private.is_of_the_moment;
+drop function if exists devart_private.set_endless_tasks_aside;
+drop function if exists devart_private.write_config(jsonb, boolean);
+do $$
+begin
+    if exists (
+        select from pg_proc p
+        where p.pronamespace = 'devart'::regnamespace and p.proname = 'match_knowledge'
+          and p.proargnames[array_upper(p.proargnames, 1)] <> 'model'
+    ) then
+        drop function devart.match_knowledge;
+    end if;
+end
+$$;
+drop function if exists
+    devart_private.tasks_before_edit(), devart_private.tasks_before_insert(),
+    devart_private.tasks_before_requeue(), devart_private.keep_customer(),
+    devart_private.tasks_before_trust_change(), devart_private.hold_assignment(),
+    devart_private.finish_model_call, devart_private.finish_model_calls,
+    devart_private.bootstrap_admin, devart_private.fits_pattern;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1300_obsolete.drops.sql', '55385d9144b4f2fbb52b6088f024cb14d48b54f08091229151524dd37b8a3c03');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -8816,8 +9335,6 @@ begin;
 -- parses and plans the body of a non-inlined SQL function in every statement, which cost a quarter
 -- of the time to create a task.
 
-drop function if exists devart_private.role_of_script;
-
 -- Returns the role of the calling service account, capped by the current role of the user who
 -- issued the presented key. The cap stops a demoted user from keeping their access through a
 -- service account. A key from another issuer restores the account's role.
@@ -8850,9 +9367,6 @@ begin
         devart_private.service_account_role(devart.my_account_id()));
 end
 $$;
-
--- Replaced by sees_project.
-drop function if exists devart_private.sees_all();
 
 -- Returns whether the caller can make changes in an area that require least_role or higher. Both
 -- policies and functions use this predicate. A service account also needs the area among its
@@ -8890,10 +9404,6 @@ begin
     return devart.may_write('people');
 end
 $$;
-
--- Drop the old overloads without an area, which would make calls ambiguous.
-drop function if exists devart_private.require_supervisor();
-drop function if exists devart_private.require_admin();
 
 -- Raises an error that names the required role and, for a service account, the required scope.
 -- Errors: 42501.
@@ -9217,12 +9727,6 @@ begin
 end
 $$;
 
-create or replace function devart_private.bootstrap_admin(email text, encrypted_password text)
-returns uuid language sql security definer
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.put_user(email, encrypted_password, 'admin')
-$$;
-
 -- Invites a user with this role. Replaces an earlier invitation, and any pending sign-up links for
 -- the address. token_sha256 is the hash of the emailed link's token, or null for no link (Supabase
 -- Auth sends its own).
@@ -9319,7 +9823,6 @@ $$;
 -- Lists all accounts and invitations, ordered by email address. A Supabase Auth account without an
 -- address shows its id instead. id is the account's or the invitation's. role is null for a user
 -- without one. known_at lists the linked external identities that can act for the account.
-drop function if exists devart_private.list_users();
 create or replace function devart_private.list_users()
 returns table (
     id uuid, email text, role devart.app_role, last_sign_in_at timestamptz,
@@ -9452,7 +9955,6 @@ $$;
 
 -- Returns the account and password hash for an email address, and whether the user has signed in
 -- from this network address before.
-drop function if exists devart_private.authenticate_password_hash(text);
 create or replace function devart_private.authenticate_password_hash(
     email text, address text default null
 )
@@ -9710,16 +10212,6 @@ begin;
 -- An email is written to the outbox in the transaction that causes it, and contains no secret. Its
 -- link's token is generated when the API sends it (write_letter). Until then, the pending action is
 -- stored under a placeholder hash that matches no token (docs/design/api.md).
---
--- The previous release's API calls post_letter and write_letter by name during a rolling upgrade.
-
-drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
-drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
-drop function if exists devart_private.sign_in_by_link(bytea, text, text, bytea, bytea, text);
-drop function if exists devart_private.change_account(
-    uuid, uuid, boolean, text, jsonb, text, bytea);
-drop function if exists devart_private.ask_for_email_change(uuid, text, text, bytea);
-drop function if exists devart_private.letter_of_sign_up(text, uuid);
 
 -- Queues an email for the API to send. letter names a template in services/kit/src/mail/templates.
 -- place is the link's final redirect target, or null if email is not configured. link is the id of
@@ -10640,8 +11132,6 @@ begin
         where d.key = p_key);
 end
 $$;
-
-drop function if exists devart_private.schema_violation(jsonb, jsonb);
 
 -- Returns all current settings, including those whose row was deleted, if the caller can read the
 -- project. default_value is null for a setting that this version does not define.
@@ -11624,8 +12114,6 @@ commit;
 
 begin;
 -- Members of projects, and billing users.
-
-drop function if exists devart.set_project_member(text, text, devart.app_role);
 
 -- A null role removes the member. Returns whether the membership is pending, because no confirmed
 -- account has the address yet. Errors: 22023, 42501, P0002, 55000 the caller's own membership,
@@ -12643,8 +13131,6 @@ set search_path = pg_catalog, pg_temp as $$
         or coalesce(devart_private.role_of_principal(p_principal) <= p_role, false)
 $$;
 
-drop function if exists devart_private.hand_of;
-
 -- Returns a running task's agent and sealed lease token, or null if the task is not running.
 create or replace function devart_private.lease_holder(p_task_id uuid)
 returns jsonb language sql stable
@@ -12661,8 +13147,6 @@ begin
     return 'erased:' || encode(sha256(convert_to(p_key, 'UTF8')), 'hex');
 end
 $$;
-
-drop function if exists devart_private.begin_idempotent(text, text, bytea);
 
 -- Reserves the key and returns null, or returns the stored response's status and body. A concurrent
 -- request with the same key waits here until the first one commits or rolls back.
@@ -12859,6 +13343,23 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/system/like_patterns.sql ----
+
+begin;
+-- Patterns in which * is the only wildcard.
+
+-- Translates such a pattern for LIKE, with its default escape character.
+create or replace function devart_private.star_to_like(p_pattern text)
+returns text language plpgsql immutable parallel safe
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+begin
+    return replace(
+        replace(replace(replace(p_pattern, '\', '\\'), '%', '\%'), '_', '\_'), '*', '%');
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/outbox/outbox.sql ----
 
 begin;
@@ -13016,9 +13517,7 @@ $$;
 -- Takes keyed rows that the caller has locked, returns those that can be leased, and parks the
 -- others. Skips a row if another transaction holds its key's lock. Waiting could deadlock, because
 -- that transaction may be waiting for one of these rows.
--- The function is dropped first because an older version may have another result type.
-drop function if exists devart_private.sift_outbox_keys(text, bigint[]);
-create function devart_private.sift_outbox_keys(
+create or replace function devart_private.sift_outbox_keys(
     p_topic text, p_ids bigint[], out first bigint[], out parked int, out skipped int
 )
 language plpgsql
@@ -13057,7 +13556,6 @@ $$;
 -- index entries of delivered rows, which a long transaction elsewhere can retain, but it also skips
 -- any row that has since become visible in that range.
 -- Errors: 42501 another bridge's topic, 22023 limit or lease out of bounds.
-drop function if exists devart_private.claim_outbox(text, int, interval);
 create or replace function devart_private.claim_outbox(
     p_topic text, p_limit int, p_lease interval, p_since timestamptz default null
 )
@@ -13220,7 +13718,6 @@ $$;
 
 -- Releases leases without counting an attempt, and returns how many. A row can be claimed
 -- immediately, unless it is deferred by a delay of up to a day in seconds, with a reason.
-drop function if exists devart_private.return_outbox(text, bigint[], uuid[]);
 create or replace function devart_private.return_outbox(
     p_topic text, p_ids bigint[], p_tokens uuid[], p_reasons text[] default null,
     p_delays float8[] default null
@@ -13327,8 +13824,6 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     order by t.topic
 $$;
 
-drop function if exists devart_private.outbox_rows(text, boolean, int);
-
 -- Returns rows with ids above p_after, oldest first. A null p_topic matches all topics. due_at is
 -- null for a row that is parked behind another with the same key.
 create or replace function devart_private.outbox_rows(
@@ -13401,8 +13896,6 @@ begin
     return v_count;
 end
 $$;
-
-drop function if exists devart_private.purge_outbox(text, bigint[]);
 
 -- Deletes up to 1000 rows of p_topic (null for any). Without p_ids, deletes only dead-lettered
 -- rows. With p_ids, deletes those rows in any state unless p_only_buried is set. Returns how many.
@@ -13523,7 +14016,6 @@ begin;
 -- Alerts with the same key are delivered in order. The message is p_payload, a JSON object, plus
 -- the field kind. Invalid topics in the setting are ignored, so that a bad direct write cannot fail
 -- the charge that raised the alert. Alerts about the installation belong to the project "default".
-drop function if exists devart_private.alert(text, text, jsonb);
 create or replace function devart_private.alert(
     p_kind text, p_key text, p_payload jsonb, p_project_id uuid default devart.default_project()
 )
@@ -13581,31 +14073,22 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(array_agg(distinct c order by c), '{}') from unnest(p_capabilities) c
 $$;
 
--- Native: pg_devart/src/tasks/arrival.rs and history.rs. The argument says that this schema has
--- the functions that customers.rs calls.
+-- Native: pg_devart/src/tasks/arrival.rs and history.rs.
 create or replace trigger tasks_before_insert before insert on devart.tasks
-    for each row execute function devart_private.tasks_before_insert('customers');
+    for each row execute function devart_private.before_task_insert();
 
 create or replace trigger tasks_after_insert after insert on devart.tasks
     referencing new table as new_tasks
-    for each statement execute function devart_private.tasks_after_insert('customers');
+    for each statement execute function devart_private.tasks_after_insert();
 
--- Native: pg_devart/src/tasks/arrival.rs.
--- Errors: 22023 run_at is out of range, 55000 needs_approval is cleared.
-create or replace trigger tasks_before_edit
-    before update of title, description, priority, payload, service_id, required_capabilities,
-        run_at, estimated_cost_usd, needs_approval
-    on devart.tasks
-    for each row execute function devart_private.tasks_before_edit();
+-- Native: pg_devart/src/tasks/update.rs, which calls every other function that follows an update.
+create or replace trigger tasks_before_update before update on devart.tasks
+    for each row execute function devart_private.before_task_update();
 
--- No WHEN clause: Postgres parses it again for each statement, which costs more than the function's
--- own check.
-create or replace trigger tasks_before_requeue before update of status on devart.tasks
-    for each row execute function devart_private.tasks_before_requeue();
-
--- The constraint trigger tasks_after_status_change (sql/incremental/0421_next_mover.sql) runs the
--- effects of each status change (pg_devart/src/tasks/history.rs). It is created only once, because
--- recreating it would block readers of tasks.
+-- A constraint, because it refuses a task that could never make progress.
+drop trigger if exists tasks_after_update on devart.tasks;
+create constraint trigger tasks_after_update after update on devart.tasks
+    for each row execute function devart_private.after_task_update();
 reset role;
 commit;
 
@@ -13634,8 +14117,6 @@ begin
     return new;
 end
 $$;
-create or replace trigger tasks_keep_project before update of project_id on devart.tasks
-    for each row execute function devart_private.keep_project();
 create or replace trigger agents_keep_project before update of project_id on devart.agents
     for each row execute function devart_private.keep_project();
 
@@ -13734,27 +14215,6 @@ begin;
 -- external after its creation (pg_devart/src/tasks/trust.rs covers creation), how a user trusts it
 -- again, and which of its actions need approval.
 
--- Only definer functions, which run as devart_owner, can change a task's trust and repository. Any
--- other UPDATE is rejected. Errors: 42501.
-create or replace function devart_private.tasks_before_trust_change()
-returns trigger language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if current_user <> 'devart_owner' then
-        raise exception 'the trust of a task can be changed only with devart.trust_task'
-            using errcode = '42501';
-    end if;
-    return new;
-end
-$$;
-create or replace trigger tasks_before_trust_change before update of trust, repository
-    on devart.tasks
-    for each row when (
-        (old.trust, old.repository) is distinct from (new.trust, new.repository))
-    execute function devart_private.tasks_before_trust_change();
-
-drop function if exists devart_private.mark_external(uuid, text);
-
 -- Marks these tasks as external, along with all of their descendants and dependents. They will read
 -- an external task's result, or an agent is writing such content into them. p_repository is the
 -- source. DONE and SKIPPED tasks in p_task_ids are ignored, because they read nothing more.
@@ -13799,8 +14259,6 @@ begin
     where t.id = any (v_locked);
 end
 $$;
-
-drop function if exists devart_private.outside_beside(uuid, timestamptz);
 
 -- Returns the external children of these tasks that have content for the parent's worker to read:
 -- an attempt of the child has ended, or an agent created it before the parent's current claim. A
@@ -14043,11 +14501,6 @@ create or replace trigger lanes_forget_cached
     after insert or delete or update of id, required_capabilities on devart_private.lanes
     for each statement execute function devart_private.forget_cached();
 alter table devart_private.lanes enable always trigger lanes_forget_cached;
-
--- Earlier signatures.
-drop function if exists devart_private.lane_of(text[]), devart_private.lane_of(text[], text),
-    devart_private.check_new_lane(text[], text), devart_private.is_served(text[]),
-    devart_private.is_capability_of_an_agent(text[]);
 
 -- Returns the lane for a canonical set of capabilities, creating it if necessary. p_field is the
 -- argument to name in errors. Errors: those of check_new_lane.
@@ -14956,9 +15409,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.has_open_dependencies(uuid);
-drop function if exists devart_private.ready_status(uuid);
-
 -- Returns whether the task is BLOCKED or AWAITING_APPROVAL. It is a separate function so that the
 -- planner cannot start by scanning all such tasks.
 create or replace function devart_private.waits(p_task_id uuid)
@@ -15058,9 +15508,8 @@ set max_parallel_workers_per_gather = 0 as $$
     select d.depends_on
     from devart.task_dependencies d
     where d.task_id = p_task_id
-      and (select p.status = 'CANCELLED' or exists (
-               select from devart_private.assignments a
-               where a.task_id = p.id and p.result ->> 'outcome' not in ('merged', 'not_needed'))
+      and (select p.status = 'CANCELLED'
+               or p.kind = 'assignment' and p.result ->> 'outcome' not in ('merged', 'not_needed')
            from devart.tasks p where p.id = d.depends_on)
     limit 1
 $$;
@@ -15157,29 +15606,6 @@ commit;
 begin;
 -- Creating, editing, deleting, cancelling and retrying tasks. Creation runs as the caller, under
 -- the policies. The worker functions, from claim to completion, are native: pg_devart/src/tasks.
-
--- Only the previous create_task needed it (0662_task_projects.sql).
-drop index if exists devart.tasks_previous_key_idx;
-
--- Drop the old overloads, which would make calls ambiguous.
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
-drop function if exists devart.create_task(
-    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
 
 -- Creates one task. Amounts are in US dollars.
 -- - priority: if null, the parent's, or MEDIUM without a parent.
@@ -15644,7 +16070,6 @@ $$;
 -- Cancels an unfinished task. If it is running, its lease ends and its worker's calls are refused.
 -- Its unfinished descendants are cancelled too, unless `descendants` is false.
 -- Errors: P0002, 55000 already finished, 22023 reason is longer than 10,000 characters, 42501.
-drop function if exists devart.cancel_task(uuid, text);
 create or replace function devart.cancel_task(
     task_id uuid, reason text default null, descendants boolean default true
 )
@@ -15693,8 +16118,8 @@ declare
 begin
     -- A run skips an assignment that was declined.
     v_task := devart_private.task_in_state(retry_task.task_id, case when exists (
-            select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-            where a.task_id = retry_task.task_id and t.result ->> 'outcome' = 'declined')
+            select from devart.tasks t where t.id = retry_task.task_id and t.kind = 'assignment'
+              and t.result ->> 'outcome' = 'declined')
         then '{SKIPPED,CANCELLED}' else '{FAILED,CANCELLED}' end::devart.task_status[], 'retried');
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.refuse_without_run(retry_task.task_id);
@@ -15749,9 +16174,6 @@ commit;
 begin;
 -- Running a task again as a new task.
 
--- Drop the old overload without idempotency_key, which would make calls ambiguous.
-drop function if exists devart.replay_task(uuid, jsonb);
-
 -- Creates a copy of a task in any status, and records the original in replay_of. payload, if not
 -- null, replaces the original's. The copy has no run or parent, because those already have their
 -- result. It inherits the original's trust and needs_approval, and users who were involved in the
@@ -15783,8 +16205,8 @@ declare
     v_old devart.approvals;
 begin
     if exists (
-        select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-        where a.task_id = p_task_id and devart_private.in_project(t.project_id)
+        select from devart.tasks t
+        where t.id = p_task_id and t.kind = 'assignment' and devart_private.in_project(t.project_id)
     ) then
         perform devart_private.refuse_argument('task_id',
             'An assignment cannot be copied. Retry it, continue it, or make a new one.', '55000');
@@ -15795,7 +16217,8 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
         estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
-        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit, customer
+        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit, customer,
+        kind
     )
     select
         o.title, o.description, o.priority, coalesce(p_payload, o.payload), o.service_id,
@@ -15803,7 +16226,7 @@ begin
         o.estimated_cost_usd, o.timeout_seconds,
         o.needs_approval, o.trust, o.repository, o.id, p_key, v_digest,
         o.project_id, case when o.conversation is null then o.concurrency_key end,
-        case when o.conversation is null then o.concurrency_limit end, o.customer
+        case when o.conversation is null then o.concurrency_limit end, o.customer, o.kind
     from devart.tasks o where o.id = p_task_id and devart_private.in_project(o.project_id)
     on conflict (
         coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
@@ -15974,9 +16397,6 @@ set search_path = pg_catalog, pg_temp as $$
         where d.task_id = p_task.id and d.attempt = p_task.attempt)
 $$;
 
--- Drop the old overload without for_now, which would make calls ambiguous.
-drop function if exists devart.decline_task(uuid, uuid, text);
-
 -- Declines a task that the agent cannot handle. A task without required capabilities could have
 -- gone to any agent, so it is offered to others immediately, and to this agent after a backoff
 -- (offer_later). A task with required capabilities was meant for this agent, so it fails
@@ -16135,15 +16555,6 @@ set search_path = pg_catalog, pg_temp as $$
         '(select t.id from devart.tasks t where %s%s order by t.id desc limit %s)',
         p_condition, ' and t.id < ' || quote_literal(p_before), p_rows)
 $$;
-
-drop function if exists
-    devart_private.newest_tasks_by_status(
-        devart.task_status, devart.task_priority, text, uuid, int),
-    devart_private.newest_tasks_of_one(
-        text, devart.task_status, devart.task_priority, text, uuid, int),
-    devart_private.newest_tasks_of_agent(uuid, text, uuid, int),
-    devart_private.newest_tasks_of_agent(
-        uuid, devart.task_status, devart.task_priority, text, uuid, int);
 
 -- Like newest_tasks, filtered by status, priority and trust, each of which can be null. It scans
 -- once per combination, using an index on the column in p_whose, those three, and the id.
@@ -16340,17 +16751,6 @@ begin
 end
 $$;
 
--- Earlier signatures, which would make calls ambiguous.
-drop function if exists
-    devart.find_tasks(
-        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int),
-    devart.find_tasks(
-        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust),
-    devart.find_tasks(
-        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust, timestamptz, timestamptz, text);
-
 -- Returns up to max_rows (1 to 1000) ids below `before` of the tasks that the caller can see and
 -- that match all non-null filters, newest first. q matches words in the title or, except for
 -- agents, a task's short or full id. Operators see the whole current project. since and until bound
@@ -16524,12 +16924,12 @@ set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     return array(
-        with recursive tree (id, capabilities) as (
-            select t.id, t.required_capabilities from devart.tasks t where t.id = p_task_id
+        with recursive tree (id, kind) as (
+            select t.id, t.kind from devart.tasks t where t.id = p_task_id
             union
-            select t.id, t.required_capabilities
+            select t.id, t.kind
             from tree p join devart.tasks t on t.parent_task_id = p.id
-            where p.capabilities <> '{devart:assignment}'
+            where p.kind <> 'assignment'
         )
         select t.id from tree t where t.id <> p_task_id);
 end
@@ -16686,8 +17086,6 @@ begin;
 -- Task counts by status, for boards. Counts are capped, so the cost is bounded however many tasks
 -- have finished.
 
-drop function if exists devart_private.count_up_to(devart.task_status, int);
-
 -- Counts a project's tasks with one status, up to p_most.
 create or replace function devart_private.count_up_to(
     p_project_id uuid, p_status devart.task_status, p_most int
@@ -16815,8 +17213,6 @@ begin
 end
 $$;
 
-create or replace trigger tasks_titles_after_update after update of title on devart.tasks
-    for each row execute function devart_private.tasks_after_title_change();
 create or replace trigger tasks_titles_after_delete after delete on devart.tasks
     for each row execute function devart_private.tasks_after_title_change();
 create or replace trigger tasks_titles_after_truncate after truncate on devart.tasks
@@ -17484,11 +17880,6 @@ begin;
 -- ROW SHARE on it as its last lock before commit, so a stop waits only for commits
 -- (docs/design/claiming.md).
 
--- Only the previous put_stop needed it (0664_project_stops.sql).
-drop index if exists devart.stops_scope_idx;
-drop function if exists devart_private.put_stop(devart.stop_scope, uuid, text),
-    devart_private.check_stoppable(devart.stop_scope, uuid);
-
 -- The stops that apply to a project: its own and the installation's. Without a search_path, so that
 -- Postgres inlines it.
 create or replace function devart_private.stops_in(p_project_id uuid)
@@ -17927,8 +18318,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.may_leave_another;
-
 -- Returns whether an agent is below max_tasks_waiting_per_agent. Without this limit, an agent that
 -- may run only a few tasks could claim all of them and put them to sleep. Every way to suspend a
 -- task checks it: a wait (begin_wait), an over-budget call (dispatch_task), and a retry that is
@@ -17964,8 +18353,6 @@ begin
         ) l);
 end
 $$;
-
-drop function if exists devart_private.refuse_another_wait(uuid);
 
 -- Records an agent's request to retry a failed task after p_seconds, which is longer than the
 -- normal backoff (pg_devart/src/tasks/fail.rs). Returns false if the agent is at its limit of
@@ -18093,12 +18480,10 @@ declare
     v_approval_id uuid;
 begin
     delete from devart.task_waits w
-    -- The wait for a proposal continues when its task moves between those two. That of an
-    -- assignment begins when it leaves AWAITING_APPROVAL.
-    where w.task_id = p_task_id and (w.proposal_id is null and not w.is_assignment or not exists (
+    -- The wait for a proposal continues when its task moves between those two.
+    where w.task_id = p_task_id and (w.proposal_id is null or not exists (
         select from devart.tasks t
-        where t.id = p_task_id
-          and (t.status = 'WAITING' or t.status = 'AWAITING_APPROVAL' and not w.is_assignment)))
+        where t.id = p_task_id and t.status in ('WAITING', 'AWAITING_APPROVAL')))
     returning w.approval_id into v_approval_id;
     if not found then
         return;
@@ -18203,18 +18588,15 @@ create or replace function devart_private.tasks_after_edit_steps()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if (new.title::text, new.description::text, new.payload)
+       is not distinct from (old.title::text, old.description::text, old.payload) then
+        return null;
+    end if;
     delete from devart.task_steps s where s.task_id = new.id and s.effect <> 'once';
     perform devart_private.match_exactly(new.id, new.attempt);
     return null;
 end
 $$;
-create or replace trigger tasks_after_edit_steps
-    after update of title, description, payload on devart.tasks
-    for each row when (
-        (new.title::text, new.description::text, new.payload)
-        is distinct from (old.title::text, old.description::text, old.payload)
-    )
-    execute function devart_private.tasks_after_edit_steps();
 
 -- Records a replay that policies need to know of (replay/reached_calls.sql): of a step with tool
 -- calls, or of the wait that ended the previous attempt. Any replay prolongs wait_for_replays.
@@ -18388,8 +18770,6 @@ begin
     end if;
 end
 $$;
-
-drop function if exists devart.emit_event(text, jsonb, text);
 
 -- Emits an event, which wakes the tasks that wait for it, and is kept for 30 days for later waits.
 -- A repeat is only counted. It has the name and key of an earlier event, or without a key also its
@@ -18790,7 +19170,7 @@ commit;
 
 begin;
 -- Every unfinished task must have something that will advance it. That is either in the task's row,
--- which the constraint tasks_after_status_change enforces (pg_devart/src/tasks/next_mover.rs), or
+-- which the constraint tasks_after_update enforces (pg_devart/src/tasks/next_mover.rs), or
 -- in a wait or approval row. These triggers prevent deleting the last such row of a waiting task.
 
 -- The trigger argument names the column with the task's id. devart's own functions are exempt: they
@@ -18981,9 +19361,6 @@ set search_path = pg_catalog, pg_temp as $$
     select d.until from devart_private.declined_tasks d
     where d.task_id = p_task_id and d.agent_id = p_agent_id and d.until > clock_timestamp()
 $$;
-
--- Drop the old overload without p_at_limit.
-drop function if exists devart_private.agents_for(devart.tasks);
 
 -- Returns up to ten agents that could claim the task now. A calling agent sees only itself.
 create or replace function devart_private.agents_for(p_task devart.tasks, p_at_limit uuid[])
@@ -19213,24 +19590,22 @@ set search_path = pg_catalog, pg_temp as $$
     from (select) o left join devart.agents a on a.id = p_task.agent_id
 $$;
 
--- Null unless the task is an assignment that has started.
 create or replace function devart_private.why_assigned(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
-        'since', w.waiting_since,
+        'since', p_task.ready_at,
         'movers', coalesce(devart_private.movers('task', c.turns), '[]')
             || case when c.turns is null then '[{"kind": "people"}]' else '[]' end::jsonb,
         'why', case when c.turns is not null then 'Waiting for its turn to finish.'
             else format('Waiting for a merge of its pull request, or for a message: '
                 'devart assign --continue %s MESSAGE', p_task.id) end)
-    from devart.task_waits w, (
+    from (
         select jsonb_agg(jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status))
         from (select o.id, o.title, o.status from devart.tasks o
               where o.parent_task_id = p_task.id
                 and o.status <> all (devart_private.finished_statuses())
               order by o.id limit 10) t) c (turns)
-    where w.task_id = p_task.id and w.is_assignment
 $$;
 
 create or replace function devart_private.why_waiting(p_task devart.tasks)
@@ -19313,7 +19688,8 @@ begin
         when 'AWAITING_APPROVAL' then devart_private.why_awaiting_approval(v_task)
         when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
         when 'WAITING'
-            then coalesce(devart_private.why_assigned(v_task), devart_private.why_waiting(v_task))
+            then case v_task.kind when 'assignment' then devart_private.why_assigned(v_task)
+                else devart_private.why_waiting(v_task) end
         else devart_private.why_ended(v_task) end;
     if v_task.conversation is not null then
         v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
@@ -19416,10 +19792,12 @@ begin
         return 'money';
     elsif devart_private.customers_question(p_task_id) is not null then
         return 'question';
+    elsif (select t.kind = 'assignment' and t.status = 'WAITING'
+           from devart.tasks t where t.id = p_task_id) then
+        return 'children';
     end if;
     return coalesce((
-        select case when w.is_assignment then 'children'
-            when w.proposal_id is null then w.kind else 'event' end
+        select case when w.proposal_id is null then w.kind else 'event' end
         from devart.task_waits w
         where w.task_id = p_task_id and w.kind <> 'approval' and w.connection_id is null
     )::text, 'people');
@@ -19495,7 +19873,7 @@ begin
     union all
     select t.id, t.ready_at, 'it is waiting, but has no event, timer or child to wait for'
     from devart.tasks t
-    where t.status = 'WAITING'
+    where t.status = 'WAITING' and t.kind <> 'assignment'
       and not exists (select from devart.task_waits w where w.task_id = t.id)
     union all
     select w.task_id, w.waiting_since, 'it is waiting for a child task that depends on it'
@@ -20183,8 +20561,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.alert_limit(devart_private.money_limit, int, boolean);
-
 -- Alerts that spending crossed a threshold (p_percent) or suspended a service. If both happen at
 -- once, there is one alert. For a service it names the agent whose charge caused it, if known,
 -- which helps to find a wrong charge.
@@ -20216,8 +20592,6 @@ set search_path = pg_catalog, pg_temp as $$
         p.id)
     from devart_private.project_of_limit(p_limit.id) p (id)
 $$;
-
-drop function if exists devart_private.limit_reached(devart_private.money_limit);
 
 -- Handles spending that has reached next_alert_usd: sends the alert, and suspends a service at a
 -- hard limit. Budgets of other scopes refuse at their limit, but are never suspended. The caller
@@ -20441,18 +20815,6 @@ $$;
 
 create or replace trigger budgets_before_delete before delete on devart.budgets
     for each row execute function devart_private.budgets_before_delete();
-
--- Drops the older per-table versions of these functions.
-drop function if exists
-    devart_private.next_alert(numeric, int[], int, boolean),
-    devart_private.reached_threshold(numeric, int[], int, numeric),
-    devart_private.alert_service(devart.service_registry, int, boolean),
-    devart_private.archive_window(devart.service_registry),
-    devart_private.archive_window(devart.budgets),
-    devart_private.open_service_window(uuid),
-    devart_private.open_budget_window(uuid),
-    devart_private.service_budget_before_write(),
-    devart_private.budgets_before_write();
 reset role;
 commit;
 
@@ -20488,8 +20850,6 @@ begin
     return round(p_service.budget_usd * v_percent / 100, 6);
 end
 $$;
-
-drop function if exists devart_private.lock_share_of_agent(uuid, boolean);
 
 -- Takes the lock for this agent's cap over all services, if there is a cap. It comes before budgets
 -- and services in the lock order. Returns false if another request holds it and p_wait is false.
@@ -20945,8 +21305,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.lock_budgets(uuid[], boolean);
-
 -- Locks budgets in id order, opens a new window where the last one has ended, and returns them. If
 -- p_wait is false, it skips budgets that are already locked.
 create or replace function devart_private.lock_budgets(p_ids uuid[], p_wait boolean)
@@ -20970,8 +21328,6 @@ begin
     return query select b.* from devart.budgets b where b.id = any (v_locked) order by b.id;
 end
 $$;
-
-drop function if exists devart_private.lock_services(uuid[], boolean);
 
 -- Like lock_budgets, for services. Returns their ids.
 create or replace function devart_private.lock_services(p_ids uuid[], p_wait boolean)
@@ -21078,8 +21434,6 @@ set search_path = pg_catalog, pg_temp as $$
               and p.effective_from <= clock_timestamp()
               and coalesce(p.effective_to > clock_timestamp(), true)))
 $$;
-
-drop function if exists devart_private.service_room(uuid);
 
 -- The most that one request could reserve now on a service or one of its fallbacks, or null if none
 -- is active. A suspended service counts again once its window has ended. It ignores fallbacks that
@@ -21229,10 +21583,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.tell_of_windows(uuid[]);
-
-drop function if exists devart_private.tell_of_windows;
-
 -- Triggers the alerts and suspensions that are due after spending in these windows, if they are
 -- still open. Budgets come before services, and the caller has locked both. p_hold_ids are the
 -- holds that were presumed spent, if any. A service's alert names the agent of the largest one.
@@ -21252,8 +21602,6 @@ begin
     where s.window_id = any (p_window_ids) and s.spent_usd >= s.next_alert_usd;
 end
 $$;
-
-drop function if exists devart_private.unhold(uuid[]);
 
 -- Subtracts these holds from held_usd in their windows, open or closed. If p_spent, it also adds
 -- the upper bound of their cost to spent_usd. The caller has locked all of the rows.
@@ -21284,8 +21632,6 @@ begin
     where w.id = f.window_id;
 end
 $$;
-
-drop function if exists devart_private.expire_holds_of(uuid[], uuid[]);
 
 -- Releases the expired holds of these services and budgets, because a reservation needs the money
 -- now. It considers only holds that were not dispatched, since the others free no money. It never
@@ -21329,8 +21675,6 @@ begin
     return devart_private.do_rows('expire_these_holds', v_due);
 end
 $$;
-
-drop function if exists devart_private.keep_holds_of_live_leases(int);
 
 -- The latest time until which a lease can keep a hold alive: max_hold_seconds after the hold was
 -- made, or after the claim if that is later, as it is for an approved hold.
@@ -21693,8 +22037,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.extend_hold(uuid, numeric, jsonb, jsonb, int);
-
 -- Extends a hold that the caller has locked by p_more US dollars, and makes it last at least
 -- p_ttl_seconds from now, up to max_hold_seconds. p_most is the upper bound of the added cost,
 -- p_usage the added usage (null if not given), and p_all_usage the hold's new total usage. Returns
@@ -21768,8 +22110,6 @@ begin;
 -- Setting, ending and correcting prices. A new price ends the previous one. Charges made at a wrong
 -- price are corrected separately, with correct_charge.
 
-drop function if exists devart_private.check_price(numeric);
-
 -- Validates a price. It rejects one that is missing, not a number, negative or too large, or that
 -- is positive but rounds to zero, since paid usage must never be free. It also rejects a threshold
 -- that is incomplete or negative, or that makes large calls cheaper. Errors: 22023.
@@ -21801,9 +22141,6 @@ begin
     end if;
 end
 $$;
-
-drop function if exists devart_private.keep_prices_of_holds(uuid, text);
-drop function if exists devart_private.price_json(numeric, numeric, numeric);
 
 -- The price of one unit, in the format that devart_core::price::Prices reads. It sets no
 -- search_path, so that Postgres inlines it: every reservation runs a statement that calls it.
@@ -21882,9 +22219,6 @@ $$;
 -- Errors: P0002 no such service; 22023 effective_from is out of range or not after the previous
 -- price, the unit is missing, or the price or threshold is missing or invalid; 23514 invalid unit
 -- name; 42501 not an admin.
---
--- The older signature without a threshold is dropped, since it would make calls ambiguous.
-drop function if exists devart.set_service_price(uuid, text, numeric, timestamptz);
 create or replace function devart.set_service_price(
     service_id uuid, unit text, usd_per_unit numeric, effective_from timestamptz default null,
     above_units numeric default null, usd_per_unit_above numeric default null
@@ -21982,9 +22316,6 @@ $$;
 -- the new start. Existing holds keep the price that they were made with.
 -- Errors: P0002 no such price; 22023 nothing to correct, an invalid price, threshold or time, or a
 -- start that is not between the previous price's start and this price's end; 42501 not an admin.
---
--- The older signature without a threshold is dropped, since it would make calls ambiguous.
-drop function if exists devart.correct_service_price(uuid, numeric, timestamptz);
 create or replace function devart.correct_service_price(
     price_id uuid, usd_per_unit numeric default null, effective_from timestamptz default null,
     above_units numeric default null, usd_per_unit_above numeric default null
@@ -22206,8 +22537,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.put_service_off;
-
 -- Sets the end of a service's deferral, or ends it if p_until is null. It defers the first 100
 -- queued tasks. maintain() defers the rest, and later requeues them all.
 create or replace function devart_private.set_service_deferral(
@@ -22351,8 +22680,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
-
 -- Adds p_by to a task's spending in these windows. The caller has locked them and their limits. It
 -- then takes back revoked raises. An increase can trigger alerts and suspensions. A decrease can
 -- end a suspension and resume tasks that wait for budget.
@@ -22387,8 +22714,6 @@ set search_path = pg_catalog, pg_temp as $$
     select sum(c.amount_usd) from devart.charges c
     where c.id = p_charge_id or c.corrects = p_charge_id
 $$;
-
-drop function if exists devart_private.said_amount;
 
 -- Validates an amount that a user entered, and rounds it up to a millionth. Errors: 22023.
 create or replace function devart_private.validated_amount(p_field text, p_amount numeric)
@@ -22542,8 +22867,6 @@ commit;
 begin;
 -- Estimates from the recent costs of calls, for reservations that give no estimate. maintain()
 -- refreshes them, so a reservation never computes one.
-
-drop function if exists devart_private.cost_kind(uuid, int);
 
 -- The kinds of task whose calls predict the cost of a call for this task, best first: tasks of its
 -- template, then tasks that require the same capabilities. Without a task it returns '', which
@@ -22841,6 +23164,10 @@ create or replace function devart_private.tasks_after_cost_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if (new.service_id, new.estimated_cost_usd)
+       is not distinct from (old.service_id, old.estimated_cost_usd) then
+        return null;
+    end if;
     perform devart_private.void_grants(array[new.id]);
     if new.status = 'AWAITING_APPROVAL'
         and exists (select from devart_private.budget_waits w where w.task_id = new.id) then
@@ -22849,14 +23176,6 @@ begin
     return null;
 end
 $$;
-
-create or replace trigger tasks_after_cost_edit after update of service_id, estimated_cost_usd
-    on devart.tasks
-    for each row when (
-        (new.service_id, new.estimated_cost_usd)
-        is distinct from (old.service_id, old.estimated_cost_usd)
-    )
-    execute function devart_private.tasks_after_cost_edit();
 
 -- Resumes these tasks, which wait for budget. Returns how many were requeued.
 create or replace function devart_private.resume_tasks(p_ids uuid[])
@@ -22925,8 +23244,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.room_of(uuid);
-
 -- The remainder of a service (with its fallbacks, see service_room) or of a budgets row. It is
 -- infinity without a limit, and null if no service is available.
 create or replace function devart_private.room_of(p_scope_id uuid, p_usage jsonb default null)
@@ -22939,8 +23256,6 @@ set search_path = pg_catalog, pg_temp as $$
         else coalesce((select devart_private.limit_room(devart_private.limit_of(b))
                        from devart.budgets b where b.id = p_scope_id), 'infinity') end
 $$;
-
-drop function if exists devart_private.budget_room(uuid);
 
 -- Opens new windows for these budgets where the last one has ended. Returns the number of ids.
 create or replace function devart_private.open_budget_windows(p_ids uuid[])
@@ -23037,8 +23352,6 @@ commit;
 begin;
 -- Revokes a task's approved budget increase (approvals/approval_budget.sql): its holds, and the
 -- raises of its limits (money_raises.sql).
-
-drop function if exists devart_private.void_grants(uuid);
 
 -- Locks and returns these tasks' claim holds and approved holds that no call has used and no lease
 -- keeps alive.
@@ -23149,9 +23462,6 @@ begin;
 -- Temporary raises of limits for single tasks (approvals/approval_budget.sql). When a raise is
 -- revoked (money_grants.sql), the limit drops by the part that the task has not used: at once as
 -- far as money is free, and by the rest as more becomes free. The callers have locked the limits.
-
-drop function if exists devart_private.take_back_raises(uuid[]);
-drop function if exists devart_private.used_by_task(uuid, uuid, timestamptz);
 
 -- The window, raised amount and free amount of a service or a budgets row. Nulls if it was deleted.
 create or replace function devart_private.standing_of_limit(
@@ -23361,12 +23671,6 @@ $$;
 --   or the agent must change.
 -- - the work is stopped or paused, or the service is deferred. No approval would help.
 -- - an approver sent back the same request. The reason has their comment.
---
--- The older signatures without ttl or dispatched are dropped, since they would make calls
--- ambiguous.
-drop function if exists
-    devart.dispatch_task(uuid, numeric, jsonb, uuid, uuid, text, boolean),
-    devart.dispatch_task(uuid, numeric, jsonb, uuid, uuid, text, boolean, interval);
 create or replace function devart.dispatch_task(
     service_id uuid,
     estimate_usd numeric default null,
@@ -23398,10 +23702,6 @@ begin
         dispatch_task.task_id, v_agent_id, dispatch_task.service_id, dispatch_task.usage, v_answer);
 end
 $$;
-
-drop function if exists
-    devart_private.free_granted_holds(uuid, uuid),
-    devart_private.free_granted_holds(uuid, uuid, uuid);
 
 -- Releases a task's approved holds. Its agent reserves the money again in the same transaction, or
 -- else the release is undone (pg_devart/src/money/reserve.rs). The caller has locked the holds. It
@@ -23438,8 +23738,6 @@ begin;
 -- Raising and editing limits. Supervisors raise a service's budget, and admins edit services and
 -- budgets. Direct writes are governed by privileges/policies.sql and privileges/grants.sql, and
 -- increases by approval are in approvals/approvals.sql.
-
-drop function if exists devart_private.check_amount(text, numeric, numeric);
 
 -- Rejects NaN, infinity, and amounts that reach p_too_much when rounded to p_decimals. Table
 -- constraints reject negative amounts. Errors: 22023.
@@ -23666,9 +23964,6 @@ begin
 end
 $$;
 
-drop trigger if exists tasks_get_budgets on devart.tasks;
-drop function if exists devart_private.budget_new_tasks();
-
 -- Creates the budgets of new tasks without a parent, and of their customers, for
 -- tasks_after_insert. A copy gets the budget that the original was given, up to the default. An
 -- assignment gets none, because each of its turns does.
@@ -23682,8 +23977,7 @@ begin
     for v_task in
         select t.id, t.project_id, t.customer, t.replay_of, p.task_budget_usd as usd
         from devart.tasks t join devart.projects p on p.id = t.project_id
-        where t.id = any (p_task_ids) and (t.required_capabilities <> '{devart:assignment}'
-            or not exists (select from devart_private.assignments a where a.task_id = t.id))
+        where t.id = any (p_task_ids) and t.kind <> 'assignment'
         order by t.customer
     loop
         perform devart_private.customer_budget(v_task.project_id, v_task.customer);
@@ -24328,11 +24622,7 @@ $$;
 --   p_groups   for a group, its parts as an array literal
 --   p_nested   whether it is inside a group
 --   p_counts   the number of messages from the start of the list to the end of the part
--- Gateways before 0.6.0 send only the first two.
 -- Errors: DV412 a part that was left out may be gone. The gateway then sends all of them.
-drop function if exists
-    devart_private.store_chain(date, uuid, uuid[], text[]),
-    devart_private.store_model_bodies(devart.model_calls[], int[], uuid[], text[], text[], text[]);
 create or replace function devart_private.store_model_bodies(
     p_calls devart.model_calls[], p_ends int[], p_digests uuid[], p_parts text[], p_groups text[],
     p_nested boolean[], p_counts int[], p_responses text[], p_streams text[],
@@ -25309,9 +25599,7 @@ create or replace function devart_private.matches_model_pattern(p_name text, p_p
 returns boolean language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return p_name like
-        replace(replace(replace(replace(p_pattern, '!', '!!'), '%', '!%'), '_', '!_'), '*', '%')
-        escape '!';
+    return p_name like devart_private.star_to_like(p_pattern);
 end
 $$;
 
@@ -29271,54 +29559,12 @@ end
 $$;
 
 -- The secret of a token whose requests may not make the provider reach other hosts. The gateway
--- knows it by its length, 48 bytes, which gateways before 0.10.0 reject. The ordinary secret cannot
--- be derived from it.
+-- knows it by its length, 48 bytes. The ordinary secret cannot be derived from it.
 create or replace function devart_private.no_fetch_token_secret(p_sealed_lease uuid)
 returns bytea language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return sha384(devart_private.gateway_token_secret(p_sealed_lease));
-end
-$$;
-
--- Returns the token with which a task calls the gateway. It is valid only there, and only until the
--- lease ends. Without provider_fetch, the gateway refuses its requests that ask the provider to
--- fetch a URL, search the web or call an MCP server. Returns null after it has declined a turn
--- whose goal the agent cannot run, since an SDK may call a model before it asks for the checkout.
--- Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
-drop function if exists devart.gateway_token(uuid, uuid);
-create or replace function devart.gateway_token(
-    task_id uuid, lease_token uuid, provider_fetch boolean default true
-)
-returns text language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_sealed uuid := devart_private.seal_lease_token(gateway_token.lease_token);
-    v_is_operator boolean := not devart_private.is_api_caller();
-begin
-    if not exists (
-        select from devart.tasks t
-        where t.id = gateway_token.task_id and t.lease_token = v_sealed
-          and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
-          and devart_private.in_project(t.project_id)
-    ) and (v_is_operator or devart.my_agent_id() is not null) then
-        perform devart_private.refuse_argument(
-            'lease_token', 'is not the current lease of the task', '55P03');
-    end if;
-    if not v_is_operator and not (
-        devart.is_my_task_in_progress(gateway_token.task_id) and exists (
-            select from devart.tasks t
-            where t.id = gateway_token.task_id and t.lease_token = v_sealed)
-    ) then
-        raise exception 'only the agent that works on the task may do this' using errcode = '42501';
-    end if;
-    if devart_private.decline_unless_goal_runs(task_id, lease_token) is not null then
-        return null;
-    end if;
-    return format('dvg_%s_%s', replace(gateway_token.task_id::text, '-', ''),
-        encode(case when gateway_token.provider_fetch
-            then devart_private.gateway_token_secret(v_sealed)
-            else devart_private.no_fetch_token_secret(v_sealed) end, 'hex'));
 end
 $$;
 
@@ -29368,8 +29614,6 @@ $$;
 -- key's owner. refusal explains why a valid key may call nothing. Locks the task, which comes first
 -- in the lock order. With p_skip_locked, the token of a task that is already locked is not
 -- accepted.
-drop function if exists devart_private.gateway_caller(uuid, text, bytea),
-    devart_private.gateway_caller(uuid, text, bytea, boolean);
 create or replace function devart_private.gateway_caller(
     p_task_id uuid, p_key_id text, p_secret bytea, p_skip_locked boolean default false,
     out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
@@ -29496,7 +29740,6 @@ $$;
 
 -- The model with this name, or else the longest pattern that matches it. Null if the project may
 -- not use that model: a broader pattern must not serve a model that is limited to other projects.
-drop function if exists devart_private.model_id_for(text);
 create or replace function devart_private.model_id_for(p_name text, p_project_id uuid)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -29515,7 +29758,6 @@ $$;
 -- The models that the caller may call, with the catalog's matches of each pattern, as an array; or
 -- only the one that serves p_name. Agents also get the patterns themselves. Null if the caller's
 -- key is not valid.
-drop function if exists devart_private.gateway_models(uuid, text, bytea);
 create or replace function devart_private.gateway_models(
     p_task_id uuid, p_key_id text, p_secret bytea, p_name text default null
 )
@@ -29816,7 +30058,6 @@ end
 $$;
 
 -- The texts of expanded parts, separated by commas.
-drop function if exists devart_private.read_chain(date, uuid, uuid);
 create or replace function devart_private.read_parts(
     p_request devart_private.stored_requests, p_digests uuid[]
 )
@@ -29863,7 +30104,6 @@ $$;
 
 -- Searches a call's response, its messages from last to first, and the rest of its request, up to
 -- the first match. Returns the ids of the parts that it has read, and skips those in p_known.
-drop function if exists devart_private.model_call_parts(uuid, uuid[]);
 create or replace function devart_private.search_model_body(
     p_call_id uuid, p_phrase text, p_known uuid[], out excerpt text, out part_ids uuid[]
 )
@@ -30456,7 +30696,7 @@ $$;
 -- Returns an object whose `verdict` is one of:
 -- - admitted: money is held. It has call_id, service_id, model, provider, upstream, output_cap
 --   (null: leave the request as it is), deployment_id, has_alternative (another deployment could
---   take over), pin (for finish_model_call), drops_thinking (the task or the turn before it
+--   take over), pin (for finish_model_calls), drops_thinking (the task or the turn before it
 --   needed the option to drop thinking blocks) and has_budget_cap.
 -- - replay: it has call_id, model, response and stream.
 -- - wait_for_holds: retry soon. Only if p_may_wait, or after a lost race.
@@ -30465,9 +30705,6 @@ $$;
 -- - count_input: retry after asking its provider and upstream to count the input.
 -- - send_request: retry with the request's text, which differs from the recorded one.
 -- - refused: it has code, and for budgets the fields that reserve_charge and dispatch_task return.
-drop function if exists devart_private.begin_model_call(
-    uuid, text, bytea, text, text, boolean, uuid, text, bigint, int, int, int, jsonb, uuid[],
-    boolean, float8);
 create or replace function devart_private.begin_model_call(
     p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
     p_digest uuid, p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int,
@@ -30716,7 +30953,6 @@ $$;
 
 -- Whether a hard limit applies to a call to this model. A member's or a customer's default budget
 -- is created first, as for a hold.
-drop function if exists devart_private.hard_limits_of_call(devart.model_calls, uuid);
 create or replace function devart_private.has_hard_limit(p_call devart.model_calls, p_model_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -30840,11 +31076,6 @@ $$;
 -- margin for the most that the input can cost. If the provider can count the input, the verdict is
 -- count_input instead where that margin is a whole context window, or does not fit. The hold is
 -- tried first even then, so that a stopped or paused call sends nothing to the provider.
-drop function if exists
-    devart_private.hold_margin(devart.model_calls, uuid, devart.models, jsonb, text),
-    devart_private.hold_unsized_call(
-        devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, boolean,
-        float8, boolean);
 create or replace function devart_private.hold_unsized_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
@@ -31157,8 +31388,7 @@ begin;
 -- The record of calls that devart refuses, bounded so that a client in a loop cannot fill the disk.
 
 -- Notes a refused call, and deletes all but the latest 100 of its agent or key.
-drop function if exists devart_private.bound_refused_calls(uuid, uuid);
-create function devart_private.bound_refused_calls(p_call_id uuid, p_caller_id uuid)
+create or replace function devart_private.bound_refused_calls(p_call_id uuid, p_caller_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     insert into devart_private.refused_calls values (p_call_id, p_caller_id);
@@ -31340,13 +31570,10 @@ $$;
 -- requests and responses (see store_model_bodies). A result is an Ending
 -- (services/gateway/src/ending.rs). Returns the costs in US dollars, in the order of p_ids. Calling
 -- it again changes nothing; a call that was presumed spent is corrected.
-drop function if exists devart_private.finish_model_calls(
-    uuid[], jsonb[], jsonb[], int[], uuid[], text[], text[], text[]);
 create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
-    p_parts text[], p_responses text[], p_streams text[], p_groups text[] default null,
-    p_nested boolean[] default null, p_counts int[] default null,
-    p_deflated_responses bytea[] default null, p_deflated_streams bytea[] default null
+    p_parts text[], p_responses text[], p_streams text[], p_groups text[], p_nested boolean[],
+    p_counts int[], p_deflated_responses bytea[], p_deflated_streams bytea[]
 )
 returns numeric[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -31460,24 +31687,6 @@ begin
     perform devart_private.end_limited_calls(v_ending, p_usages, p_results);
     perform devart_private.record_model_calls(v_ending, p_usages, p_results, v_settled, v_balanced);
     return v_costs::numeric(18, 6)[];
-end
-$$;
-
--- For gateways of 0.4.0, which end one call at a time.
-drop function if exists devart_private.finish_model_call(
-    uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
-create or replace function devart_private.finish_model_call(
-    p_id uuid, p_usage jsonb, p_result jsonb, p_member_digests uuid[], p_members text[],
-    p_message_digests uuid[], p_messages text[], p_response text, p_stream text default null
-)
-returns numeric language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (devart_private.finish_model_calls(
-        array[p_id], array[p_usage], array[p_result],
-        array[cardinality(p_members), cardinality(p_members) + cardinality(p_messages)],
-        p_member_digests || p_message_digests, p_members || p_messages, array[p_response],
-        array[p_stream]))[1];
 end
 $$;
 
@@ -32319,10 +32528,6 @@ $$;
 -- Replays a stored response, so that a call is paid for only once. p_options is as for
 -- begin_model_call. Returns the verdict replay, wait_for_response, send_request or refused, or null
 -- if the model must be called.
-drop function if exists
-    devart_private.replay_model_call(devart.model_calls),
-    devart_private.replay_model_call(devart.model_calls, boolean),
-    devart_private.replay_model_call(devart.model_calls, boolean, jsonb);
 create or replace function devart_private.replay_model_call(
     p_call devart.model_calls, p_options jsonb
 )
@@ -32331,8 +32536,6 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     -- Null for a request that uses the tools of its thread, which then restrict nothing.
     v_offered constant jsonb := nullif(p_options -> 'offered', 'null');
-    -- Gateways before 0.7.0 do not send the request body and do not handle this refusal.
-    v_can_ask constant boolean := p_options ? 'request';
     v_id uuid := devart_private.identical_call(p_call, p_options @> '{"is_retry": true}');
     v_original devart.model_calls;
     v_body devart_private.model_bodies;
@@ -32342,7 +32545,7 @@ declare
     v_verdict jsonb;
     v_redatable uuid[];
 begin
-    if v_id is null and v_can_ask then
+    if v_id is null then
         v_changed := coalesce((
             select (devart_private.open_change_request(t)).detail -> 'changed'
             from devart.tasks t where t.id = p_call.task_id
@@ -32357,7 +32560,7 @@ begin
     if v_verdict is not null then
         return v_verdict;
     end if;
-    if v_id is null and v_can_ask then
+    if v_id is null then
         v_id := devart_private.corresponding_call(p_call, v_offered);
         v_redatable := case when v_id is null then devart_private.calls_to_redate(p_call) end;
     end if;
@@ -32431,14 +32634,6 @@ commit;
 begin;
 -- Compares a changed request with the recorded one (pg_devart/core/src/replay/requests.rs), and
 -- names the change for the question about it.
-
-drop function if exists
-    devart_private.as_jsonb, devart_private.stored_request, devart_private.request_lines,
-    devart_private.texts_without, devart_private.as_words, devart_private.quoted_values,
-    devart_private.time_readings, devart_private.earliest_clock, devart_private.is_time_of_request,
-    devart_private.changed_passages, devart_private.lost_values, devart_private.signs_in_request,
-    devart_private.rewording_as_difference, devart_private.only_alerts,
-    devart_private.alert_weak_sign;
 
 -- The JSON text of a call's request. Null if it is not stored.
 create or replace function devart_private.request_text(p_call devart.model_calls)
@@ -32627,9 +32822,6 @@ set search_path = pg_catalog, pg_temp as $$
         devart_private.request_text(devart_private.turn_start_of(p_response_id)))
 $$;
 
-drop function if exists
-    devart_private.differing_part, devart_private.differing_messages(uuid, uuid, uuid);
-
 -- Excerpts of the user messages of two responses, as earlier_message and message, if they differ.
 create or replace function devart_private.differing_messages(p_earlier_id uuid, p_later_id uuid)
 returns jsonb language sql stable
@@ -32657,8 +32849,6 @@ begin
         from devart_private.stored_requests r where r.call_id = p_response_id);
 end
 $$;
-
-drop function if exists devart_private.broken_turn;
 
 -- A response and those whose tool calls its request carries, newest first. That is its
 -- conversation, which can have several turns.
@@ -32917,8 +33107,6 @@ set search_path = pg_catalog, pg_temp as $$
     where w.project_id = (select devart.current_project()) and w.name = p_name
     order by w.version desc limit 1
 $$;
-
-drop function if exists devart.create_workflow(jsonb);
 
 -- Creates a workflow, or a new version of one. definition has name, version (null for the next
 -- one), description, variables_schema, timeout_seconds, budget_usd and templates
@@ -33381,12 +33569,6 @@ begin
         interval '7 seconds', nullif(current_setting('statement_timeout')::interval, '0') / 2);
 end
 $$;
-
-drop function if exists
-    devart_private.end_node(devart.workflow_runs, devart.task_templates, text, text),
-    devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz),
-    devart_private.leave_to_maintain(uuid, int[], int[]),
-    devart_private.complete_run(uuid, int);
 
 -- Ends a node with p_outcome: done, unmet, failed, cascaded or unmerged. Returns the effect: ends
 -- (its successors continue), cascades (its successors are skipped), over (the run fails), lingers
@@ -34335,8 +34517,6 @@ $$;
 -- and creates the first tasks. The same idempotency_key from the same caller returns the first run.
 -- budget_usd replaces the workflow's own.
 -- Errors: P0002, 55000 the workflow is not active, 22023 variables.<path>, 23505, 42501.
-drop function if exists devart.trigger_workflow(uuid, jsonb, text),
-    devart.trigger_workflow(uuid, jsonb, text, text);
 create or replace function devart.trigger_workflow(
     workflow_id uuid, variables jsonb default '{}', idempotency_key text default null,
     customer text default null, budget_usd numeric default null
@@ -34563,8 +34743,6 @@ commit;
 begin;
 -- The cost of a run: the sum of the charges for its tasks and their descendants. Each charge is
 -- queued in run_charges regardless of the run's status, and maintain() adds it to the run's row.
-
-drop function if exists devart_private.cost_of_run(uuid, int);
 
 -- Queues a charge for the run of its task and the runs of the task's ancestors. It uses few
 -- statements, since it fires for every charge of a task.
@@ -34893,7 +35071,6 @@ create or replace trigger schedules_after_edit
     execute function devart_private.schedules_after_edit();
 
 -- The newest active version of a workflow.
-drop function if exists devart_private.newest_workflow(text);
 create or replace function devart_private.newest_workflow(p_name text, p_project_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -34936,7 +35113,6 @@ $$;
 -- - budget_usd: the budget of each run, instead of the workflow's own.
 --
 -- Errors: 22023 naming the argument, 23505 the name is taken, 42501.
-drop function if exists devart.create_schedule(text, text, text, text, jsonb, text, int, int, int);
 create or replace function devart.create_schedule(
     name text, workflow text, cron text, time_zone text default 'UTC',
     variables jsonb default '{}', overlap text default null, catch_up_seconds int default 3600,
@@ -35080,8 +35256,6 @@ set search_path = pg_catalog, pg_temp as $$
             where r.id = p_run_id and r.status = 'FAILED')
         for no key update skip locked) s
 $$;
-
-drop function if exists devart_private.pause_schedule(devart.schedules);
 
 create or replace function devart_private.why_too_late()
 returns text language sql immutable parallel safe
@@ -35235,7 +35409,6 @@ $$;
 
 -- Tries to lock the version that a schedule would start. False if another transaction is changing
 -- it or committing its first run (note_first_run), because maintenance never waits for locks.
-drop function if exists devart_private.is_free_to_start(text);
 create or replace function devart_private.is_free_to_start(p_workflow text, p_project_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -35409,8 +35582,7 @@ declare
           and t.status <> all (devart_private.finished_statuses())
           and (t.template_id = p_work.template_id
                or p_work.template_id = '00000000-0000-0000-0000-000000000000')
-          and (t.required_capabilities <> '{devart:assignment}'
-               or devart_private.outlasts_run(t) is not true)
+          and (t.kind <> 'assignment' or devart_private.outlasts_run(t) is not true)
         order by t.id limit 1000 for no key update skip locked);
     v_left int := 1000 - cardinality(v_locked);
     v_below uuid[];
@@ -35468,7 +35640,7 @@ begin
                    or p_work.template_id = '00000000-0000-0000-0000-000000000000')
               and not (t.status = 'DONE' and t.template_id = any (v_lasting))
               -- An assignment cancels its own turns.
-              and t.required_capabilities <> '{devart:assignment}'
+              and t.kind <> 'assignment'
             union
             select c.id from below b join devart.tasks c on c.parent_task_id = b.id
         )
@@ -35582,8 +35754,7 @@ declare
             where t.workflow_run_id = p_work.run_id
               and (v_is_whole_run or t.template_id = p_work.template_id)
               and t.status <> all (devart_private.finished_statuses())
-              and (t.required_capabilities <> '{devart:assignment}'
-                   or devart_private.outlasts_run(t) is not true)
+              and (t.kind <> 'assignment' or devart_private.outlasts_run(t) is not true)
         ) or devart_private.open_below(p_work, 1) <> '{}' then interval '1 second' end;
 begin
     if v_again is null then
@@ -35638,8 +35809,6 @@ commit;
 
 begin;
 -- Retries a failed or cancelled run, keeping the work that succeeded.
-
-drop function if exists devart_private.go_on_from_nodes(devart.workflow_runs);
 
 -- Recounts the unfinished predecessors of each blocked node, and starts the nodes that have none.
 -- Used after a retry or a fork, which set the status of nodes directly. p_until is as for
@@ -35814,7 +35983,7 @@ set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off se
 set max_parallel_workers_per_gather = 0 as $$
     with recursive work (id, is_below, runs_again) as (
         select t.id, false, t.status in ('FAILED', 'CANCELLED') from devart.tasks t
-        where t.workflow_run_id = p_run_id and t.required_capabilities <> '{devart:assignment}'
+        where t.workflow_run_id = p_run_id and t.kind <> 'assignment'
         union
         select c.id, true, w.runs_again and c.status in ('FAILED', 'CANCELLED')
         from work w join devart.tasks c on c.parent_task_id = w.id
@@ -35830,7 +35999,6 @@ set max_parallel_workers_per_gather = 0 as $$
     end
     on conflict do nothing
 $$;
-drop function if exists devart_private.note_failed_below(uuid);
 
 -- Returns the tasks in ended_below that cannot be requeued yet. They depend, directly or not, on a
 -- CANCELLED task that is not in ended_below, such as a task of the run itself.
@@ -35858,8 +36026,6 @@ begin
         select h.id from hindered h);
 end
 $$;
-
-drop function if exists devart_private.take_up_below;
 
 -- Requeues the descendants that failed or were cancelled with the run (cancel_portion), in batches
 -- of 1000 until p_until. Returns whether it requeued all that it could. Locked tasks are skipped,
@@ -36028,7 +36194,6 @@ begin;
 -- earlier run's variables, and without names those to remove.
 -- Errors: P0002, 22023 an unknown from_key or variables.<path>, 55000 a predecessor did not
 -- succeed, its results may have been deleted, or the workflow is not active, 23505, 42501.
-drop function if exists devart.fork_run(uuid, text, jsonb, text);
 create or replace function devart.fork_run(
     run_id uuid, from_key text, variables jsonb default null, idempotency_key text default null,
     without text[] default '{}'
@@ -36505,7 +36670,6 @@ end
 $$;
 
 -- The function that handles an event of this approval; null when there is none.
-drop function if exists devart_private.approval_handler(text, devart.approval_subject);
 create or replace function devart_private.approval_handler(
     p_event text, p_approval devart.approvals
 )
@@ -36570,10 +36734,6 @@ set search_path = pg_catalog, pg_temp as $$
     on conflict do nothing
     returning id
 $$;
-
--- Drops the older signatures without service_id or delegate_to, which would make calls ambiguous.
-drop function if exists
-    devart.decide_approval(uuid, text, text), devart.decide_approval(uuid, text, text, uuid);
 
 -- Votes on an approval. It is decided by one rejection, or by a quorum of votes for the same
 -- outcome. decision is approve, reject or delegate, and for some subjects revise or substitute:
@@ -36693,7 +36853,6 @@ end
 $$;
 
 -- The decisions that this approval allows, apart from delegate.
-drop function if exists devart_private.decisions_of(devart.approval_subject);
 create or replace function devart_private.decisions_of(p_approval devart.approvals)
 returns text[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -36705,8 +36864,6 @@ begin
     return v_decisions;
 end
 $$;
-
-drop function if exists devart_private.open_approval;
 
 -- Locks and returns the approval. Raises an error unless it still accepts votes and its subject is
 -- unchanged.
@@ -36745,9 +36902,6 @@ begin
     return v_approval;
 end
 $$;
-
-drop function if exists devart_private.conclude_approval(devart.approvals);
-drop function if exists devart_private.approval_is_current(devart.approvals);
 
 -- Closes the approval if the votes decide it, and calls the subject's handler. p_substitute is the
 -- fallback service that the latest vote chose, if any.
@@ -36860,8 +37014,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.cancel_waiting_task(uuid, text);
-
 -- The wake-up value for a task that is requeued with a decision (steps/waits.sql).
 create or replace function devart_private.decision_in_short(p_approval devart.approvals)
 returns jsonb language sql stable
@@ -36929,8 +37081,6 @@ set search_path = pg_catalog, pg_temp as $$
     select k.issued_by from devart_private.agent_api_keys k
     where k.agent_id = p_id and k.issued_by is not null
 $$;
-
-drop function if exists devart_private.approval_involved_task(devart.approvals);
 
 -- The parties involved in a task, and when they acted:
 -- - the task's requesters;
@@ -37173,8 +37323,10 @@ set search_path = pg_catalog, pg_temp as $$
             union
             select r.user_id from devart_private.members_of(p_approval.project_id) r
             where r.role <= 'supervisor'
-              -- `devart token` and the demo create this account. No user signs in with it.
-              and r.user_id is distinct from devart_private.user_of('supervisor@devart.local')
+              -- The CLI and the demo create these accounts. No user signs in with them.
+              and not exists (
+                  select from unnest('{supervisor,operator,approver}'::text[]) n
+                  where r.user_id = devart_private.user_of(n || '@devart.local'))
               and not exists (
                   select from devart.approval_delegations d
                   where d.approval_id = p_approval.id and d.delegator = r.user_id)
@@ -37189,8 +37341,6 @@ commit;
 begin;
 -- Using an approval. An approved action runs once, and only as the approvers saw it. Call
 -- consume_approval in the transaction that performs the action.
-
-drop function if exists devart_private.is_same_life;
 
 -- Whether the task has not reached a final status since p_since.
 create or replace function devart_private.has_not_finished_since(
@@ -37405,8 +37555,6 @@ commit;
 begin;
 -- The inbox: approvals and everything else that needs a user's attention.
 
-drop function if exists devart_private.troubles(uuid, int);
-
 -- The inbox items other than approvals and questions:
 -- - tasks and runs that failed permanently in the last week;
 -- - schedules that paused themselves;
@@ -37426,7 +37574,7 @@ set search_path = pg_catalog, pg_temp as $$
         select greatest(uuid_send(p_after), decode(lpad(to_hex((extract(
             epoch from now() - interval '30 days') * 1000)::bigint), 12, '0'), 'hex')) as after
     )
-    (select t.id, 'task', concat(case when t.required_capabilities = '{devart:assignment}'
+    (select t.id, 'task', concat(case when t.kind = 'assignment'
              then t.payload ->> 'repository' || ': ' end, t.title),
          t.last_error::text, t.finished_at
      from bounds b, unnest(enum_range(null::devart.task_priority)) p,
@@ -37549,11 +37697,6 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- Drops the older signatures.
-drop function if exists devart.inbox(uuid, int);
-drop function if exists devart.inbox(uuid, int, boolean);
-drop function if exists devart.inbox(uuid, int, boolean, text);
-
 -- Lists the inbox, oldest first: at most max_rows (1 to 1000) items after the id `after`. Snoozed
 -- items are listed only with snoozed, and only_kind filters by kind. Any caller who may see
 -- approvals may call it. Columns:
@@ -37569,7 +37712,7 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 --   questions about the same change of a request, a page has only the oldest.
 --
 -- Errors: 22023 max_rows out of range.
-create function devart.inbox(
+create or replace function devart.inbox(
     after uuid default null, max_rows int default 50, snoozed boolean default false,
     only_kind text default null
 )
@@ -37850,6 +37993,13 @@ create or replace function devart_private.tasks_after_content_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if (new.title::text, new.description::text, devart.readable_json(new.payload)::text,
+        new.service_id, new.estimated_cost_usd::text, new.required_capabilities::text[])
+       is not distinct from
+       (old.title::text, old.description::text, devart.readable_json(old.payload)::text,
+        old.service_id, old.estimated_cost_usd::text, old.required_capabilities::text[]) then
+        return null;
+    end if;
     insert into devart_private.task_editors (task_id, editor)
     select new.id, devart.my_id() where devart.my_id() is not null
     on conflict (task_id, editor) do update set edited_at = excluded.edited_at;
@@ -37864,18 +38014,6 @@ end
 $$;
 
 -- Compares as text, as content_digest does, so 1.0 differs from 1.
-create or replace trigger tasks_after_content_edit
-    after update of title, description, payload, service_id, estimated_cost_usd,
-        required_capabilities
-    on devart.tasks
-    for each row when (
-        (new.title::text, new.description::text, devart.readable_json(new.payload)::text,
-         new.service_id, new.estimated_cost_usd::text, new.required_capabilities::text[])
-        is distinct from
-        (old.title::text, old.description::text, devart.readable_json(old.payload)::text,
-         old.service_id, old.estimated_cost_usd::text, old.required_capabilities::text[])
-    )
-    execute function devart_private.tasks_after_content_edit();
 
 -- Expires the pending task approval. The history calls it for every task that leaves
 -- AWAITING_APPROVAL.
@@ -37902,8 +38040,6 @@ $$;
 
 create or replace trigger tasks_after_delete_asking after delete on devart.tasks
     for each row execute function devart_private.tasks_after_delete_asking();
-
-drop function if exists devart_private.approval_interested_task(devart.approvals);
 
 create or replace function devart_private.approval_decisions_task()
 returns text[] language sql immutable
@@ -37977,8 +38113,6 @@ set search_path = pg_catalog, pg_temp as $$
         devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8)
 $$;
 
-drop function if exists devart_private.budget_question_ends(uuid);
-
 -- The expiry time of a budget request. The usual approval lifetime starts at the next reset of the
 -- limit that refused (a service or a budgets row), since the reset may make the request
 -- unnecessary.
@@ -37991,13 +38125,11 @@ set search_path = pg_catalog, pg_temp as $$
             union all
             select l.window_end from devart.budgets l
             where l.id = p_scope_id and l.window_end < 'infinity'))
-        + case when exists (select from devart_private.issue_turns u where u.task_id = p_task_id)
+        + case when exists (select from devart.tasks t where t.id = p_task_id and t.kind = 'turn')
             then devart_private.proposal_lifetime()
             else make_interval(
                 secs => devart_private.setting_number('approval_expiry_seconds')::float8) end
 $$;
-
-drop function if exists devart_private.approval_interested_budget(devart.approvals);
 
 -- The parties with a conflict of interest: those involved in the task, and the users whose own
 -- budget would be raised.
@@ -38009,8 +38141,6 @@ set search_path = pg_catalog, pg_temp as $$
     select b.user_id, 'infinity' from devart.budgets b
     where b.scope = 'user' and b.id = any (devart_private.budgets_of(null, p_approval.subject_id))
 $$;
-
-drop function if exists devart_private.raise_budgets_for(devart_private.budget_waits);
 
 -- Raises each hard limit that blocks p_wait by the missing amount, for the current window only. The
 -- caller has locked the limits. Eligibility to approve is checked in approval_deciders.sql.
@@ -38051,8 +38181,6 @@ begin
     end loop;
 end
 $$;
-
-drop function if exists devart_private.grant_budget(uuid, uuid);
 
 -- Reserves an approved amount for the task, so that other tasks cannot spend it. The hold waits one
 -- day for the claim, or for the refused call if p_for_call.
@@ -38631,8 +38759,6 @@ set search_path = pg_catalog, pg_temp as $$
           and a.digest = sha256(devart_private.terms_of_grant(g)) and devart_private.has_votes(a))
 $$;
 
-drop function if exists devart_private.may_speak_for_strangers;
-
 -- Whether this task's requests may contain untrusted input: the task is external, or its agent may
 -- have read another task that is.
 create or replace function devart_private.may_have_untrusted_input(p_task devart.tasks)
@@ -38976,12 +39102,6 @@ set search_path = pg_catalog, pg_temp as $$
           and a.subject = 'step' and a.detail ->> 'step' = s.key and a.status = 'APPROVED'
           and a.digest = devart_private.step_digest(s) and devart_private.still_counts(a))
 $$;
-
-drop function if exists
-    devart_private.approval_decisions_once(),
-    devart_private.approval_is_current_once(devart.approvals),
-    devart_private.approval_granted_once(devart.approvals, uuid),
-    devart_private.approval_rejected_once(devart.approvals, text);
 
 create or replace function devart_private.approval_decisions_step()
 returns text[] language sql immutable
@@ -39719,6 +39839,7 @@ begin;
 
 -- The rule with the most specific tool part applies, then that with the most specific server part,
 -- then the strictest. So "deny */delete_*" overrides "allow github/*".
+-- The view runs with its reader's rights, so it cannot call the private star_to_like.
 create or replace view devart.tools with (security_invoker = true) as
 select s.name as server, t.name, t.description, t.effect,
     coalesce(r.action, case t.effect when 'pure' then 'allow' else 'ask' end) as action,
@@ -39849,9 +39970,6 @@ $$;
 -- Records the result of connecting to a server: its tools (an array of name, description and
 -- effect), or else the error. With p_account, each owner may be offered other tools. Their names
 -- are collected for the rules, each with its strictest effect and without its description.
-drop function if exists
-    devart_private.report_tool_server(text, boolean, boolean, jsonb, text),
-    devart_private.report_tool_server(text, boolean, boolean, jsonb, text, text);
 create or replace function devart_private.report_tool_server(
     p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text,
     p_account text default null, p_url_digest text default null
@@ -40113,9 +40231,6 @@ commit;
 begin;
 -- The result of a tool call that a user has confirmed as succeeded.
 
-drop function if exists
-    devart_private.confirmed_result(text, jsonb), devart_private.confirm_tool_run(uuid, jsonb);
-
 -- Whether the result of a call goes to a model, whose response names the tool.
 create or replace function devart_private.is_named_by_response(p_call devart.tool_calls)
 returns boolean language plpgsql stable
@@ -40166,9 +40281,6 @@ commit;
 begin;
 -- Approvals of tool calls. A first run needs the approval of an exact action, "TOOL ARGUMENTS"
 -- (approvals/approval_action.sql). A second run needs that of a step (approvals/approval_step.sql).
-
-drop function if exists devart_private.tool_approval_request(devart.tool_calls),
-    devart_private.for_customer, devart_private.for_policies;
 
 -- The kinds confirmation and policies have keys of their own, so that no other approval answers
 -- them. An action is at most 256 KiB, so longer arguments are cut and identified by their hash.
@@ -40306,17 +40418,6 @@ begin;
 -- describes their members. Every flag must be true or false. These functions write nothing. The
 -- caller has locked the call's task, if it has one.
 
-drop function if exists
-    devart_private.decide_tool_call(devart.tool_calls, boolean, boolean),
-    devart_private.decide_tool_call(devart.tool_calls, boolean, jsonb),
-    devart_private.authorize_tool_call, devart_private.authorize_second_run,
-    devart_private.is_error_replayed, devart_private.is_stale_read, devart_private.has_run_since,
-    devart_private.previous_tool_call, devart_private.repeat_tool_call,
-    devart_private.is_under_policy, devart_private.apply_policies, devart_private.check_totals,
-    devart_private.policy_answer, devart_private.rejected_objections,
-    devart_private.covers_objections, devart_private.replay_denial, devart_private.guard_tool_call,
-    devart_private.require_confirmation, devart_private.doubt_restored_call;
-
 -- The fact record, apart from a previous identical call of the same attempt.
 create or replace function devart_private.record_of_call(p_call devart.tool_calls)
 returns jsonb language plpgsql stable
@@ -40450,8 +40551,6 @@ commit;
 begin;
 -- Writes the decision about a tool call (pg_devart/core/src/tool_call/decision.rs).
 
-drop function if exists devart_private.start_tool_call, devart_private.start_under_policies;
-
 create or replace function devart_private.write_replay(
     p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb
 )
@@ -40566,9 +40665,6 @@ commit;
 
 begin;
 -- Records the calls that do not run, and tells the agent and users.
-
-drop function if exists devart_private.reject_tool_call, devart_private.denial_in_words,
-    devart_private.emit_denial, devart_private.raise_for_code;
 
 -- The start of the error for a task's call that must not run. A policy can also stop a second run.
 create or replace function devart_private.not_run_in_words(p_call devart.tool_calls)
@@ -40769,21 +40865,6 @@ $$;
 --   other_files  only if patient: it was recorded with other files, so let parallel calls go first
 -- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
 -- Errors: those of begin_step.
-drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
-    text);
-drop function if exists devart.begin_tool_call(
-    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
-    text, text, jsonb);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
@@ -40989,8 +41070,6 @@ $$;
 -- extra: JSON text that a replay returns beside them. context: the fields that the call changed, as
 -- for begin_tool_call. had_no_effect: the tool failed before it did anything.
 -- The first outcome stays. Errors: those of complete_step, P0002 no such call.
-drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text),
-    devart.finish_tool_call(uuid, uuid, uuid, text, text, text);
 create or replace function devart.finish_tool_call(
     task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null,
     extra text default null, context jsonb default null, had_no_effect boolean default false
@@ -41327,9 +41406,6 @@ begin;
 -- Admits a call to a tool server. Called by the gateway.
 
 -- Reserves the price of the call and starts it. Over budget, its task waits as for a model call.
-drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8),
-    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean),
-    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, jsonb, uuid, float8, boolean);
 create or replace function devart_private.pay_for_tool_call(
     p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb, p_service_id uuid,
     p_hold_seconds float8, p_may_wait boolean, p_options jsonb
@@ -41552,7 +41628,6 @@ $$;
 -- p_outcome: succeeded, failed, or unknown if the server did not respond. p_abandoned: the client
 -- did not wait for the result. p_had_no_effect: the tool did not start. Needs no lease, so the call
 -- of a crashed agent is not lost. Calling it again changes nothing.
-drop function if exists devart_private.finish_server_call(uuid, text, text, text, boolean);
 create or replace function devart_private.finish_server_call(
     p_id uuid, p_outcome text, p_result text, p_error text, p_abandoned boolean,
     p_had_no_effect boolean default false
@@ -41965,10 +42040,6 @@ begin
 end
 $$;
 
-drop function if exists
-    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint),
-    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint, bigint);
-
 -- Replaces each call's estimate by its usage, which is null if the provider served nothing. If the
 -- provider was at fault, the request is refunded to the caller's limits, so that a failover counts
 -- once. The arguments are those of finish_model_calls.
@@ -42083,7 +42154,6 @@ $$;
 
 -- Adds a call's limits to its plan, with the output tokens that count against them. A deployment
 -- with a token limit counts the cap that the gateway sends. Otherwise it counts the client's cap.
-drop function if exists devart_private.output_at_deployment(devart.model_calls, bigint, bigint);
 create or replace function devart_private.with_limits(
     p_plan devart_private.planned_call, p_model_id uuid, p_client_has_cap boolean
 )
@@ -42113,8 +42183,6 @@ $$;
 
 -- Calls hold_model_call, unless rate_refusal refuses the call. A call that loses a race for the
 -- remaining capacity gets the verdict wait_for_holds, so the gateway retries it.
-drop function if exists devart_private.hold_within_limits(
-    devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, float8, bigint);
 create or replace function devart_private.hold_within_limits(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -42327,8 +42395,7 @@ begin;
 -- The tokens that each call counts against each of its limits. least_output counts even if the
 -- reply is shorter: Azure OpenAI does not refund the unused part of a cap, but Anthropic's
 -- providers do.
-drop function if exists devart_private.planned_usage(devart_private.planned_call[]);
-create function devart_private.planned_usage(p_plans devart_private.planned_call[])
+create or replace function devart_private.planned_usage(p_plans devart_private.planned_call[])
 returns table (
     limit_id uuid, call_id uuid, tokens bigint, least_output bigint, likely_output bigint
 )
@@ -43020,7 +43087,6 @@ $$;
 
 -- Stores a gateway's result: an error, the consent page with its state, or else the grant,
 -- which is for the tool server's URL with p_url_digest.
-drop function if exists devart_private.advance_tool_authorization(uuid, text, bytea, text, text);
 create or replace function devart_private.advance_tool_authorization(
     p_id uuid, p_error text, p_sealed bytea, p_url text, p_state text,
     p_url_digest text default null
@@ -43640,10 +43706,6 @@ begin;
 -- Matches a tool call to one of the identical recorded calls, which
 -- pg_devart/core/src/replay/calls.rs compares with it.
 
-drop function if exists devart_private.digests_fit, devart_private.unexplained_fields,
-    devart_private.differences_from(devart.tool_calls, devart.tool_calls, jsonb, timestamptz),
-    devart_private.place_tool_call(devart.tool_calls, jsonb, text[]);
-
 -- Errors: 22023.
 create or replace function devart_private.check_context(p_context jsonb)
 returns void language plpgsql strict
@@ -43857,8 +43919,6 @@ begin
            or p_server is not null and right(c.name, length(p_tool) + 1) = '_' || p_tool);
 end
 $$;
-
-drop function if exists devart_private.equal_arguments;
 
 -- Chooses among the responses of parallel agents. Returns the response whose tool call has the most
 -- similar arguments, or else the first.
@@ -44207,12 +44267,6 @@ begin
         order by r.created_at);
 end
 $$;
-
-drop function if exists devart_private.is_about_other_item,
-    devart_private.decisions_about_run(devart.tool_calls, jsonb, devart.tool_calls),
-    devart_private.decisions_about_run(devart.tool_calls, jsonb, jsonb, devart.tool_calls),
-    devart_private.decision_about_run(uuid, uuid, int),
-    devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
 -- Whether the arguments that identify the tool's effect show that a call does not repeat a run.
 create or replace function devart_private.is_other_effect(
@@ -44933,8 +44987,6 @@ begin;
 -- `once` calls that code makes with new arguments, such as a uuid, while a run of an earlier
 -- attempt has not been replayed.
 
-drop function if exists devart_private.asks_about_code, devart_private.alert_repeat_by_code;
-
 -- How many calls of this tool its response asks for. Null while that response is streamed.
 create or replace function devart_private.times_requested(p_call devart.tool_calls)
 returns int language plpgsql stable
@@ -45130,7 +45182,6 @@ $$;
 
 -- Whether this call has new arguments or files, and at least two earlier attempts were suspended
 -- inside calls of the same tool that were never resumed.
-drop function if exists devart_private.has_unused_waits(devart.tool_calls);
 create or replace function devart_private.has_unused_waits(
     p_call devart.tool_calls, p_has_other_files boolean
 )
@@ -45222,7 +45273,6 @@ $$;
 
 -- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
 -- and in turns of its conversation that did not finish or were replaced.
-drop function if exists devart_private.described_tool_request(devart.tool_calls, jsonb);
 create or replace function devart_private.described_tool_request(
     p_call devart.tool_calls, p_decision jsonb, p_context jsonb
 )
@@ -45276,9 +45326,6 @@ $$;
 -- Writes the decision ask. p_options has wait, context and question, as for begin_tool_call. The
 -- verdict is pending (the lease continues), waiting (the task is suspended), or busy while other
 -- steps of the attempt run, whose results would be lost.
-drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text),
-    devart_private.ask_about_tool_call(devart.tool_calls, jsonb, int),
-    devart_private.in_place_until;
 create or replace function devart_private.ask_about_tool_call(
     p_call devart.tool_calls, p_decision jsonb, p_options jsonb
 )
@@ -45399,7 +45446,6 @@ $$;
 -- The formats that are checked, each with its pattern and a hint for the customer. Seconds and the
 -- offset are optional, unlike in RFC 3339: browsers' inputs omit them, and Pydantic and Zod can
 -- accept that.
-drop function if exists devart_private.format_pattern(text);
 create or replace function devart_private.answer_formats()
 returns table (name text, pattern text, hint text) language sql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -45440,7 +45486,6 @@ $$;
 -- Returns the schema without the patterns that need backtracking. The result accepts every value
 -- that the original does, so a negation or a condition that has such a pattern is dropped as a
 -- whole. The formats in p_formats are added as patterns.
-drop function if exists devart_private.applied_answer_schema(jsonb, boolean);
 create or replace function devart_private.applied_answer_schema(p_schema jsonb, p_formats text[])
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -45666,10 +45711,6 @@ begin;
 -- handlers of the kind change. The same work is stored as the decision reject, and other work as
 -- approve.
 
-drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task,
-    devart_private.use_field_grants, devart_private.answer_by_field_grants,
-    devart_private.release_tasks_of_field;
-
 -- revise is not offered, because no agent would read the comment.
 create or replace function devart_private.approval_decisions_change()
 returns text[] language sql immutable
@@ -45813,7 +45854,6 @@ $$;
 -- Counts a use of a standing grant for each difference, if all have one, and returns the grants. A
 -- grant for a request covers only calls that were recorded before it, since what was taken for a
 -- deploy may be a loop.
-drop function if exists devart_private.use_change_grants;
 create or replace function devart_private.use_change_grants(p_task devart.tasks, p_changed jsonb)
 returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -45953,8 +45993,6 @@ commit;
 
 begin;
 -- What a user is shown with the question whether an attempt does the same work.
-
-drop function if exists devart_private.changes_in_words;
 
 create or replace function devart_private.change_in_words(p_change jsonb)
 returns text language sql immutable
@@ -46376,8 +46414,6 @@ set search_path = pg_catalog, pg_temp as $$
       and (c.asked_by = p_call.asked_by and c.digest <> p_call.digest) is not true
 $$;
 
-drop function if exists devart_private.restarted_runs;
-
 -- Runs of this tool that another conversation of the task or its forks asked for, so that this
 -- call's model does not know of them. A run counts if it shares a value with the call, or if this
 -- user message contains its own. Only the last 20 messages are read. p_options: as for
@@ -46549,8 +46585,6 @@ commit;
 begin;
 -- Explains the changes between attempts, and why an attempt paid again for model calls that an
 -- earlier one had made. Computed when devart.why is called, so it adds no cost to a call.
-
-drop function if exists devart_private.changed_tool;
 
 -- Whether a command with the task's token has worked on it, such as a coding agent, whose tools
 -- cannot be wrapped. Only that, or the answer "other work", makes an attempt exact.
@@ -47195,7 +47229,6 @@ end
 $$;
 
 -- Errors: those of require_last_turn and replace_turns, 42501.
-drop function if exists devart_private.equip_new_turn(uuid, uuid, text, int);
 create or replace function devart_private.equip_new_turn(
     p_task_id uuid, p_replaces uuid, p_on_question text, p_lease_seconds int, p_last_turn uuid
 )
@@ -47239,11 +47272,7 @@ commit;
 begin;
 -- The customer and the conversation of a task.
 
-drop trigger if exists tasks_assign_customer on devart.tasks;
-drop trigger if exists tasks_record_customer on devart.tasks;
-drop function if exists devart_private.assign_customer();
-
--- The customer and the conversation's concurrency key of a new task, for tasks_before_insert.
+-- The customer and the conversation's concurrency key of a new task, for before_task_insert.
 -- Errors: 22023.
 create or replace function devart_private.customer_of_new_task(
     p_customer text, p_conversation text, p_parent_task_id uuid, p_run_id uuid,
@@ -47271,7 +47300,8 @@ begin
         -- Only the turns that devart creates for an assignment have a parent.
         if num_nonnulls(p_concurrency_key, p_concurrency_limit) > 0
            or p_parent_task_id is not null and (devart_private.is_api_caller() or not exists (
-               select from devart_private.assignments a where a.task_id = p_parent_task_id)) then
+               select from devart.tasks t
+               where t.id = p_parent_task_id and t.kind = 'assignment')) then
             perform devart_private.refuse_argument('conversation',
                 'cannot be combined with parent_task_id, concurrency_key or concurrency_limit');
         end if;
@@ -47299,22 +47329,6 @@ begin
     end if;
 end
 $$;
-
--- Errors: 55000.
-create or replace function devart_private.keep_customer()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if (new.customer, new.conversation) is distinct from (old.customer, old.conversation) then
-        perform devart_private.refuse_argument(
-            'customer', 'and conversation cannot be changed', '55000');
-    end if;
-    return new;
-end
-$$;
-create or replace trigger tasks_keep_customer before update of customer, conversation
-    on devart.tasks for each row execute function devart_private.keep_customer();
-drop function if exists devart_private.record_customer();
 
 -- Whether a customer may be waiting for the task. Its model calls skip the gateway's pause.
 create or replace function devart_private.is_customers_task(p_task_id uuid)
@@ -47440,9 +47454,6 @@ begin
     return new;
 end
 $$;
--- Triggers fire in name order, so this one runs after those that can change the status.
-create or replace trigger tasks_track_turn before update of status, lease_expires_at on devart.tasks
-    for each row when (new.conversation is not null) execute function devart_private.track_turn();
 
 -- The first unfinished turn. Null if there is none, or if the key is not a conversation's.
 create or replace function devart_private.current_turn(p_key_id uuid)
@@ -48510,9 +48521,6 @@ begin;
 -- Hooks for creating, copying and deleting a task that handle its files, turn and stream.
 
 -- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
-drop function if exists devart.equip_new_task(uuid, numeric, uuid[]),
-    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int),
-    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int, boolean);
 create or replace function devart.equip_new_task(
     task_id uuid, budget_usd numeric, files uuid[], replaces uuid default null,
     on_question text default null, lease_seconds int default null, untrusted boolean default false,
@@ -49681,10 +49689,9 @@ begin
         perform devart_private.refuse_argument('max_media_bytes', 'must be 0 or more');
     end if;
     select c.* into v_own from devart_private.conversation_turns c where c.task_id = task_id;
-    -- A turn that began with an older SDK keeps that SDK's prompt, so that its calls are replayed.
-    if not found or v_own.has_read_transcripts and v_own.history_windows is null then
+    if not found then
         return json_build_object(
-            'use_transcripts', found, 'note', null, 'turns', '[]'::json, 'task_ids', '[]'::json);
+            'use_transcripts', false, 'note', null, 'turns', '[]'::json, 'task_ids', '[]'::json);
     end if;
     if v_own.history_windows -> v_options is null then
         v_own.history_windows := coalesce(v_own.history_windows, '{}') || jsonb_build_object(
@@ -50614,8 +50621,6 @@ set search_path = pg_catalog, pg_temp as $$
         || convert_to(p_text, 'UTF8'))
 $$;
 
-drop function if exists devart_private.passage_digest(text, text, text);
-
 -- Returns the key under which a passage's vector is looked up. The key of a short passage includes
 -- its title and headings, which carry much of its meaning. The key of a long one does not, so a new
 -- title does not cost a new embedding.
@@ -50694,8 +50699,6 @@ begin
     return v_found;
 end
 $$;
-
-drop function if exists devart.add_knowledge(text, text, jsonb, text, devart.task_trust);
 
 -- Adds a document and returns its row. It replaces a document with the same source, or without a
 -- source one with the same title and content, and keeps that id. Keyword search finds it
@@ -51145,9 +51148,7 @@ $$;
 -- A model change recreates all vectors in the background, and searches use the old ones until then
 -- (renew_vectors). Rejected texts are retried once, since a wrong setting may have been the cause.
 -- Errors: 42501 another login, 55000 it would replace the vectors of another model.
-drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric),
-    devart_private.use_embedder(text, text[], text[], text, numeric, text[]);
-create function devart_private.use_embedder(
+create or replace function devart_private.use_embedder(
     model text, models text[], free_models text[], service text, usd_per_token numeric,
     replaces text[] default null
 )
@@ -51225,8 +51226,6 @@ begin
     return v_answer;
 end
 $$;
-
-drop function if exists devart_private.hold_for_embedding(text, bigint);
 
 -- Reserves money for a batch. Returns null for a free model. A refusal pauses paid embedding for 30
 -- seconds, in this project or in all.
@@ -51416,8 +51415,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.store_embeddings(text, bytea[], real[], uuid, bigint);
-
 -- Stores the outcome of a batch in one transaction.
 -- - digests, vectors: the embedded texts, with 1536 numbers for each.
 -- - tokens: the usage of the whole batch. Null if unknown: the hold is then presumed spent when it
@@ -51476,9 +51473,6 @@ begin
     end if;
 end
 $$;
-
-drop function if exists devart_private.return_embeddings(
-    text, bytea[], text, boolean, float8, boolean);
 
 -- Releases texts that could not be embedded.
 -- - is_final: they failed permanently. Otherwise they are retried with exponential backoff.
@@ -51667,7 +51661,6 @@ begin
         select from devart.knowledge_base k where k.input_sha256 = e.input_sha256);
 end
 $$;
-drop function if exists devart_private.forget_texts(bytea[], uuid);
 
 -- Deletes queries after a week, or after an hour if they have no vector. Deletes texts that no
 -- passage uses after 30 days if they have no vector, else after retention_days_vectors, so that
@@ -51756,14 +51749,6 @@ declare
         select n.nspname from pg_extension e join pg_namespace n on n.oid = e.extnamespace
         where e.extname = 'vector');
 begin
-    -- Drop the older version, which has no model column.
-    if exists (
-        select from pg_proc p
-        where p.pronamespace = 'devart'::regnamespace and p.proname = 'match_knowledge'
-          and p.proargnames[array_upper(p.proargnames, 1)] <> 'model'
-    ) then
-        drop function devart.match_knowledge;
-    end if;
     execute format($sql$
 create or replace function devart.match_knowledge(
     query_embedding %1$I.vector, match_threshold float8 default -1, match_count int default 10,
@@ -52345,8 +52330,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.install_workflow(devart.marketplace_items);
-
 -- Creates a workflow under the item's name, as its newest version, and activates it. Each item
 -- version gets its own workflow version, even if the manifest is the same, so that their statistics
 -- stay separate.
@@ -52396,8 +52379,6 @@ begin
         'api_key', v_agent -> 'api_key', 'configuration', v_configuration);
 end
 $$;
-
-drop function if exists devart.install_item(text, text, text, jsonb);
 
 -- Installs a marketplace item. A null version selects the one in the view devart.marketplace. A
 -- workflow is created as owner/name and can be started. For an agent, the result has the API key,
@@ -52557,8 +52538,6 @@ set search_path = pg_catalog, pg_temp as $$
     select lpad((1e15 - p_uses)::bigint::text, 16, '0') || ' '
 $$;
 
-drop function if exists devart.search_marketplace(text, text, devart.item_type, boolean);
-
 -- Searches the marketplace. Every word of query must occur in the name, description or tags,
 -- ignoring case. place is the sort key: the name, preceded with by_use by the rank of its uses in
 -- the last 30 days. Returns at most max_rows (1 to 1000, or null for all) whose place follows
@@ -52674,12 +52653,6 @@ commit;
 begin;
 -- Aggregates of the ledger. The same functions add new rows to the summary tables of
 -- 0130_costs.sql, and compute at query time the part that those tables do not have yet.
-
-drop function if exists
-    devart_private.entries_between(uuid, uuid, date),
-    devart_private.usage_between(uuid, uuid, date),
-    devart_private.units_between(uuid, uuid, date),
-    devart_private.task_costs_between(uuid, uuid);
 
 -- The ledger rows after p_after and up to p_to, with the workflow and kind of their tasks. p_day
 -- and p_project_id are optional filters.
@@ -53731,8 +53704,6 @@ begin;
 -- Flags tasks that cost far more than others of their kind in their project. The decision is
 -- made in pg_devart/core/src/outlier.rs.
 
-drop function if exists devart_private.ended_costs(text, devart_private.task_totals[]);
-
 -- The totals of the latest 10,000 tasks of a kind that finished in the last 30 days. p_live has
 -- current figures for the tasks whose outcome or full cost is not in task_totals yet.
 create or replace function devart_private.ended_costs(
@@ -54136,9 +54107,6 @@ begin
     end if;
 end
 $$;
-
-drop function if exists devart.create_gateway_key(
-    text, boolean, numeric, devart.budget_period, text[], text[], timestamptz, boolean);
 
 -- Errors: 22023, 23505 the name is taken, 42501, 53400 too many keys, 55000 an archived project or
 -- a viewer who needs a budget.
@@ -54629,6 +54597,53 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/keys/gateway_tokens.sql ----
+
+begin;
+-- The tokens with which tasks call the gateway.
+
+-- Returns the token with which a task calls the gateway. It is valid only there, and only until the
+-- lease ends. Without provider_fetch, the gateway refuses its requests that ask the provider to
+-- fetch a URL, search the web or call an MCP server. Returns null after it has declined a turn
+-- whose goal the agent cannot run, since an SDK may call a model before it asks for the checkout.
+-- Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
+create or replace function devart.gateway_token(
+    task_id uuid, lease_token uuid, provider_fetch boolean default true
+)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_sealed uuid := devart_private.seal_lease_token(gateway_token.lease_token);
+    v_is_operator boolean := not devart_private.is_api_caller();
+begin
+    if not exists (
+        select from devart.tasks t
+        where t.id = gateway_token.task_id and t.lease_token = v_sealed
+          and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
+          and devart_private.in_project(t.project_id)
+    ) and (v_is_operator or devart.my_agent_id() is not null) then
+        perform devart_private.refuse_argument(
+            'lease_token', 'is not the current lease of the task', '55P03');
+    end if;
+    if not v_is_operator and not (
+        devart.is_my_task_in_progress(gateway_token.task_id) and exists (
+            select from devart.tasks t
+            where t.id = gateway_token.task_id and t.lease_token = v_sealed)
+    ) then
+        raise exception 'only the agent that works on the task may do this' using errcode = '42501';
+    end if;
+    if devart_private.decline_unless_goal_runs(task_id, lease_token) is not null then
+        return null;
+    end if;
+    return format('dvg_%s_%s', replace(gateway_token.task_id::text, '-', ''),
+        encode(case when gateway_token.provider_fetch
+            then devart_private.gateway_token_secret(v_sealed)
+            else devart_private.no_fetch_token_secret(v_sealed) end, 'hex'));
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/retention/months.sql ----
 
 begin;
@@ -55019,8 +55034,6 @@ begin;
 create index if not exists task_events_at_idx on devart.task_events
     using brin (at) with (pages_per_range = 32, autosummarize = on);
 
-drop function if exists devart_private.ended_between(timestamptz, timestamptz);
-
 -- Counts by hour the tasks that completed or failed after p_after and up to p_to. Parallelism is
 -- off, because with a long history Postgres would start workers on each load of the Overview.
 create or replace function devart_private.ended_between(p_after timestamptz, p_to timestamptz)
@@ -55207,7 +55220,6 @@ $$;
 
 -- Returns whether a run's tasks can be deleted: the run has expired, and so have all forks that
 -- read its results. Failed runs expire only if p_failed_before is given.
-drop function if exists devart_private.run_may_go(uuid, timestamptz);
 create or replace function devart_private.run_may_go(
     p_run_id uuid, p_ended_before timestamptz, p_failed_before timestamptz default null
 )
@@ -55269,7 +55281,6 @@ $$;
 -- Returns the tasks among p_ids that can be deleted: they ended before p_ended_before without
 -- failing, they have no open hold, their parent, run and dependents can no longer read them, and
 -- none of their children is kept. Tasks that failed before p_failed_before count as ended too.
-drop function if exists devart_private.tasks_that_may_go(uuid[], timestamptz);
 create or replace function devart_private.tasks_that_may_go(
     p_ids uuid[], p_ended_before timestamptz, p_failed_before timestamptz default null
 )
@@ -55960,8 +55971,6 @@ begin
     perform devart_private.erase_stops_and_errors(p_ids);
 end
 $$;
-
-drop function if exists devart_private.erase_remarks;
 
 -- Deletes the recorded maintenance errors and the stops of these tasks or runs.
 create or replace function devart_private.erase_stops_and_errors(p_ids uuid[])
@@ -57046,20 +57055,13 @@ create or replace function devart_private.tasks_after_edit_invite()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if devart_private.task_messages_wanted() then
+    if (old.lane_id, old.priority) is distinct from (new.lane_id, new.priority)
+       and devart_private.task_messages_wanted() then
         perform devart_private.send_task_messages('invite', array[new.id]);
     end if;
     return null;
 end
 $$;
-
-create or replace trigger tasks_after_edit_invite after update of priority, required_capabilities
-    on devart.tasks
-    for each row when (
-        old.status = 'TODO' and new.status = 'TODO'
-        and (old.lane_id, old.priority) is distinct from (new.lane_id, new.priority)
-    )
-    execute function devart_private.tasks_after_edit_invite();
 
 -- Returns each lane's routing key, and whether a task has waited in it for more than
 -- waiting_seconds. That is false while the outbox has a backlog as old, which may contain the
@@ -57125,7 +57127,6 @@ $$;
 
 -- Sends a notification for every queued task, or for those of the given lanes. The bridge calls it
 -- when queues are new, or empty while tasks wait. Returns the number of tasks.
-drop function if exists devart_private.invite_waiting_tasks(text);
 create or replace function devart_private.invite_waiting_tasks(routing_keys text[] default null)
 returns bigint language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -57144,15 +57145,6 @@ begin
     perform devart_private.send_task_messages('invite', v_task_ids);
     return coalesce(cardinality(v_task_ids), 0);
 end
-$$;
-
--- The variant for one lane, which bridges of the previous release call.
-create or replace function devart_private.invite_waiting_tasks(routing_key text)
-returns bigint language sql security definer
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.invite_waiting_tasks(
-        case when invite_waiting_tasks.routing_key is not null
-            then array[invite_waiting_tasks.routing_key] end)
 $$;
 reset role;
 commit;
@@ -57342,12 +57334,6 @@ commit;
 begin;
 -- Tracks pull requests, ordering events by GitHub's timestamps: their heads, their repository's
 -- name, and the changes that make earlier reviews obsolete.
-
--- Drops functions that predate links (github_review_per_head.sql).
-drop function if exists
-    devart_private.create_review_task(jsonb), devart_private.workflow_of_repository(text),
-    devart_private.begin_review(jsonb), devart_private.cancel_reviews(uuid[], text),
-    devart_private.github_time(jsonb), devart_private.follow_pull_request(jsonb);
 
 -- The part of a pull request that a reviewing agent starts from. head_repository is null once a
 -- fork was deleted.
@@ -57596,11 +57582,6 @@ set search_path = pg_catalog, pg_temp as $$
     for no key update
 $$;
 
--- Drops obsolete signatures.
-drop function if exists
-    devart_private.take_github_comment(jsonb, text),
-    devart_private.ask_once_more(devart_private.pull_requests, text, text, text);
-
 -- Handles a comment. A user with write access requests another review with a comment whose first
 -- line is /review. The event proves write access only for the owner: members may be read-only, and
 -- private members are not shown as members. For other users the bridge asks GitHub, and
@@ -57812,9 +57793,6 @@ create or replace trigger github_rules_audit after insert or update or delete
     on devart.github_rules
     for each row execute function devart_private.audit();
 
--- Drops an obsolete signature.
-drop function if exists devart_private.rule_of_repository(text, text);
-
 -- Returns the most specific rule for a repository: owner/name, then owner/*, then *. Within each, a
 -- rule for this action takes precedence over one for the whole event.
 create or replace function devart_private.rule_of_repository(
@@ -57889,17 +57867,6 @@ $$;
 -- a rule gives its project access to the repository.
 -- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow, 23505
 -- another project has this rule, 42501.
-drop function if exists
-    devart.set_github_rule(text, text, text, text[], devart.task_priority, devart.task_trust);
-drop function if exists devart.set_github_rule(
-    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
-    boolean);
-drop function if exists devart.set_github_rule(
-    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
-    boolean, text[]);
-drop function if exists devart.set_github_rule(
-    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
-    boolean, text[], boolean);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default null,
@@ -58109,11 +58076,6 @@ set search_path = pg_catalog, pg_temp as $$
             or devart_private.is_agents_branch(p_about ->> 'head_ref') then 'external'
         else coalesce(p_rule.trust, 'external') end
 $$;
-
--- Drops obsolete functions.
-drop function if exists
-    devart_private.create_review_task(devart.github_rules, jsonb, devart.task_trust),
-    devart_private.start_review_run(devart.github_rules, jsonb, devart.task_trust);
 
 -- Creates the task for an event. p_about is its payload.
 create or replace function devart_private.create_github_task(
@@ -58663,9 +58625,7 @@ begin
 end
 $$;
 
--- Drops an obsolete signature. The function below reports the state of work that could not be
--- reported while the App's installation was inactive.
-drop function if exists devart_private.tell_missed_checks(bigint);
+-- Reports the state of work that could not be reported while the App's installation was inactive.
 create or replace function devart_private.tell_missed_checks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -58780,8 +58740,6 @@ begin
     return v_id;
 end
 $$;
-
-drop function if exists devart_private.valid_words;
 
 -- Filters dead-lettered messages before a retry: deletes the superseded ones and returns the rest.
 -- A superseded review is still posted, but as a COMMENT without its verdict.
@@ -59189,8 +59147,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.check_verdict;
-
 -- Whether the caller may post something that GitHub counts toward a merge. An agent may not if its
 -- task has untrusted input and no approval to publish.
 create or replace function devart_private.may_allow_merge(p_task_id uuid)
@@ -59257,9 +59213,6 @@ set search_path = pg_catalog, pg_temp as $$
         when p_kind = p_link.kind then p_kind
         else p_kind || coalesce(substring(p_link.kind from '^devart/code-review(/.+)$'), '') end
 $$;
-
-drop function if exists devart_private.say_conclusion(
-    devart_private.github_links, devart_private.pull_requests, jsonb);
 
 -- Builds the bridge's check message, in the format of say_check, for a link or for a caller without
 -- a task. Errors: 22023 with the path of the field.
@@ -59345,10 +59298,6 @@ begin
     return v_messages;
 end
 $$;
-
--- Drops the signature without approved, which would make calls ambiguous.
-drop function if exists
-    devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid);
 
 -- Posts feedback on a pull request. At least one of comment, check and review is required. An agent
 -- posts for a task that it has claimed, on the pull request of that task or its run. A supervisor
@@ -59714,11 +59663,6 @@ commit;
 
 begin;
 -- Reads the comments, reviews and conclusions in the results of a review's tasks.
-
-drop function if exists
-    devart_private.summary_of_work, devart_private.results_of_work,
-    devart_private.check_of_results, devart_private.words_of_result,
-    devart_private.say_results(devart_private.github_links, jsonb[]);
 
 -- Returns the JSON object that ends a text, or null. It must begin a line, and may be in a code
 -- fence. An object with text after it is not read, because it may be a quotation.
@@ -60216,8 +60160,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.report_repositories(jsonb, bigint[]);
-
 -- For the bridge: replaces the list, which took these seconds to read. Each element is {id, name,
 -- default_branch, topics, is_archived, is_fork, is_read_only, installation_id}. The rows of
 -- failed_installations, which could not be listed, stay.
@@ -60384,8 +60326,7 @@ declare
     v_mark constant text := devart_private.withheld_mark();
     v_cause constant text := left(split_part(new.last_error, e'\n', 1), 300);
 begin
-    if not exists (select from devart_private.issue_turns u where u.task_id = new.id)
-       or not devart_private.withholds_code(new.project_id) then
+    if not devart_private.withholds_code(new.project_id) then
         return new;
     end if;
     if old.status = 'IN_PROGRESS' and new.last_error <> v_cause
@@ -60412,10 +60353,6 @@ begin
 end
 $$;
 -- A fork or a replay of a turn has its repository, but no conversation.
-create or replace trigger tasks_withhold_outcome
-    before update of last_error, result on devart.tasks
-    for each row when (new.repository is not null)
-    execute function devart_private.withhold_outcome();
 
 -- A request for changes has the code of each line that it comments on.
 create or replace function devart_private.withhold_note()
@@ -60851,7 +60788,7 @@ begin
     end if;
     insert into devart.tasks as t (
         title, description, priority, required_capabilities, payload, trust, repository,
-        project_id, conversation, parent_task_id)
+        project_id, conversation, parent_task_id, kind)
     values (
         left(format('%s%s: %s', v_issue.name, '#' || v_issue.number, v_issue.title), 500),
         p_turn ->> 'message', coalesce(v_parent.priority, v_rule.priority),
@@ -60860,7 +60797,7 @@ begin
             'source', 'github', 'event', 'work', 'kind', v_turn.kind, 'repository', v_issue.name,
             'issue_number', v_issue.number, 'url', v_issue.url, 'sender', v_turn.sender),
         'external', devart_private.github_name(v_issue.name), v_issue.project_id,
-        v_issue.conversation, v_parent.id)
+        v_issue.conversation, v_parent.id, 'turn')
     returning t.* into v_task;
     v_turn.task_id := v_task.id;
     v_turn.created_at := clock_timestamp();
@@ -60907,7 +60844,6 @@ end
 $$;
 
 -- Finds or begins the conversation of a message from request_turn. Null if it has ended.
-drop function if exists devart_private.issue_for_request(uuid, jsonb, text);
 create or replace function devart_private.issue_for_request(
     p_rule devart.github_rules, p_event jsonb, p_title text
 )
@@ -61074,9 +61010,7 @@ create or replace function devart_private.follow_issue_turn()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if new.status = old.status then
-        return null;
-    elsif old.status = any (devart_private.finished_statuses()) and exists (
+    if old.status = any (devart_private.finished_statuses()) and exists (
         select from devart_private.issue_turns u
         join devart_private.issue_turns l on l.issue_id = u.issue_id and l.created_at > u.created_at
         where u.task_id = new.id and l.commit_id is not null
@@ -61088,8 +61022,7 @@ begin
                 then 'Continue its assignment instead.'
                 else 'Comment /devart on the issue instead.' end, '55000');
     elsif old.status = any (devart_private.finished_statuses()) and exists (
-        select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-        where a.task_id = new.parent_task_id and t.status <> 'WAITING'
+        select from devart.tasks t where t.id = new.parent_task_id and t.status <> 'WAITING'
           and (t.status <> 'FAILED' or not devart_private.can_reopen(t))
     ) then
         perform devart_private.refuse_argument('task_id', format('The turn''s assignment has '
@@ -61115,9 +61048,6 @@ begin
     return null;
 end
 $$;
-create or replace trigger tasks_follow_issue_turn after update of status on devart.tasks
-    for each row when (new.conversation ^@ 'github:')
-    execute function devart_private.follow_issue_turn();
 
 -- A conversation is deleted with its last turn and assignment. A deleted assignment's turns end.
 create or replace function devart_private.forget_issue_turns()
@@ -61259,8 +61189,6 @@ commit;
 
 begin;
 -- The input files that the bridge gives a turn: the logs of failed checks, and pictures.
-
-drop function if exists devart_private.attach_log, devart_private.inherit_logs;
 
 -- p_file has a name, and either a text as content or bytes as base64.
 create or replace function devart_private.attach_input(p_task devart.tasks, p_file jsonb)
@@ -61726,8 +61654,6 @@ set search_path = pg_catalog, pg_temp as $$
     where u.task_id = p_task_id
 $$;
 
-drop function if exists devart.task_checkout(uuid, uuid);
-
 -- Without runs_goals, a turn with a goal is declined, and the result has only the reason, as
 -- `declined`. Errors: those of lock_lease.
 create or replace function devart.task_checkout(
@@ -61793,7 +61719,7 @@ begin
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
         'has_given_environment', v_turn.has_given_environment is true,
-        'accepts_verification', true, 'verification_version', 2, 'goal', v_goal,
+        'goal', v_goal,
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),
@@ -61801,15 +61727,6 @@ begin
             devart_private.whole_turn(v_task), v_turn, v_patch is not null));
 end
 $$;
-
-drop function if exists devart_private.set_turn_commit(uuid, text, text, boolean, text, boolean);
-drop function if exists devart_private.set_turn_commit(
-    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb);
-drop function if exists devart_private.set_turn_commit(
-    uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
-
-drop function if exists
-    devart_private.identify_repository(devart_private.issue_turns, bigint, text);
 
 -- Stores the id and the current name that GitHub has for a turn's repository, since a name can
 -- redirect or be reused. Returns why the turn must not use that repository, or null.
@@ -61913,8 +61830,6 @@ set search_path = pg_catalog, pg_temp as $$
         k.secret || sha256('git'::bytea || k.secret || uuid_send(p_task.lease_token))), 'hex')
     from devart_private.lease_key k where p_task.status = 'IN_PROGRESS'
 $$;
-
-drop function if exists devart.git_ticket(uuid);
 
 -- The ticket of a submodule ends with its number, which git_source checks again. Errors: 42501.
 create or replace function devart.git_ticket(task_id uuid, submodule int default null)
@@ -62060,7 +61975,6 @@ set max_parallel_workers_per_gather = 0 as $$
 $$;
 
 -- p_status is that of the current turn. p_assignment has a null id for an issue.
-drop function if exists devart_private.state_of_issue(text, devart.task_status, text);
 create or replace function devart_private.state_of_issue(
     p_pull_state text, p_status devart.task_status, p_proposal_state text,
     p_assignment devart.tasks
@@ -62109,8 +62023,6 @@ set search_path = pg_catalog, pg_temp as $$
     select (p_assignment.payload ? 'dry_run' or p_assignment.result ->> 'outcome' = 'not_needed')
         is true
 $$;
-
-drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();
 
 -- task_id is the current turn, or the assignment before its first turn. Assignments are listed only
 -- on request, because they have no number, and those of runs only if they had work for an agent.
@@ -62259,9 +62171,6 @@ set search_path = pg_catalog, pg_temp as $$
         order by e.created_at desc limit 1), '{}') || p_new.verification
 $$;
 
-drop function if exists devart_private.commands_among, devart_private.commands_to_verify,
-    devart_private.why_not_verified;
-
 -- Whose commands a turn runs: those of the repository or of the assignment. Null without any.
 create or replace function devart_private.commands_from(p_task_id uuid)
 returns text language sql stable
@@ -62294,8 +62203,6 @@ set search_path = pg_catalog, pg_temp as $$
     join devart_private.issues i on i.id = u.issue_id
     where p.id = p_id
 $$;
-
-drop function if exists devart_private.verification_runs(jsonb, boolean);
 
 create or replace function devart_private.verification_runs(
     p_runs jsonb, p_has_output boolean, p_has_goal boolean default false
@@ -62401,8 +62308,6 @@ begin
     where p_commit_message !~ '[^[:space:]]' or char_length(p_commit_message) > 5000;
 end
 $$;
-
-drop function if exists devart_private.text_of_proposal;
 
 -- The default title of an assignment's change. The assignment's own title quotes its prompt.
 create or replace function devart_private.title_of_files(p_files jsonb)
@@ -62634,9 +62539,6 @@ set search_path = pg_catalog, pg_temp as $$
     where o.objection is not null
     limit 1
 $$;
-
-drop function if exists devart.propose_change(uuid, uuid, text, text, jsonb, text, text),
-    devart_private.store_proposal(uuid, uuid, text, text, jsonb, text, text);
 
 -- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue, 42501 a
 -- verification from a task token.
@@ -63091,8 +62993,6 @@ begin
         or p.state = 'withdrawn' and p.commit_id is not null);
 end
 $$;
-
-drop function if exists devart_private.store_proposal_diff(uuid, jsonb);
 
 -- files is the diff against GitHub's parent or the merged commit, as devart.proposal returns it.
 create or replace function devart_private.store_proposal_diff(
@@ -63892,18 +63792,16 @@ begin
 end
 $$;
 
--- An assignment is WAITING whenever another task would be queued, so no agent can claim it. When it
--- ends, its result names its repository and pull request. Errors: 55000 an edit of those.
-create or replace function devart_private.hold_assignment()
+-- Notes a change of an assignment's status. When it ends, its result names its repository and pull
+-- request. Errors: 55000 an edit of those.
+create or replace function devart_private.follow_assignment()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue constant devart_private.issues := devart_private.issue_of_assignment(new.id);
 begin
-    if v_issue.id is null then
-        return new;
-    elsif (new.payload, new.required_capabilities, new.service_id)
-          is distinct from (old.payload, old.required_capabilities, old.service_id) then
+    if (new.payload, new.required_capabilities, new.service_id)
+       is distinct from (old.payload, old.required_capabilities, old.service_id) then
         perform devart_private.refuse_argument('task_id', 'The payload, capabilities and service '
             'of an assignment cannot be changed. Make a new assignment instead.', '55000');
     elsif new.status = old.status then
@@ -63927,22 +63825,10 @@ begin
         delete from devart_private.declined_keys d using devart_private.assignments a
         where old.result ->> 'outcome' = 'declined' and a.task_id = new.id and d.key = a.key;
     end if;
-    if new.status = 'TODO' then
-        insert into devart.task_waits (task_id, kind, expires_at, project_id, is_assignment)
-        values (new.id, 'time', '2999-01-01 00:00+00', new.project_id, true)
-        on conflict (task_id) do update set expires_at = excluded.expires_at;
-        new.status := 'WAITING';
-    end if;
     insert into devart_private.changed_assignments values (new.id);
     return new;
 end
 $$;
--- Triggers fire in name order, so this one runs after those that can queue the task.
-create or replace trigger tasks_wait_as_assignment
-    before update of status, title, description, priority, payload, service_id,
-        required_capabilities, run_at, estimated_cost_usd, needs_approval
-    on devart.tasks for each row when (old.required_capabilities = '{devart:assignment}')
-    execute function devart_private.hold_assignment();
 
 create or replace function devart_private.cancel_turns_of_assignment()
 returns trigger language plpgsql security definer
@@ -63950,15 +63836,10 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.cancel_turns(array(
         select u.task_id from devart_private.issue_of_assignment(new.id) i,
-            devart_private.open_turns(i.id) u), 'Its assignment was cancelled.')
-    where old.status = 'WAITING';
+            devart_private.open_turns(i.id) u), 'Its assignment was cancelled.');
     return null;
 end
 $$;
-create or replace trigger tasks_cancel_turns_of_assignment after update of status on devart.tasks
-    for each row
-    when (new.status = 'CANCELLED' and new.required_capabilities = '{devart:assignment}')
-    execute function devart_private.cancel_turns_of_assignment();
 
 -- It runs after task_dependencies_before_insert, which has locked the dependency. Errors: 22023.
 create or replace function devart_private.require_merged_dependency()
@@ -63966,12 +63847,12 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
-    if exists (select from devart_private.assignments a where a.task_id = new.depends_on) then
-        perform devart_private.refuse_argument('depends_on',
-            'A task cannot depend on an assignment that has ended without a merge.')
-        from devart.tasks t where t.id = new.depends_on and t.status <> 'CANCELLED'
-          and t.result ->> 'outcome' not in ('merged', 'not_needed');
-    end if;
+    perform devart_private.refuse_argument('depends_on',
+        'A task cannot depend on an assignment that has ended without a merge.')
+    from devart.tasks t
+    where t.id = new.depends_on and t.status <> 'CANCELLED'
+      and case when t.kind = 'assignment' then t.result ->> 'outcome' end
+          not in ('merged', 'not_needed');
     return new;
 end
 $$;
@@ -64033,8 +63914,6 @@ create or replace trigger issues_note_pull_state after update of pull_state, is_
     for each row when (new.number is null
         and (new.pull_state, new.is_archived) is distinct from (old.pull_state, old.is_archived))
     execute function devart_private.note_pull_state();
-
-drop function if exists devart_private.pulls_to_check(float8, int);
 
 -- For the bridge: the pull requests that it has not asked about for this many seconds. A closed one
 -- can be reopened, so it is included for 30 days, and after the first day 30 times less often.
@@ -64351,7 +64230,6 @@ begin;
 -- its other settings as the payload, so that an approval of the task covers them.
 
 -- Returns the environment to store, in the form of a parsed .github/devart.yml. Errors: 22023.
-drop function if exists devart_private.checked_environment(jsonb);
 create or replace function devart_private.checked_environment(p_environment jsonb, p_field text)
 returns jsonb language plpgsql strict
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -64406,12 +64284,13 @@ begin
     left join devart_private.assignments o on o.task_id = p_new.id;
     insert into devart.tasks (
         id, title, description, priority, payload, required_capabilities, max_retries, status,
-        trust, idempotency_key, request_digest, workflow_run_id)
+        trust, idempotency_key, request_digest, workflow_run_id, kind)
     values (
         v_id, p_new.title, p_new.description, p_new.priority, p_new.payload, '{devart:assignment}',
         0, case when p_new.needs_approval then 'AWAITING_APPROVAL' else 'BLOCKED' end
             ::devart.task_status,
-        p_new.trust, p_new.idempotency_key, p_new.request_digest, p_new.workflow_run_id);
+        p_new.trust, p_new.idempotency_key, p_new.request_digest, p_new.workflow_run_id,
+        'assignment');
     -- It only lowers what the turns may spend, so the project's limit for a task does not apply.
     insert into devart.budgets (
         project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)
@@ -64594,7 +64473,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     union
     select g.id from devart_private.github_repositories g
     where lower(g.name) like any (array(
-        select replace(replace(lower(p), '_', '\_'), '*', '%')
+        select devart_private.star_to_like(lower(p))
         from jsonb_array_elements_text(p_patterns) p where strpos(p, '*') > 0))
 $$;
 
@@ -64607,7 +64486,7 @@ returns table (id bigint) language sql stable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select f.repository_id
     from jsonb_array_elements_text(p_patterns) p, devart_private.former_repository_names f
-    where f.name like replace(replace(lower(p), '_', '\_'), '*', '%')
+    where f.name like devart_private.star_to_like(lower(p))
       and (strpos(p, '*') = 0 or f.ended_at > p_since)
 $$;
 
@@ -64627,9 +64506,6 @@ set search_path = pg_catalog, pg_temp as $$
     select p_project_id is null
         or ((devart_private.rule_of_repository(p_name, 'work')).project_id = p_project_id) is true
 $$;
-
-drop function if exists devart_private.require_known_exceptions(text, jsonb),
-    devart_private.unknown_exceptions(jsonb);
 
 -- The names without * in a selection's `except` that no listed repository has ever had, as far as
 -- this project may know. It may except a name that another project's rule takes out of its own.
@@ -64689,8 +64565,6 @@ $$;
 -- null. A name without * is never left out, so that its assignment can fail with the cause. p_since
 -- is when the selection was first stored. Without p_sees_all, a repository that the project may not
 -- know counts as not listed. Errors: 55000 there is no list yet.
-drop function if exists devart_private.selected_repositories(uuid, jsonb),
-    devart_private.selected_repositories(uuid, jsonb, timestamptz);
 create or replace function devart_private.selected_repositories(
     p_project_id uuid, p_selection jsonb, p_since timestamptz default 'infinity',
     p_sees_all boolean default false
@@ -64937,7 +64811,7 @@ begin
         insert into devart.tasks (
             id, title, description, payload, item_index, status, open_dependencies, priority,
             required_capabilities, max_retries, needs_approval, workflow_run_id, template_id,
-            created_by, trust, repository, project_id)
+            created_by, trust, repository, project_id, kind)
         values (
             v_id, v_name || ': ' || v_plan.title, v_plan.description,
             jsonb_strip_nulls(jsonb_build_object('repository', v_name, 'base', v_base)) || v_shared,
@@ -64945,7 +64819,7 @@ begin
             coalesce(p_template.priority, p_run.priority, v_rule.priority), '{devart:assignment}',
             0, p_template.needs_approval or p_run.trust = 'external', p_run.id, p_template.id,
             coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository,
-            p_run.project_id);
+            p_run.project_id, 'assignment');
         made := made || v_id;
     end loop;
     perform devart_private.identify_assignments(made);
@@ -65363,7 +65237,7 @@ begin
     cross join lateral devart_private.row_of_campaign(t) r
     left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
     where t.workflow_run_id = v_run.id and k.assign is not null
-      and t.required_capabilities = '{devart:assignment}';
+      and t.kind = 'assignment';
     -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
     select bool_and(r ->> 'outcome' is not distinct from 'not_needed') into v_is_nothing_needed
     from jsonb_array_elements(v_rows) r where not r @> '{"status": "FAILED", "goal": "not_run"}';
@@ -65514,11 +65388,6 @@ begin
     where d.source = 'github' and d.delivery_id = p_delivery_id;
 end
 $$;
-
--- Drops obsolete signatures.
-drop function if exists
-    devart_private.take_github_event(text, jsonb, text),
-    devart_private.receive_github_delivery(text, text, jsonb);
 
 -- Processes a verified delivery. Returns status (accepted, duplicate, ignored), task_id and reason.
 -- problem is the reason why the payload could not be parsed. The payload is then null, or the
@@ -65701,14 +65570,11 @@ create or replace trigger deliveries_before_update before update of task_id, rep
     on devart_private.webhook_deliveries
     for each row execute function devart_private.deliveries_before_update();
 
--- Drops the function first, because its result columns differ in older versions.
-drop function if exists devart.webhook_deliveries(uuid, int);
-
 -- Lists the deliveries of the current project, newest first. In "default", admins of the
 -- installation see all. Returns at most max_rows (1 to 1000) with ids below before. reason explains
 -- why a delivery created no work, or adds a note about the work that it created.
 -- Errors: 22023 max_rows out of range.
-create function devart.webhook_deliveries(
+create or replace function devart.webhook_deliveries(
     before uuid default null, max_rows int default 50
 )
 returns table (
@@ -65782,9 +65648,6 @@ begin
     on conflict (guid) do update set asked_at = excluded.asked_at;
 end
 $$;
-
--- Drops an obsolete signature.
-drop function if exists devart_private.github_missed(text[]);
 
 -- Queues one redelivery request for each failed delivery that devart has not received. failed maps
 -- each guid to the number of an attempt. Queues nothing if maintain() has not run for a minute: the
@@ -67092,13 +66955,6 @@ commit;
 begin;
 -- Sandbox requests: their validation, authorization, approval and quotas.
 
--- Whether a text matches a pattern in which * is the only wildcard.
-create or replace function devart_private.fits_pattern(p_text text, p_pattern text)
-returns boolean language sql immutable parallel safe
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    select p_text like replace(regexp_replace(p_pattern, '([\\%_])', '\\\1', 'g'), '*', '%')
-$$;
-
 -- Refuses an invalid image name, or an image that the settings do not allow. "host", the local
 -- runner's machine, needs no digest. Errors: 22023.
 create or replace function devart_private.check_sandbox_image(p_image text)
@@ -67119,7 +66975,7 @@ begin
             'image', 'must name a digest, as in name@sha256:..., since sandbox_digests is set');
     elsif v_allowed <> '[]' and not exists (
         select from jsonb_path_query(v_allowed, '$[*]') a
-        where devart_private.fits_pattern(p_image, a #>> '{}')) then
+        where p_image like devart_private.star_to_like(a #>> '{}')) then
         perform devart_private.refuse_argument(
             'image', 'is not allowed by the setting sandbox_images');
     end if;
@@ -67745,8 +67601,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.doubt_settlement;
-
 -- Marks a hold that a database operator settled as presumed, so that the measured cost replaces
 -- that amount. Other callers cannot settle it (pg_devart/src/money/hold.rs). A user's correction is
 -- kept.
@@ -67885,17 +67739,12 @@ begin;
 -- (devart-sandbox). Both log in as devart_bridge_kubernetes and keep reconciling the full desired
 -- state, so nothing depends on a message (services/kit/src/sandbox).
 
-drop function if exists devart_private.lead_sandboxes(text, uuid, text, text);
-drop function if exists devart_private.desired_sandboxes(text, uuid);
-drop function if exists devart_private.desired_sandboxes(text, uuid, uuid);
-drop function if exists devart_private.report_sandboxes(text, jsonb);
-
 -- Heartbeat and leader election for a runner's processes. p_trouble is the user-facing reason why
 -- the process cannot create sandboxes, or null. p_enforced describes its isolation. Returns the
 -- lease token to the leader, which passes it in every call, and null to the others. Another process
 -- takes over if the leader was silent for 15 seconds, or has trouble while that process has none.
 -- The token is random, because a counter could repeat after a failover that lost the last leader.
-create function devart_private.lead_sandboxes(
+create or replace function devart_private.lead_sandboxes(
     p_runner text, p_holder uuid, p_trouble text, p_enforced text
 )
 returns uuid language plpgsql security definer
@@ -67942,7 +67791,7 @@ $$;
 -- resumption. image is pinned to the digest with which it first ran. is_missed means that a process
 -- of this runner reported the sandbox as missing.
 -- Errors: 55P03 another process is the leader.
-create function devart_private.desired_sandboxes(
+create or replace function devart_private.desired_sandboxes(
     p_runner text, p_lease_token uuid, p_after uuid default null
 )
 returns table (
@@ -68104,9 +67953,6 @@ set search_path = pg_catalog, pg_temp as $$
     select case when p_key is null then devart_private.new_sandbox_token()
         else 'dvb_' || encode(sha256(convert_to(p_token || ' ' || p_key, 'UTF8')), 'hex') end
 $$;
-
-drop function if exists devart_private.sandbox_token(uuid);
-drop function if exists devart_private.exchange_sandbox_token(text);
 
 -- Returns a new token for the runner to deliver, and invalidates the previous one. Returns null if
 -- the sandbox has no task, is not starting or running, or has exchanged a token since it last
@@ -69701,7 +69547,7 @@ create or replace function devart_private.policy_pattern(p_tools text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select case when p_tools = '*' then '' when strpos(p_tools, '/') > 0 then 's ' else 'f ' end
-        || replace(regexp_replace(p_tools, '[\\%_]', '\\\&', 'g'), '*', '%')
+        || devart_private.star_to_like(p_tools)
 $$;
 
 -- Validates a policy, and returns it as a row with the derived columns. Errors: 22023.
@@ -69901,9 +69747,6 @@ begin
         where o.task_id = any (v_line) and (e.replaced_by is null or e.replaced_by > o.turn));
 end
 $$;
-
-drop function if exists devart_private.earlier_results,
-    devart_private.policy_verdicts(devart.tool_calls, jsonb, timestamptz);
 
 -- The calls that these tasks had made before p_at, oldest first, as judge_policies takes them.
 -- These are the successful calls of p_tools, or all calls, with details, if p_tools is null. All
@@ -70612,7 +70455,6 @@ begin;
 -- The tools of the project's servers, and those among its latest 100,000 calls of the last 30 days.
 -- effect is that of the latest call that no approval made `once`, and null without such a call.
 -- last_id is the latest call that is not a replay.
-drop function if exists devart_private.known_tools(uuid);
 create or replace function devart_private.known_tools(p_project_id uuid)
 returns table (
     server text, tool text, effect devart.step_effect, first_at timestamptz, last_at timestamptz,
@@ -71093,24 +70935,6 @@ begin;
 -- Errors: those of the wrapped function; 42501 or 22023 for a role that the login cannot assume.
 
 -- Priorities are text here: a login without rights on the schema devart cannot name its types.
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
-drop function if exists devart_private.create_task_as(
-    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
-    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
@@ -71198,9 +71022,6 @@ begin
 end
 $$;
 
--- Replaced by the two functions below.
-drop function if exists devart_private.begin_step_as, devart_private.complete_step_as;
-
 -- begin_step with the result in the key order in which it was saved.
 create or replace function devart_private.begin_step_json_as(
     caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, effect text
@@ -71252,8 +71073,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.charge_service_as(
-    text, text, uuid, numeric, uuid, text);
 create or replace function devart_private.charge_service_as(
     caller_role text, caller_claims text, service_id uuid, amount_usd numeric, task_id uuid,
     idempotency_key text, spent boolean default true
@@ -71269,8 +71088,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.dispatch_task_as(
-    text, text, uuid, numeric, jsonb, uuid, uuid, text, boolean, interval);
 create or replace function devart_private.dispatch_task_as(
     caller_role text, caller_claims text, service_id uuid, estimate_usd numeric, usage jsonb,
     task_id uuid, lease_token uuid, idempotency_key text, ask boolean, ttl interval,
@@ -71331,7 +71148,6 @@ $$;
 -- With `unused`, releases the hold only if no call was dispatched with it. Marking it as
 -- dispatched, which excludes other callers, and releasing it happen in one transaction, so a caller
 -- that is killed between the two is not charged.
-drop function if exists devart_private.release_charge_as(text, text, uuid);
 create or replace function devart_private.release_charge_as(
     caller_role text, caller_claims text, hold_id uuid, unused boolean default false
 )
@@ -71624,8 +71440,6 @@ begin
 end
 $$;
 
-drop function if exists devart_private.is_of_the_moment;
-
 -- Returns whether an error is transient instead of caused by the row, so that a retry may succeed.
 create or replace function devart_private.is_transient_error(p_sqlstate text)
 returns boolean language sql immutable parallel safe
@@ -71795,8 +71609,6 @@ begin
     return v_count;
 end
 $$;
-
-drop function if exists devart_private.set_endless_tasks_aside;
 
 -- Fails tasks that are scheduled for the year 3000 or later. They predate the check on run_at.
 create or replace function devart_private.fail_out_of_range_tasks(p_limit int)
@@ -74143,8 +73955,6 @@ exception when data_exception or integrity_constraint_violation or no_data_found
 end
 $$;
 
-drop function if exists devart_private.write_config(jsonb, boolean);
-
 -- Applies the entries in rounds. Each round reads the state again, because earlier rounds create
 -- and remove the objects that it refers to.
 create or replace function devart_private.write_config(
@@ -75814,8 +75624,8 @@ comment on column devart.github_rules.base is
     'For work, the branch that takes the place of the default branch.';
 comment on column devart.github_rules.branch_prefix is
     'For work, the text that comes before devart/ in the name of each new branch.';
-comment on column devart.task_waits.is_assignment is
-    'Whether the task is an assignment, which waits for its turns and its pull request.';
+comment on column devart.tasks.kind is
+    'task, turn for a coding agent''s work on an issue or an assignment, or assignment.';
 comment on column devart.github_rules.submodules is
     'For work, the private repositories that turns may fetch as submodules, in lowercase.';
 comment on column devart.github_rules.priority is
@@ -76411,7 +76221,6 @@ $$;
 -- The bridge to RabbitMQ compares queues with lanes
 grant execute on function
     devart_private.task_lanes(float8), devart_private.invite_waiting_tasks(text[]),
-    devart_private.invite_waiting_tasks(text),
     devart_private.retired_lanes(), devart_private.forget_retired_lanes(text[])
     to devart_bridge_rabbitmq;
 
@@ -76589,7 +76398,7 @@ grant execute on function
     devart_private.begin_model_calls, devart_private.finish_model_calls,
     devart_private.missing_request_parts, devart_private.is_customers_task,
     devart_private.begin_model_call, devart_private.renew_model_calls,
-    devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
+    devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])
     to devart_gateway;
 

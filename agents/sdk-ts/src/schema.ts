@@ -131,8 +131,6 @@ export interface components {
         };
         /** @description The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`. */
         Checkout: {
-            /** @description Whether a proposal can have `verification`. */
-            accepts_verification?: boolean;
             /** @description For a turn: the head of the base branch when `commit` was fixed. */
             base_commit?: string | null;
             /** @description For a turn: the name of the base branch, which is usually the default branch. */
@@ -181,11 +179,6 @@ export interface components {
              *     remote `/api/tasks/{id}/git/submodules/N`.
              */
             submodules?: components["schemas"]["Submodule"][];
-            /**
-             * Format: int32
-             * @description From 2, a verification can have `earlier_commands`, and a run can have `output_file`.
-             */
-            verification_version?: number;
         };
         /** @description A claimed task. */
         ClaimedTask: {
@@ -366,10 +359,7 @@ export interface components {
             note?: string | null;
             /** @description Oldest first. */
             turns: components["schemas"]["ShortTurn"][];
-            /**
-             * @description If true, `turns` is empty: the task read its transcripts before any such history, and must
-             *     keep building its prompt from them.
-             */
+            /** @description Always false. Released SDKs require this member. */
             use_transcripts: boolean;
         };
         /** @description The limits of a history for a prompt. */
@@ -976,6 +966,7 @@ export interface components {
             is_flagged: boolean;
             /** @description For a turn: whether an edit or a regeneration has replaced it. */
             is_replaced?: boolean | null;
+            kind: components["schemas"]["TaskKind"];
             last_error?: string | null;
             lease_expires_at?: components["schemas"]["Timestamp"] | null;
             /** Format: int32 */
@@ -1068,6 +1059,11 @@ export interface components {
         TaskFiles: {
             items: components["schemas"]["TaskFile"][];
         };
+        /**
+         * @description What a task is.
+         * @enum {string}
+         */
+        TaskKind: "task" | "turn" | "assignment";
         /** @description The parts of a task that its customer may see. */
         TaskOutput: {
             /** @description Its output files. */

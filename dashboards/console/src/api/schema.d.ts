@@ -11231,6 +11231,8 @@ export interface paths {
                 query?: {
                     /** @description The id of the version that was edited. */
                     based_on?: string;
+                    /** @description Only validate the definition: nothing is stored, and the status is 204. */
+                    dry_run?: boolean;
                     /**
                      * @description If false, a name that is taken is refused with 409, unless `based_on` is its newest version.
                      *     Default: true.
@@ -11254,6 +11256,12 @@ export interface paths {
                     content: {
                         "application/json": components["schemas"]["Workflow"];
                     };
+                };
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
                 };
             };
         };
@@ -13403,8 +13411,6 @@ export interface components {
         CheckConclusion: "success" | "failure" | "neutral" | "cancelled" | "timed_out" | "action_required";
         /** @description The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`. */
         Checkout: {
-            /** @description Whether a proposal can have `verification`. */
-            accepts_verification: boolean;
             /** @description For a turn: the head of the base branch when `commit` was fixed. */
             base_commit: string | null;
             /** @description For a turn: the name of the base branch, which is usually the default branch. */
@@ -13453,11 +13459,6 @@ export interface components {
              *     remote `/api/tasks/{id}/git/submodules/N`.
              */
             submodules: components["schemas"]["Submodule"][];
-            /**
-             * Format: int32
-             * @description From 2, a verification can have `earlier_commands`, and a run can have `output_file`.
-             */
-            verification_version: number;
         };
         /** @description The attempt that needs a checkout. */
         CheckoutRequest: {
@@ -14154,7 +14155,7 @@ export interface components {
             /** @description Without `/v1`. Null: `GATEWAY_URL` is not set. */
             url: string | null;
         };
-        /** @description A running gateway. One older than 0.6.0 reports no name, version or tool servers. */
+        /** @description A running gateway. */
         GatewayHealth: {
             /** Format: uuid */
             id: string;
@@ -14911,7 +14912,7 @@ export interface components {
             cut_by_cap: boolean;
             /**
              * Format: uuid
-             * @description Null if no provider was called, and for calls before version 0.5.0.
+             * @description Null if no provider was called, or if none was recorded.
              */
             deployment_id: string | null;
             /** @description The provider was told to drop thinking blocks that are bound to a changed conversation. */
@@ -14924,7 +14925,7 @@ export interface components {
             estimated: boolean;
             /**
              * @description `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
-             *     for tools. Null for any other end, and for calls before version 0.9.0.
+             *     for tools. Null for any other end, or if the end was not recorded.
              */
             finish_reason: string | null;
             /** Format: int32 */
@@ -15055,10 +15056,7 @@ export interface components {
             note: string | null;
             /** @description Oldest first. */
             turns: components["schemas"]["ShortTurn"][];
-            /**
-             * @description If true, `turns` is empty: the task read its transcripts before any such history, and must
-             *     keep building its prompt from them.
-             */
+            /** @description Always false. Released SDKs require this member. */
             use_transcripts: boolean;
         };
         /** @description The limits of a history for a prompt. */
@@ -16819,7 +16817,7 @@ export interface components {
                 cut_by_cap: boolean;
                 /**
                  * Format: uuid
-                 * @description Null if no provider was called, and for calls before version 0.5.0.
+                 * @description Null if no provider was called, or if none was recorded.
                  */
                 deployment_id: string | null;
                 /** @description The provider was told to drop thinking blocks that are bound to a changed conversation. */
@@ -16832,7 +16830,7 @@ export interface components {
                 estimated: boolean;
                 /**
                  * @description `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
-                 *     for tools. Null for any other end, and for calls before version 0.9.0.
+                 *     for tools. Null for any other end, or if the end was not recorded.
                  */
                 finish_reason: string | null;
                 /** Format: int32 */
@@ -17390,6 +17388,7 @@ export interface components {
                 is_flagged: boolean;
                 /** @description For a turn: whether an edit or a regeneration has replaced it. */
                 is_replaced: boolean | null;
+                kind: components["schemas"]["TaskKind"];
                 last_error: string | null;
                 lease_expires_at: components["schemas"]["Timestamp"] | null;
                 /** Format: int32 */
@@ -19509,6 +19508,7 @@ export interface components {
             is_flagged: boolean;
             /** @description For a turn: whether an edit or a regeneration has replaced it. */
             is_replaced: boolean | null;
+            kind: components["schemas"]["TaskKind"];
             last_error: string | null;
             lease_expires_at: components["schemas"]["Timestamp"] | null;
             /** Format: int32 */
@@ -19712,6 +19712,11 @@ export interface components {
             items: components["schemas"]["TaskEvent"][];
             next_cursor: string | null;
         };
+        /**
+         * @description What a task is.
+         * @enum {string}
+         */
+        TaskKind: "task" | "turn" | "assignment";
         /** @description A part of a task's log. */
         TaskLog: {
             /** @description Oldest first. */
