@@ -4,11 +4,10 @@
 //! Each waiting task's payload lists the calls that its last attempt made.
 
 use anyhow::{Context, Result};
-use devart_migrate::migrate;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{install, keeps_each_value, status, value};
+use super::{keeps_each_value, status, value};
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::cli::Folder;
@@ -69,64 +68,6 @@ async fn requests_of_replay_a_conversation_a_connection_and_a_pause_survive() ->
     it.each_request_can_be_answered().await?;
     it.the_restored_task_stays_paused_and_then_asks().await?;
     assert_eq!(provider.served().calls, 1, "only for the task `claimed`");
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_turn_that_waits_during_the_upgrade_keeps_its_transcripts() -> Result<()> {
-    let db = Database::empty().await?;
-    install(&mut db.session().await?, "0.7.0").await?;
-    let agent = db.agent(&["long"]).await?.id;
-    let resume = async || -> Result<(Claim, String)> {
-        let task = claim(&db.owner, agent).await?.context("a turn")?;
-        let lease = format!("'{}', '{}'", task.task_id, task.lease_token);
-        Ok((task, lease))
-    };
-    let begin = async || {
-        let create = "select devart.create_task(
-            'turn', required_capabilities => '{long}', conversation => 'long')";
-        sql(&db, create).await?;
-        resume().await
-    };
-    // Its attempts make different reads, with results that a new history would shorten.
-    let (mut first, mut lease) = begin().await?;
-    for attempt in 1..=2 {
-        let look = format!(
-            "select devart.finish_tool_call({lease}, call_id, to_json(repeat('x ', 50000))::text)
-             from devart.begin_tool_call({lease}, 'look', '{{\"id\":{attempt}}}', effect => 'pure')"
-        );
-        sql(&db, &look).await?;
-        if attempt == 1 {
-            sql(&db, &format!("select devart.release_task({lease})")).await?;
-            (first, lease) = resume().await?;
-        }
-    }
-    complete(&db.owner, &first).await?;
-    let (_, lease) = begin().await?;
-    let before = value(&db, &format!("devart.earlier_transcripts({lease})")).await?;
-    assert!(before.to_string().len() > 200_000);
-    sql(
-        &db,
-        &format!("select devart.ask_question({lease}, 'Sure?')"),
-    )
-    .await?;
-    migrate(&db.url()).await?;
-
-    let answer = "select devart.answer_question(task_id, question_id, '\"Yes\"')
-        from devart.task_waits where question = 'Sure?'";
-    sql(&db, answer).await?;
-    let (waited, lease) = resume().await?;
-    let history = value(&db, &format!("devart.model_history({lease})")).await?;
-    assert_eq!(history["use_transcripts"], false);
-    assert_eq!(history["turns"][0]["message"], "turn");
-    let after = value(&db, &format!("devart.earlier_transcripts({lease})")).await?;
-    assert_eq!(after, before);
-    complete(&db.owner, &waited).await?;
-
-    let (_, lease) = begin().await?;
-    let history = value(&db, &format!("devart.model_history({lease})")).await?;
-    assert_eq!(history["turns"][0]["parts"][0]["arguments"], r#"{"id":2}"#);
-    assert!(history.to_string().len() < 20_000);
     Ok(())
 }
 

@@ -174,6 +174,12 @@ async fn keeps_each_value(version: &str) -> Result<Database> {
                  or tsvector_to_array((r ->> 'search')::tsvector)
                      @> tsvector_to_array((old ->> 'search')::tsvector))"
             }
+            // An assignment waits because of its kind.
+            "devart.task_waits" => {
+                "r @> (old - 'is_assignment') or old -> 'is_assignment' = 'true' and exists (
+                     select from devart.tasks t where t.id::text = old ->> 'task_id'
+                       and t.kind = 'assignment' and t.status = 'WAITING')"
+            }
             _ => "r @> old",
         };
         let lost = format!(

@@ -2,11 +2,14 @@
 
 use anstream::adapter::strip_str;
 
-/// Also removes the other escape sequences, and the control characters that are not white space.
-/// An unfinished sequence ends with its line, so that it cannot hide the rest of the output.
+/// Also removes the other escape sequences. Any other control character stays, so that printing
+/// shows it, and ends an unfinished sequence, which thus cannot hide the rest of the output.
 pub fn without_colors(text: &str) -> String {
-    let lines = text.split('\n').map(|it| strip_str(it).to_string());
-    lines.collect::<Vec<_>>().join("\n")
+    let is_kept = |it: char| it.is_control() && !matches!(it, '\x1b' | '\x07');
+    let mut kept = text.matches(is_kept);
+    text.split(is_kept)
+        .flat_map(|it| strip_str(it).chain(kept.next()))
+        .collect()
 }
 
 #[cfg(test)]
@@ -23,6 +26,7 @@ mod tests {
             ),
             ("\x1b]8;;https://a.example\x1b\\dev\x1b]8;;\x07", "dev"),
             ("a\x1b[2Kb\x1b[1A\x1b]8;;c\nd\x1b", "ab\nd"),
+            ("\x1b[1ma\0\x08b\r\n", "a\0\x08b\r\n"),
         ] {
             assert_eq!(without_colors(text), expected);
         }
