@@ -163,6 +163,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "insert into devart.tasks (project_id, title)
         select id, 'of the team' from devart.projects where name = 'team'"),
     ("service_role", "update devart.tasks set project_id = project_id where title = 'of the team'"),
+    ("service_role", "update devart.agents set project_id = project_id where id = '{agent}'"),
     ("devart_owner", "select devart_private.check_task_service(devart.default_project(), '{service}')"),
     ("service_role", "select devart_private.enter_project(devart.default_project())"),
     ("authenticated", "set local devart.project = 'team'; select devart.create_task('of the team');

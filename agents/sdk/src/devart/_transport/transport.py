@@ -200,6 +200,8 @@ class Transport:
         while True:
             try:
                 if self.version_check.is_due:
+                    # A request that cannot be sent must fail at once, also during an outage.
+                    _built(http, request, http.timeout)
                     self._check_version(http, patience.answer_seconds)
                 answer = _attempt(http, request, patience.answer_seconds, download)
                 self.version_check.accept()
