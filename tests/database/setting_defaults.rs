@@ -162,18 +162,15 @@ async fn topics_that_are_no_list_count_as_none() -> Result<()> {
 }
 
 #[tokio::test]
-async fn without_the_table_of_defaults_settings_are_read_and_missing_ones_named() -> Result<()> {
+async fn a_claim_without_the_table_of_defaults_asks_for_a_migration() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
-    // As a database is whose servers run a newer library than its last `devart migrate` knew.
     sqlx::raw_sql("drop table devart_private.setting_defaults cascade")
         .execute(&db.owner)
         .await?;
-    create(&db.owner, json!({"title": "in the gap"})).await?;
-    assert!(claim(&db.owner, agent.id).await?.is_some());
-    sqlx::query("delete from devart.system_settings where key = 'lease_seconds'")
-        .execute(&db.owner)
-        .await?;
-    assert_eq!(sqlstate(&claim(&db.owner, agent.id).await), "55000");
+    let refused = claim(&db.owner, agent.id).await;
+    assert_eq!(sqlstate(&refused), "55000");
+    let error = refused.err().context("an error")?.to_string();
+    assert!(error.contains("Run devart migrate"), "{error}");
     Ok(())
 }
