@@ -20,12 +20,6 @@ const RUNS: Index = Index {
     name: c"github_links_run_key",
 };
 
-const CHANGED_RUNS: Index = Index {
-    schema: c"devart_private",
-    table: c"github_changed_runs",
-    name: c"github_changed_runs_pkey",
-};
-
 statement!(
     TELL,
     "select devart_private.tell_check_of_work($1)",
