@@ -98,7 +98,7 @@ def in_file(path: str, sql: str) -> Iterator[Finding]:
 def _misplaced(path: str, blanked: str) -> Iterator[Finding]:
     for match in _DROP_FUNCTION.finditer(blanked):
         line = blanked.count("\n", 0, match.start()) + 1
-        yield Finding(path, line, "drop it once, in sql/incremental/NNNN_name.drops.sql")
+        yield Finding(path, line, "drop it once, in an incremental file named *.drops.sql")
     for match in _TASK_TRIGGER.finditer(blanked):
         name, events, rest = match.groups()
         is_dispatcher = name in {"tasks_before_update", "tasks_after_update"}
