@@ -29,7 +29,7 @@ export class RemoteTask {
   }
 
   output(): Promise<TaskOutput> {
-    return this.api.request("GET", `${this.path}/output`);
+    return this.api.request("GET", `${this.path}/output`, undefined, { exactIntegers: true });
   }
 
   /** Yields the answer from its start, and ends with the task. Leaving early cancels nothing. */

@@ -1,4 +1,5 @@
 // Reads the API's server-sent events. `EventSource` cannot send a token.
+import { decodeExactly } from "./json.js";
 import { backoff, sleep } from "./runtime.js";
 import type { RequestOptions, Transport } from "./transport.js";
 
@@ -24,7 +25,7 @@ export async function* serverEvents(
       if (!event || !data) continue;
       failures = 0;
       signal?.throwIfAborted();
-      yield { type: event, data: JSON.parse(data) };
+      yield { type: event, data: event === "end" ? decodeExactly(data) : JSON.parse(data) };
     }
     options.retrySeconds = Infinity;
     await sleep(backoff(failures), signal);

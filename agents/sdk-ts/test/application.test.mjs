@@ -150,6 +150,19 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual(seen, Array(5).fill({ id: 9007199254740993n, more }));
   });
 
+  it("reads a large integer in a result exactly, also at the end of a stream", async () => {
+    const json = '{"status":"DONE","result":9007199254740993}';
+    const respond = (body, type) => new Response(body, { headers: { "Content-Type": type } });
+    const send = async (url) =>
+      url.endsWith("/stream")
+        ? respond(`event: end\ndata: ${json}\n\n`, "text/event-stream")
+        : respond(json, "application/json");
+    const task = openTask(randomUUID(), { apiUrl: "http://devart.invalid", fetch: send, token: () => "dvb_token" });
+    const results = [(await task.output()).result];
+    for await (const event of task.stream()) results.push(event.data.result);
+    assert.deepEqual(results, [9007199254740993n, 9007199254740993n]);
+  });
+
   it("streams once across a question and a confirmation, also from steps and tools", async () => {
     const { agent, create, run, warnings } = await setUp();
     const refunds = [];
