@@ -48,7 +48,11 @@ class _Mirror(BaseHTTPRequestHandler):
         self.send_header("Content-Type", kind)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(body)
+        if self.command == "GET":
+            self.wfile.write(body)
+
+    # uv asks for the size of a wheel before it reads its metadata.
+    do_HEAD = do_GET
 
     def log_message(self, *_: object) -> None:
         pass

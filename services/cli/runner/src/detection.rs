@@ -7,6 +7,7 @@
 mod cargo;
 mod folder;
 mod go;
+mod gradle;
 mod maven;
 mod node;
 mod plan;
@@ -29,9 +30,10 @@ const DEPTH: usize = 2;
 const SAMPLES: &str = "__fixtures__ __tests__ bench benches benchmark benchmarks demo demos doc docs \
     example examples fixture fixtures fuzz sample samples template templates test testdata tests \
     third-party third_party";
-const UNSUPPORTED: &str = "CMakeLists.txt Gemfile MODULE.bazel Package.swift build.gradle \
-    build.gradle.kts build.sbt build.zig composer.json deno.json deps.edn meson.build mix.exs \
-    pubspec.yaml .cabal .csproj .fsproj";
+const UNSUPPORTED: &str = "CMakeLists.txt Gemfile MODULE.bazel Package.swift build.sbt build.zig \
+    composer.json deno.json deps.edn meson.build mix.exs pubspec.yaml .cabal .csproj .fsproj";
+/// Whether Maven or Gradle has reported a test.
+const HAS_JUNIT_REPORT: &str = "grep -rqs --include='TEST-*.xml' --exclude-dir=src '<testcase' .";
 /// A list in a note is cut after this many paths.
 const MOST_PATHS: usize = 20;
 
@@ -43,12 +45,13 @@ struct Ecosystem {
     detect: fn(&Folder) -> Result<Project>,
 }
 
-const ECOSYSTEMS: [Ecosystem; 5] = [
+const ECOSYSTEMS: [Ecosystem; 6] = [
     node::ECOSYSTEM,
     python::ECOSYSTEM,
     go::ECOSYSTEM,
     cargo::ECOSYSTEM,
     maven::ECOSYSTEM,
+    gradle::ECOSYSTEM,
 ];
 
 /// The lines of the scripts run in the project's folder.
@@ -144,6 +147,17 @@ fn is_among(word: &str, words: &str) -> bool {
 fn change_to(folder: &str) -> String {
     let dot = if folder.starts_with('-') { "./" } else { "" };
     format!("cd {dot}{}", quoted(folder.trim_end_matches('/')))
+}
+
+/// Runs every command, and then fails if one of them has failed.
+fn without_stopping(commands: Vec<String>) -> Vec<String> {
+    if commands.len() < 2 {
+        return commands;
+    }
+    let mut lines = vec!["failed=0".to_owned()];
+    lines.extend(commands.iter().map(|it| format!("{it} || failed=1")));
+    lines.push("test $failed = 0".to_owned());
+    lines
 }
 
 /// For a command that also succeeds without a test. `sign` matches a line of its output if one ran.

@@ -35,8 +35,10 @@ fn detect(folder: &Folder) -> Result<Project> {
     let packages = Vec::from_iter(modules.iter().map(pattern)).join(" ");
     // Unlike `go mod download`, this never writes go.sum. It also compiles into the cache.
     project.setup = vec![format!("go test -run '^$' {packages}")];
+    // `-v` names each test, and `-count=1` runs it even if an earlier result is in the cache.
+    let command = format!("go test -v -count=1 {packages}");
     // A package without a test that can run has "?" or "[no tests to run]".
-    project.tests = requiring_a_test(&format!("go test {packages}"), "^ok.*[^]]$");
+    project.tests = requiring_a_test(&command, "^ok.*[^]]$");
     Ok(project)
 }
 

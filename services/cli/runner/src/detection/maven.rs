@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use roxmltree::{Document, Node, ParsingOptions};
 
 use super::folder::prefixes;
-use super::{Ecosystem, Folder, Project, or_no_test};
+use super::{Ecosystem, Folder, HAS_JUNIT_REPORT, Project, or_no_test};
 
 pub const ECOSYSTEM: Ecosystem = Ecosystem {
     name: "maven",
@@ -57,7 +57,7 @@ fn detect(folder: &Folder) -> Result<Project> {
     // The default Surefire of Maven 3.8 finds no test of JUnit 5, and succeeds.
     project.tests = vec![
         format!("{maven} --fail-at-end {phase}"),
-        or_no_test("grep -rqs --include='TEST-*.xml' --exclude-dir=src '<testcase' ."),
+        or_no_test(HAS_JUNIT_REPORT),
     ];
     Ok(project)
 }

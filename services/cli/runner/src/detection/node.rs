@@ -1,6 +1,7 @@
 //! JavaScript packages and workspaces.
 
 mod manager;
+mod report;
 mod test_script;
 
 use anyhow::{Result, anyhow};
@@ -8,7 +9,7 @@ use saphyr_parser::{Event, Parser};
 use serde_json::Value;
 
 use super::folder::{prefixes, strings};
-use super::{Ecosystem, Folder, Project, change_to, listing, requiring_a_test};
+use super::{Ecosystem, Folder, Project, change_to, listing, requiring_a_test, without_stopping};
 use manager::Manager;
 use test_script::{Problem, TestScript};
 
@@ -20,6 +21,8 @@ pub const ECOSYSTEM: Ecosystem = Ecosystem {
 
 const MANIFEST: &str = "package.json";
 const PNPM_WORKSPACE: &str = "pnpm-workspace.yaml";
+/// The runner reads the files in `TMPDIR` whose names begin with this.
+const REPORT: &str = "devart-report";
 /// Jest, Vitest and Create React App then neither watch files nor write snapshots. They would also
 /// print colors, which a log shows as escapes.
 const NO_WATCHING: &str = "export CI=true NO_COLOR=1";
@@ -44,8 +47,10 @@ fn detect(folder: &Folder) -> Result<Project> {
     if !lines.is_empty() {
         project.setup = [vec![NO_WATCHING.to_owned()], manager.setup()].concat();
         // The variables of a subfolder's setup end with it.
-        let variables = (!folder.is_root()).then(|| NO_WATCHING.to_owned());
-        project.tests = variables.into_iter().chain(lines).collect();
+        if !folder.is_root() {
+            project.tests = [vec![NO_WATCHING.to_owned()], manager.exports()].concat();
+        }
+        project.tests.extend(lines);
     }
     Ok(project)
 }
@@ -66,7 +71,8 @@ fn tests(
             Ok(script) => {
                 is_uniform &= script.name == "test";
                 let enter = change_to(root.path_to(member));
-                lines.push(format!("({enter}; {})", manager.run(script.name)));
+                let command = manager.run(&script, &format!("{REPORT}-{}", lines.len() + 1));
+                lines.push(format!("({enter} && {command})"));
                 scripts.push(script);
             }
             Err(Problem::NoTests(_)) => {}
@@ -78,14 +84,16 @@ fn tests(
         }
     }
     is_uniform &= !scripts.is_empty();
-    if let Some(command) = manager.run_members().filter(|_| is_uniform) {
+    // With one command, each member would overwrite the report of the previous one.
+    let has_reports = scripts.iter().any(|it| it.report.is_some());
+    if let Some(command) = manager.run_members().filter(|_| is_uniform && !has_reports) {
         lines = vec![command];
     }
     let mut subject = "members with tests, but without a test script";
     match TestScript::of(root, manifest) {
         // It knows the order of the members, and what they must build first.
         Ok(script) if script.runs_members && is_uniform => {
-            lines = vec![manager.run(script.name)];
+            lines = vec![manager.run(&script, REPORT)];
             notes.extend(script.note);
         }
         Ok(script) if script.runs_members && !members.is_empty() => notes.push(format!(
@@ -94,7 +102,7 @@ fn tests(
         )),
         Ok(script) => {
             subject = "members without a test script, unless that of the root runs their tests";
-            lines.insert(0, manager.run(script.name));
+            lines.insert(0, manager.run(&script, REPORT));
             scripts.push(script);
         }
         Err(Problem::NoTests(_) | Problem::NoScript(_))
@@ -102,6 +110,7 @@ fn tests(
         Err(Problem::NoTests(it) | Problem::NoScript(it) | Problem::Unusable(it)) => notes.push(it),
     }
     notes.extend(listing(subject, &without_script));
+    lines = without_stopping(lines);
     if !scripts.is_empty() && scripts.iter().all(|it| it.passes_without_tests) {
         let command = format!("{{ {}; }}", lines.join("; "));
         lines = requiring_a_test(&command, "pass [1-9]|[1-9][0-9]* passed");

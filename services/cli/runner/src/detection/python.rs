@@ -1,10 +1,20 @@
-//! Python projects, with uv or pip.
+//! Python projects, with uv, Poetry or pip.
+
+mod factors;
+mod ini;
+mod install;
+mod tox;
+mod wanted;
 
 use anyhow::Result;
-use serde_json::Value;
 
-use super::folder::{entries, prefixes, strings};
-use super::{Ecosystem, Folder, Project, change_to, file_name, is_among, quoted, requiring_a_test};
+use super::folder::{prefixes, strings};
+use super::{
+    Ecosystem, Folder, Project, change_to, file_name, is_among, listing, quoted, requiring_a_test,
+    without_stopping,
+};
+use tox::Tox;
+use wanted::Wanted;
 
 pub const ECOSYSTEM: Ecosystem = Ecosystem {
     name: "python",
@@ -53,34 +63,44 @@ fn detect(folder: &Folder) -> Result<Project> {
         ..Project::default()
     };
     let uses_uv = folder.has("uv.lock") || project.is_workspace;
-    let uses_poetry = pyproject["tool"]["poetry"].is_object();
+    let uses_poetry = pyproject["tool"]["poetry"].is_object() || folder.has("poetry.lock");
     let uses_pipenv = folder.has("Pipfile") && folder.first_of(&REQUIREMENTS).is_none();
-    if !uses_uv && (uses_poetry || uses_pipenv) {
-        let tool = if uses_poetry { "Poetry" } else { "Pipenv" };
-        let reason = format!("{path} is for {tool}, which --init does not know");
+    if uses_pipenv && !uses_uv && !uses_poetry {
+        let reason = format!("{path} is for Pipenv, which --init does not know");
         return Ok(Project::unknown(reason));
     }
     let is_django = folder.has("manage.py") && !uses_pytest(folder)?;
-    project.tests = match pytest(folder) {
-        Some(_) if is_django => requiring_a_test("python manage.py test --noinput", "^Ran [1-9]"),
-        command => Vec::from_iter(command),
-    };
+    let (mut commands, mut last_lines) = (Vec::from_iter(pytest(folder)), Vec::new());
+    if is_django && !commands.is_empty() {
+        commands = requiring_a_test("python manage.py test --noinput", "^Ran [1-9]");
+        last_lines = commands.split_off(1);
+    }
     // One run for all members would confuse their packages named `tests`.
     for member in &members {
         let enter = change_to(folder.path_to(member));
-        let command = pytest(member).map(|it| format!("({enter}; {it})"));
-        project.tests.extend(command);
+        commands.extend(pytest(member).map(|it| format!("({enter} && {it})")));
     }
+    project.tests = [without_stopping(commands), last_lines].concat();
     if project.tests.is_empty() {
         let reason = format!("{path} has no file named test*.py or *_test.py");
         project.notes.push(reason);
         return Ok(project);
-    } else if !folder.is_root() {
-        project.tests.insert(0, ACTIVATE.to_owned());
     }
-    project.setup = match uses_uv {
-        true => with_uv(folder, &members)?,
-        false => with_pip(folder, &pyproject)?,
+    let variables = Tox::of(folder, &pyproject)?.variables.into_iter();
+    let exports = variables.map(|(name, value)| format!("export {name}={}", quoted(&value)));
+    let activate = (!folder.is_root()).then(|| ACTIVATE.to_owned());
+    project
+        .tests
+        .splice(..0, activate.into_iter().chain(exports));
+    let wanted = Wanted::of(folder, &pyproject)?;
+    let subject = format!("dependencies that tox installs for {path}");
+    project.notes.extend(listing(&subject, &wanted.omitted));
+    project.setup = if uses_uv {
+        install::with_uv(folder, &members, &wanted)?
+    } else if uses_poetry {
+        install::with_poetry(folder, &pyproject, &wanted)
+    } else {
+        install::with_pip(folder, &pyproject, &wanted)
     };
     // It also runs the tests of unittest, and fails if it finds none. An installed one is kept.
     if !is_django || !members.is_empty() {
@@ -88,113 +108,6 @@ fn detect(folder: &Folder) -> Result<Project> {
         project.setup.push(format!("{uv}pip install pytest"));
     }
     Ok(project)
-}
-
-fn with_uv(folder: &Folder, members: &[Folder]) -> Result<Vec<String>> {
-    let mut command = "uv sync".to_owned();
-    if folder.has("uv.lock") {
-        command += " --locked";
-    }
-    if !members.is_empty() {
-        command += " --all-packages";
-    }
-    for package in [folder].into_iter().chain(members) {
-        let wanted = Wanted::of(package, &package.toml(PYPROJECT)?)?;
-        let extras = wanted.extras.iter().map(|it| format!(" --extra {it}"));
-        for flag in extras.chain(wanted.groups.iter().map(|it| format!(" --group {it}"))) {
-            if !format!("{command} ").contains(&format!("{flag} ")) {
-                command += &flag;
-            }
-        }
-    }
-    let install = [
-        "if ! command -v uv; then",
-        "  python3 -m venv ~/.uv",
-        "  ~/.uv/bin/pip install uv",
-        "  export PATH=$PATH:~/.uv/bin",
-        "fi",
-    ];
-    let lines = install.into_iter().chain([&*command, ACTIVATE]);
-    Ok(lines.map(Into::into).collect())
-}
-
-fn with_pip(folder: &Folder, pyproject: &Value) -> Result<Vec<String>> {
-    let mut lines = vec!["python3 -m venv .venv".to_owned(), ACTIVATE.to_owned()];
-    let (wanted, main) = (
-        Wanted::of(folder, pyproject)?,
-        folder.first_of(&REQUIREMENTS),
-    );
-    // Each has its own command, because hashes in one file would be required of all.
-    for file in main.into_iter().chain(wanted.files.iter().map(|it| &**it)) {
-        lines.push(format!("pip install -r {file}"));
-    }
-    // An application with a requirements file often has a [project] that cannot be built.
-    let is_package = pyproject["build-system"].is_object()
-        || folder.has("setup.py")
-        || pyproject["project"].is_object() && (main.is_none() || !wanted.extras.is_empty());
-    if is_package && wanted.extras.is_empty() {
-        lines.push("pip install -e .".to_owned());
-    } else if is_package {
-        lines.push(format!("pip install -e '.[{}]'", wanted.extras.join(",")));
-    }
-    if !wanted.groups.is_empty() {
-        lines.push("pip install 'pip>=25.1'".to_owned());
-        let groups = wanted.groups.join(" --group ");
-        lines.push(format!("pip install --group {groups}"));
-    }
-    Ok(lines)
-}
-
-/// The dependencies of a project's tests.
-#[derive(Default)]
-struct Wanted {
-    files: Vec<String>,
-    extras: Vec<&'static str>,
-    groups: Vec<&'static str>,
-}
-
-impl Wanted {
-    fn of(folder: &Folder, pyproject: &Value) -> Result<Self> {
-        let has = |table, name| entries(table).any(|it| it.0.eq_ignore_ascii_case(name));
-        // setup.py is a program, so this can find an extra that does not exist. pip only warns.
-        let legacy = folder.text("setup.py")? + &folder.text("setup.cfg")?;
-        let legacy = legacy.split_once("extras_require").unwrap_or_default().1;
-        let mut wanted = Self::default();
-        for names in NAMES {
-            for name in names.split(' ') {
-                let files = [
-                    format!("requirements-{name}.txt"),
-                    format!("requirements_{name}.txt"),
-                    format!("requirements.{name}.txt"),
-                    format!("{name}-requirements.txt"),
-                    format!("{name}_requirements.txt"),
-                    format!("requirements/{name}.txt"),
-                    format!("{name}/requirements.txt"),
-                ];
-                wanted
-                    .files
-                    .extend(files.into_iter().filter(|it| folder.has(it)));
-                let keys = [
-                    format!("'{name}':"),
-                    format!("\"{name}\":"),
-                    format!("\n{name} ="),
-                    format!("\n{name}="),
-                ];
-                if has(&pyproject["project"]["optional-dependencies"], name)
-                    || keys.iter().any(|it| legacy.contains(it))
-                {
-                    wanted.extras.push(name);
-                }
-                if has(&pyproject["dependency-groups"], name) {
-                    wanted.groups.push(name);
-                }
-            }
-            if wanted.files.len() + wanted.extras.len() + wanted.groups.len() > 0 {
-                break;
-            }
-        }
-        Ok(wanted)
-    }
 }
 
 /// The command for the tests that belong to no project in a subfolder, if there are any.
@@ -208,7 +121,7 @@ fn pytest(folder: &Folder) -> Option<String> {
         }
     }
     let tests = Vec::from_iter(folder.paths_outside(&nested).filter(|it| is_test(it)));
-    let mut command = "python -m pytest".to_owned();
+    let mut command = "python -m pytest --continue-on-collection-errors".to_owned();
     for other in &nested {
         command += &format!(" --ignore={}", quoted(folder.path_to(other)));
     }

@@ -1,3 +1,7 @@
+mod gradle;
+mod node;
+mod python;
+
 use devart_repository_file::RepositoryFile;
 use serde_json::json;
 
@@ -5,7 +9,8 @@ use super::*;
 
 type Tree<'a> = [(&'a str, &'a str)];
 
-const JEST: &str = r#"{"scripts": {"test": "jest"}}"#;
+const MOCHA: &str = r#"{"scripts": {"test": "mocha"}}"#;
+const PYTEST: &str = "python -m pytest --continue-on-collection-errors";
 const CRATE: &str = "[package]\nname = 'a'\n";
 const RUST_TEST: &str = "#[test]\nfn a() {}\n";
 
@@ -110,7 +115,7 @@ fn the_package_manager_and_its_version_follow_the_lock_file() {
             &[
                 (
                     "package.json",
-                    r#"{"packageManager": "pnpm@9.1.0+sha512.ab", "scripts": {"test": "jest"}}"#,
+                    r#"{"packageManager": "pnpm@9.1.0+sha512.ab", "scripts": {"test": "mocha"}}"#,
                 ),
                 ("package-lock.json", ""),
                 ("pnpm-lock.yaml", "lockfileVersion: '9.0'\n"),
@@ -120,14 +125,18 @@ fn the_package_manager_and_its_version_follow_the_lock_file() {
         ),
     ];
     for (files, package, install) in cases {
-        let found = found(&[files, &[("package.json", JEST), ("a.test.js", "")]].concat());
+        let found = found(&[files, &[("package.json", MOCHA), ("a.test.js", "")]].concat());
         assert_has(&found.setup, package);
         assert!(
             found.setup.starts_with("export CI=true NO_COLOR=1\n"),
             "{}",
             found.setup
         );
-        assert_eq!(found.setup.lines().last(), Some(install));
+        assert!(
+            found.setup.ends_with(&format!("{install}\n")),
+            "{}",
+            found.setup
+        );
         let program = install.split(' ').next().unwrap_or_default();
         assert_eq!(found.verify, format!("node: {program} run test"));
         assert_eq!(found.notes, "");
@@ -198,7 +207,8 @@ fn a_script_that_tests_nothing_or_never_ends_is_not_used() {
     ] {
         let manifest = json!({"scripts": scripts}).to_string();
         let found = found(&[("package.json", &manifest), ("test/a.js", "")]);
-        assert_eq!(found.verify, format!("node: npm run {name}"), "{scripts}");
+        let command = found.verify.split(" -- ").next().unwrap_or_default();
+        assert_eq!(command, format!("node: npm run {name}"), "{scripts}");
         assert_eq!(found.notes, notes);
     }
 }
@@ -206,7 +216,7 @@ fn a_script_that_tests_nothing_or_never_ends_is_not_used() {
 #[test]
 fn every_member_of_a_javascript_workspace_is_tested() {
     let members = [
-        ("packages/a/package.json", JEST),
+        ("packages/a/package.json", MOCHA),
         ("packages/a/a.test.js", ""),
         ("packages/types/package.json", "{}"),
     ];
@@ -219,16 +229,20 @@ fn every_member_of_a_javascript_workspace_is_tested() {
     assert_eq!(with("", &[]).verify, format!("node: {all}"));
     assert_eq!(with("", &[]).notes, "");
     for own in [
-        "jest src",
+        "mocha src",
         "turbo run test --filter=a",
         "nx affected -t test",
     ] {
-        assert_eq!(with(own, &[]).verify, format!("node: npm run test; {all}"));
+        let lines = format!("npm run test || failed=1; {all} || failed=1");
+        assert_eq!(
+            with(own, &[]).verify,
+            format!("node: failed=0; {lines}; test $failed = 0")
+        );
     }
     assert_eq!(with("turbo run test", &[]).verify, "node: npm run test");
     assert_eq!(
         with("", &[("yarn.lock", "")]).verify,
-        "node: (cd packages/a; yarn run test)"
+        "node: (cd packages/a && yarn run test)"
     );
 
     let watching = [(
@@ -236,7 +250,7 @@ fn every_member_of_a_javascript_workspace_is_tested() {
         r#"{"scripts": {"test": "jest --watch"}}"#,
     )];
     let found = with("npm test --workspaces", &watching);
-    assert_eq!(found.verify, "node: (cd packages/a; npm run test)");
+    assert_eq!(found.verify, "node: (cd packages/a && npm run test)");
     assert_has(&found.notes, "packages/b/package.json watches");
 
     let pnpm = "catalog:\n  packages: x\npackages:\n  - 'packages/**'\n  - '!**/old/**'\n";
@@ -244,7 +258,7 @@ fn every_member_of_a_javascript_workspace_is_tested() {
         "",
         &[
             ("pnpm-workspace.yaml", pnpm),
-            ("packages/old/package.json", JEST),
+            ("packages/old/package.json", MOCHA),
         ],
     );
     assert_eq!(found.verify, "node: pnpm --recursive --no-bail run test");
@@ -271,7 +285,7 @@ fn scripts_that_pass_without_a_test_must_report_one() -> Result<()> {
         let text = plan_of(&files, |it| it.into())?.text().unwrap_or_default();
         assert_eq!(text.contains("No test ran."), is_checked, "{text}");
         assert_eq!(
-            text.contains("{ (cd a; yarn run test); } 2>&1"),
+            text.contains("{ (cd a && ") && text.contains("); } 2>&1"),
             is_checked,
             "{text}"
         );
@@ -322,7 +336,7 @@ fn pip_installs_the_dependencies_of_the_tests() {
         );
         assert_eq!(
             (&*found.verify, &*found.notes),
-            ("python: python -m pytest", "")
+            (&*format!("python: {PYTEST}"), "")
         );
     }
 }
@@ -335,7 +349,7 @@ fn python_tests_are_found_wherever_their_tools_find_them() {
     ];
     assert_eq!(
         found(&app).verify,
-        "python: python -m pytest -o 'python_files=test*.py *_test.py'"
+        format!("python: {PYTEST} -o 'python_files=test*.py *_test.py'")
     );
     let django = found(&[&app[..], &[("manage.py", "")]].concat());
     assert_eq!(django.verify, "python: python manage.py test --noinput");
@@ -353,11 +367,14 @@ fn python_tests_are_found_wherever_their_tools_find_them() {
     ]);
     assert_has(
         &found.setup,
-        "\nuv sync --locked --all-packages --group test\n",
+        " uv sync --locked --all-packages --group test\n",
     );
     assert_eq!(
         found.verify,
-        "python: python -m pytest --ignore=libs/a; (cd libs/a; python -m pytest)"
+        format!(
+            "python: failed=0; {PYTEST} --ignore=libs/a || failed=1; \
+             (cd libs/a && {PYTEST}) || failed=1; test $failed = 0"
+        )
     );
 }
 
@@ -371,14 +388,14 @@ fn every_go_module_is_tested_or_named() {
     ];
     assert_eq!(
         found(&modules).verify,
-        "go: go test ./...\nb/go: cd b; go test ./..."
+        "go: go test -v -count=1 ./...\nb/go: cd b; go test -v -count=1 ./..."
     );
     for work in [
         "use (\n\t. // the root\n\t\"./b\"\n)\n",
         "go 1.22\nuse .\nuse ./b/\n",
     ] {
         let found = found(&[&modules[..], &[("go.work", work), ("c/go.mod", "")]].concat());
-        assert_eq!(found.verify, "go: go test ./... ./b/...");
+        assert_eq!(found.verify, "go: go test -v -count=1 ./... ./b/...");
         assert_eq!(found.notes, "other manifests in subfolders: c/go.mod");
     }
 }
@@ -453,10 +470,10 @@ fn a_repository_with_several_projects_runs_all_and_names_the_rest() {
         ("go.mod", ""),
         ("a_test.go", ""),
         ("package.json", "{}"),
-        ("Bob's app/package.json", JEST),
+        ("Bob's app/package.json", MOCHA),
         ("Bob's app/pnpm-lock.yaml", ""),
         ("Bob's app/a.spec.ts", ""),
-        ("Bob's app/node_modules/x/package.json", JEST),
+        ("Bob's app/node_modules/x/package.json", MOCHA),
         ("services/api/requirements.txt", ""),
         (concat!("services", "/api/test_a.py"), ""),
         ("broken/package.json", "{"),
@@ -464,13 +481,16 @@ fn a_repository_with_several_projects_runs_all_and_names_the_rest() {
         ("x/y/z/go.mod", ""),
         ("line\nbreak/go.mod", ""),
         ("line\nbreak/a_test.go", ""),
-        ("android/build.gradle", ""),
+        ("ios/Package.swift", ""),
         ("scripts/test_b.py", ""),
     ]);
     let verify = [
-        r#"Bob's app/node: cd "Bob's app"; export CI=true NO_COLOR=1; npx --yes --package pnpm@10 -- pnpm run test"#,
-        "services/api/python: cd services/api; . .venv/bin/activate; python -m pytest",
-        "go: go test ./...",
+        "Bob's app/node: cd \"Bob's app\"; export CI=true NO_COLOR=1; \
+         export PATH=~/.local/opt/pnpm_10/bin:$PATH; \
+         export pnpm_config_store_dir=~/.pnpm-store npm_config_store_dir=~/.pnpm-store; \
+         pnpm run test",
+        &format!("services/api/python: cd services/api; . .venv/bin/activate; {PYTEST}"),
+        "go: go test -v -count=1 ./...",
     ];
     assert_eq!(found.verify, verify.join("\n"));
     assert_has(
@@ -481,7 +501,7 @@ fn a_repository_with_several_projects_runs_all_and_names_the_rest() {
         "package.json has no test script",
         "broken/package.json is not valid JSON",
         "line break/go cannot be used",
-        "does not know: android/build.gradle\n",
+        "does not know: ios/Package.swift\n",
         "subfolders: examples/a/Cargo.toml, x/y/z/go.mod\n",
         "without a manifest: scripts/test_b.py",
     ] {
@@ -491,22 +511,22 @@ fn a_repository_with_several_projects_runs_all_and_names_the_rest() {
 
 #[test]
 fn no_file_is_written_for_a_project_whose_tests_are_unknown() {
-    let cases: [(&Tree, &str); 11] = [
+    let cases: [(&Tree, &str); 12] = [
         (&[("Makefile", "test:")], ""),
         (&[("Gemfile", "")], "Gemfile"),
         (
-            &[("package.json", JEST), ("jest.config.js", "")],
+            &[("package.json", MOCHA), ("jest.config.js", "")],
             "no file that is named like a test",
         ),
         (
             &[
-                ("package.json", JEST),
+                ("package.json", MOCHA),
                 ("yarn.lock", ""),
                 ("package-lock.json", ""),
             ],
             "has both",
         ),
-        (&[("package.json", JEST), ("bun.lock", "")], "is for bun"),
+        (&[("package.json", MOCHA), ("bun.lock", "")], "is for bun"),
         (
             &[(
                 "package.json",
@@ -514,10 +534,7 @@ fn no_file_is_written_for_a_project_whose_tests_are_unknown() {
             )],
             "unknown version",
         ),
-        (
-            &[("pyproject.toml", "[tool.poetry]"), ("test_a.py", "")],
-            "Poetry",
-        ),
+        (&[("Pipfile", ""), ("test_a.py", "")], "Pipenv"),
         (
             &[("pyproject.toml", "[project]")],
             "has no file named test*.py",
@@ -531,6 +548,7 @@ fn no_file_is_written_for_a_project_whose_tests_are_unknown() {
             "has no tests",
         ),
         (&[("pom.xml", "<project/>")], "has no src/test"),
+        (&[("build.gradle", "")], "has no src/test"),
     ];
     for (files, reason) in cases {
         let found = found(files);

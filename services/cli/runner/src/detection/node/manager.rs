@@ -3,6 +3,7 @@
 use anyhow::Result;
 use serde_json::Value;
 
+use super::test_script::TestScript;
 use super::{Folder, MANIFEST, PNPM_WORKSPACE};
 use crate::detection::quoted;
 
@@ -15,14 +16,23 @@ const LOCK_FILES: [(&str, &str); 6] = [
     ("bun.lockb", "bun"),
 ];
 
+/// HOME is another mount, so pnpm would put its store into the checkout. pnpm 11 reads the first
+/// variable, and earlier versions read the second.
+const PNPM_STORE: &str =
+    "export pnpm_config_store_dir=~/.pnpm-store npm_config_store_dir=~/.pnpm-store";
+/// npm 12 then runs the install scripts of dependencies, as earlier versions do.
+const ALLOW_SCRIPTS: &str = "npm_config_dangerously_allow_all_scripts=true ";
+
 pub struct Manager {
     name: &'static str,
     /// The npm package that has the program, with its version.
     package: Option<String>,
     /// The arguments that install the dependencies without writing a tracked file.
     install: &'static str,
-    /// The root's program is put on `PATH`. Projects in subfolders may need other versions.
-    is_global: bool,
+    /// Whether dependencies may need install scripts, about which the project has not decided.
+    needs_scripts: bool,
+    /// Projects in subfolders may need other versions than the root, so each has its own folder.
+    is_root: bool,
 }
 
 impl Manager {
@@ -44,8 +54,8 @@ impl Manager {
         };
         let is_locked = locks.iter().any(|it| it.1 == name);
         let found = match name {
-            "npm" if is_locked => Some(("npm", None, "ci")),
-            "npm" => Some(("npm", None, "install --no-package-lock")),
+            "npm" if is_locked => Some(("npm", npm(version), "ci")),
+            "npm" => Some(("npm", npm(version), "install --no-package-lock")),
             "pnpm" => pnpm(folder, manifest, version)?.map(|package| match is_locked {
                 true => ("pnpm", Some(package), "install --frozen-lockfile"),
                 false => ("pnpm", Some(package), "install --no-frozen-lockfile"),
@@ -57,11 +67,13 @@ impl Manager {
                 )));
             }
         };
+        let needs_scripts = name == "npm" && needs_scripts(folder, manifest, version)?;
         let manager = found.map(|(name, package, install)| Self {
             name,
             package,
             install,
-            is_global: folder.is_root(),
+            needs_scripts,
+            is_root: folder.is_root(),
         });
         let unknown =
             || format!("{path} needs an unknown version of {name}. Set \"packageManager\"");
@@ -69,27 +81,43 @@ impl Manager {
     }
 
     pub fn setup(&self) -> Vec<String> {
-        let (program, mut lines) = (self.program(), Vec::new());
-        if let Some(package) = self.package.as_deref().filter(|_| self.is_global) {
-            // The runner's own folders are read-only, and Node.js 25 has no Corepack.
-            lines.push(format!(
-                "npm install --global --prefix ~/.local {}",
-                quoted(package)
-            ));
-            lines.push("export PATH=~/.local/bin:$PATH".to_owned());
-        }
-        if self.name == "pnpm" {
-            // HOME is another mount, so pnpm would put its store into the checkout.
-            lines.push(format!(
-                "{program} config set --global store-dir ~/.pnpm-store"
-            ));
-        }
-        lines.push(format!("{program} {}", self.install));
+        // The runner's own folders are read-only, and Node.js 25 has no Corepack. Unlike `npx`, a
+        // global installation works in a project whose `devEngines` names another manager.
+        let install = self.package.as_deref().map(|package| {
+            let (prefix, package) = (self.prefix(), quoted(package));
+            format!("npm install --global --prefix {prefix} {package}")
+        });
+        let mut lines = Vec::from_iter(install.into_iter().chain(self.exports()));
+        let variable = if self.needs_scripts {
+            ALLOW_SCRIPTS
+        } else {
+            ""
+        };
+        lines.push(format!("{variable}{} {}", self.name, self.install));
         lines
     }
 
-    pub fn run(&self, script: &str) -> String {
-        format!("{} run {script}", self.program())
+    /// The variables that its commands need.
+    pub fn exports(&self) -> Vec<String> {
+        let path = format!("export PATH={}/bin:$PATH", self.prefix());
+        let path = self.package.is_some().then_some(path);
+        let store = (self.name == "pnpm").then(|| PNPM_STORE.to_owned());
+        path.into_iter().chain(store).collect()
+    }
+
+    /// `report` is the name of the script's report, without an extension.
+    pub fn run(&self, script: &TestScript, report: &str) -> String {
+        let command = format!("{} run {}", self.name, script.name);
+        let version = self.package.as_deref().and_then(major);
+        // The others would pass `--` on to the script.
+        let separator = match (self.name, version) {
+            ("npm", _) | ("pnpm", Some(..=6)) => "-- ",
+            _ => "",
+        };
+        match &script.report {
+            Some(kind) => kind.requested(&command, separator, report),
+            None => command,
+        }
     }
 
     /// Runs `test` in each member that has it. Yarn has no such command in all of its versions.
@@ -99,14 +127,15 @@ impl Manager {
             "pnpm" => "--recursive --no-bail run test",
             _ => return None,
         };
-        Some(format!("{} {arguments}", self.program()))
+        Some(format!("{} {arguments}", self.name))
     }
 
-    fn program(&self) -> String {
-        match self.package.as_deref().filter(|_| !self.is_global) {
-            Some(package) => format!("npx --yes --package {} -- {}", quoted(package), self.name),
-            None => self.name.to_owned(),
-        }
+    fn prefix(&self) -> String {
+        let Some(package) = self.package.as_deref().filter(|_| !self.is_root) else {
+            return "~/.local".to_owned();
+        };
+        let is_special = |it: char| !it.is_ascii_alphanumeric() && it != '.';
+        format!("~/.local/opt/{}", package.replace(is_special, "_"))
     }
 }
 
@@ -127,6 +156,28 @@ fn declared(manifest: &Value) -> Option<(&str, Option<&str>)> {
 /// Not a URL or a path, which npm would also install.
 fn is_version(text: &&str) -> bool {
     text.contains(|it: char| it.is_ascii_digit()) && !text.contains([':', '/'])
+}
+
+fn major(version: &str) -> Option<u32> {
+    let mut numbers = version.split(|it: char| !it.is_ascii_digit());
+    numbers.find_map(|it| it.parse().ok())
+}
+
+/// `None` for the runner's own npm. The newest one of an open range may not support its Node.js.
+fn npm(declared: Option<&str>) -> Option<String> {
+    let version = declared.filter(|it| is_version(it) && !it.contains(['>', '|']));
+    version.map(|it| format!("npm@{it}"))
+}
+
+fn needs_scripts(folder: &Folder, manifest: &Value, declared: Option<&str>) -> Result<bool> {
+    let has_decided = npm(declared).is_some()
+        || declared.and_then(major) >= Some(12)
+        || !manifest["allowScripts"].is_null()
+        || folder.text(".npmrc")?.contains("-scripts");
+    let lock = folder.text("package-lock.json")? + &folder.text("npm-shrinkwrap.json")?;
+    // The first format of the lock file does not mark such dependencies.
+    let is_marked = lock.contains("\"packages\":");
+    Ok(!has_decided && (!is_marked || lock.contains("\"hasInstallScript\":")))
 }
 
 fn pnpm(folder: &Folder, manifest: &Value, declared: Option<&str>) -> Result<Option<String>> {
@@ -163,12 +214,9 @@ fn yarn(folder: &Folder, declared: Option<&str>) -> Result<Option<(String, &'sta
     let Some(version) = version.filter(is_version) else {
         return Ok(None);
     };
-    let major = version
-        .split(|it: char| !it.is_ascii_digit())
-        .find(|it| !it.is_empty());
     // Yarn 1 starts the version that the repository has committed.
     let is_committed = value_of(&folder.text(".yarnrc.yml")?, "yarnPath").is_some();
-    let is_classic = major == Some("1") && !is_committed;
+    let is_classic = major(version) == Some(1) && !is_committed;
     let package = match is_committed {
         true => "yarn@1".to_owned(),
         false if is_classic => format!("yarn@{version}"),

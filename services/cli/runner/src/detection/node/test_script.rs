@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::report::Report;
 use super::{Folder, MANIFEST};
 use crate::detection::folder::entries;
 use crate::detection::{file_name, is_among};
@@ -23,6 +24,7 @@ pub struct TestScript {
     pub runs_members: bool,
     /// Whether it is known to succeed if it finds no test, and to print how many have passed.
     pub passes_without_tests: bool,
+    pub report: Option<Report>,
     /// Names the other scripts for tests, which it does not run.
     pub note: Option<String>,
 }
@@ -35,7 +37,7 @@ pub enum Problem {
     Unusable(String),
 }
 
-type Command = Vec<String>;
+pub type Command = Vec<String>;
 
 impl TestScript {
     pub fn of(folder: &Folder, manifest: &Value) -> Result<Self, Problem> {
@@ -49,7 +51,12 @@ impl TestScript {
                 continue;
             }
             let others = others(scripts, &called);
+            let mut all = commands.clone();
+            for hook in [format!("pre{name}"), format!("post{name}")] {
+                all.extend(commands_of(scripts, &hook, &mut BTreeSet::new()));
+            }
             return Ok(Self {
+                report: Report::of(scripts, name, &all),
                 name,
                 runs_members: commands.iter().any(runs_members),
                 passes_without_tests: commands.iter().any(passes_without_tests),
@@ -211,7 +218,7 @@ fn commands_of<'a>(
 
 /// Splits a script into commands, and those into words that begin with the program's name. That has
 /// `||` before it if the command follows that operator.
-fn split(script: &str) -> Vec<Command> {
+pub fn split(script: &str) -> Vec<Command> {
     let (mut commands, mut words, mut word) = (Vec::new(), Vec::new(), String::new());
     let (mut quote, mut bars, mut previous) = (None, 0, ' ');
     for character in script.chars().chain(['\n']) {
