@@ -36,12 +36,37 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'contains_user_message_wrapper';
 
-CREATE  FUNCTION devart_private."goal_problem"(
-	"command" TEXT /* & str */
-) RETURNS TEXT /* Option < String > */
+CREATE  FUNCTION devart_private."check_instructions"(
+	"given" jsonb /* RawJsonb */
+) RETURNS VOID /* Result < (), ErrorReport > */
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
-AS 'MODULE_PATHNAME', 'goal_problem_wrapper';
+AS 'MODULE_PATHNAME', 'check_instructions_wrapper';
+
+CREATE  FUNCTION devart_private."compose_turn_report"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS TEXT /* Result < Option < String >, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'compose_turn_report_wrapper';
+
+DROP FUNCTION "report_task_failure"(uuid, uuid, TEXT, bool, interval);
+CREATE  FUNCTION "report_task_failure"(
+	"task_id" uuid, /* Option < Uuid > */
+	"lease_token" uuid, /* Option < Uuid > */
+	"error" TEXT, /* Option < & str > */
+	"retryable" bool DEFAULT true, /* Option < bool > */
+	"retry_after" interval DEFAULT NULL, /* Option < Interval > */
+	"cause" TEXT DEFAULT NULL /* Option < & str > */
+) RETURNS TABLE (
+	"status" TEXT,  /* String */
+	"run_at" timestamp with time zone,  /* Option < TimestampWithTimeZone > */
+	"lease_expires_at" timestamp with time zone  /* Option < TimestampWithTimeZone > */
+)
+VOLATILE SECURITY DEFINER PARALLEL UNSAFE
+SET search_path TO pg_catalog, pg_temp
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'report_task_failure_wrapper';
 
 -- The schema's triggers still use these. sql/incremental/1300_obsolete.drops.sql drops them.
 ALTER EXTENSION pg_devart DROP FUNCTION devart_private."tasks_before_edit"();

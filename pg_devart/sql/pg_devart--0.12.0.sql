@@ -269,7 +269,8 @@ CREATE  FUNCTION "report_task_failure"(
 	"lease_token" uuid, /* Option < Uuid > */
 	"error" TEXT, /* Option < & str > */
 	"retryable" bool DEFAULT true, /* Option < bool > */
-	"retry_after" interval DEFAULT NULL /* Option < Interval > */
+	"retry_after" interval DEFAULT NULL, /* Option < Interval > */
+	"cause" TEXT DEFAULT NULL /* Option < & str > */
 ) RETURNS TABLE (
 	"status" TEXT,  /* String */
 	"run_at" timestamp with time zone,  /* Option < TimestampWithTimeZone > */
@@ -460,6 +461,13 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'check_agent_manifest_wrapper';
 
+CREATE  FUNCTION devart_private."check_instructions"(
+	"given" jsonb /* RawJsonb */
+) RETURNS VOID /* Result < (), ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'check_instructions_wrapper';
+
 CREATE  FUNCTION devart_private."check_json"(
 	"value" jsonb, /* RawJsonb */
 	"field" TEXT, /* & str */
@@ -497,6 +505,13 @@ CREATE  FUNCTION devart_private."compare_tool_calls"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'compare_tool_calls_wrapper';
+
+CREATE  FUNCTION devart_private."compose_turn_report"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS TEXT /* Result < Option < String > , ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'compose_turn_report_wrapper';
 
 CREATE  FUNCTION devart_private."contains_user_message"(
 	"request" TEXT, /* & str */
@@ -554,13 +569,6 @@ CREATE  FUNCTION devart_private."fill_variables"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'fill_variables_wrapper';
-
-CREATE  FUNCTION devart_private."goal_problem"(
-	"command" TEXT /* & str */
-) RETURNS TEXT /* Option < String > */
-IMMUTABLE STRICT PARALLEL SAFE
-LANGUAGE c /* Rust */
-AS 'MODULE_PATHNAME', 'goal_problem_wrapper';
 
 CREATE  FUNCTION devart_private."hold_for_task"(
 	"service_id" uuid, /* Uuid */

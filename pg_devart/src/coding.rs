@@ -1,6 +1,6 @@
 //! The decisions about assignments and proposals, for `sql/idempotent/coding/`.
 
-use devart_core::coding::{assignment, goal, verification};
+use devart_core::coding::{assignment, goal, instructions, turn_report, verification};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::json;
@@ -27,10 +27,23 @@ mod devart_private {
         Ok(RawJsonb::of(&json!(assignment::decide(&facts))))
     }
 
-    /// Returns why the command cannot be a goal, or null.
+    /// Errors: 22023 for the first invalid field of these `instructions::Instructions`.
     #[pg_extern(immutable, parallel_safe)]
-    fn goal_problem(command: &str) -> Option<String> {
-        goal::problem(command)
+    fn check_instructions(given: RawJsonb) -> Result<(), ErrorReport> {
+        let given = json::read("instructions", &given, MAX_FACTS_BYTES)?;
+        let given = serde_json::from_value(given).map_err(invalid)?;
+        match instructions::problem(&given) {
+            Some((field, problem)) => Err(Error::invalid(field, problem).into()),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the public comment for `turn_report::Facts`, or null.
+    #[pg_extern(immutable, parallel_safe)]
+    fn compose_turn_report(facts: RawJsonb) -> Result<Option<String>, ErrorReport> {
+        let facts = json::read("facts", &facts, MAX_FACTS_BYTES)?;
+        let facts = serde_json::from_value(facts).map_err(invalid)?;
+        Ok(turn_report::compose(&facts))
     }
 
     /// Returns the `goal::Outcome` for `goal::Facts`.

@@ -445,3 +445,14 @@ drop function if exists
     devart_private.tasks_before_trust_change(), devart_private.hold_assignment(),
     devart_private.finish_model_call, devart_private.finish_model_calls,
     devart_private.bootstrap_admin, devart_private.fits_pattern;
+drop function if exists devart_private.names_outage, devart_private.public_cause,
+    devart_private.fail_endless_tasks, devart_private.fail_out_of_range_tasks,
+    devart_private.goal_of_issue, devart_private.report_task_failure_as, devart.decline_task,
+    devart_private.add_prompt_turn, devart_private.fail_turn, devart_private.objection_to_files;
+drop function if exists devart.task_checkout(uuid, uuid, boolean), devart.assignment_problems(text);
+drop function if exists devart.assign(
+    text, text, text, text, jsonb, numeric, devart.task_priority, uuid[], uuid[], boolean, boolean,
+    text, text, boolean);
+drop function if exists devart.propose_change(
+    uuid, uuid, text, text, jsonb, text, text, jsonb, text[], text, text, boolean, text, text);
+drop function if exists devart_private.set_turn_commit;

@@ -38,6 +38,11 @@ statement!(
     [UUIDOID]
 );
 statement!(
+    NOTE_CAUSE,
+    "select devart_private.note_cause($1, $2)",
+    [UUIDOID, TEXTOID]
+);
+statement!(
     RETRY_LATE,
     "select devart_private.retry_late($1, $2, $3)",
     [UUIDOID, UUIDOID, FLOAT8OID]
@@ -49,16 +54,17 @@ changes_leased_task! {
     /// If the failure is `retryable` and retries are left, the task becomes SCHEDULED. Its delay is
     /// the backoff or `retry_after` (0 to 365 days), whichever is longer. Otherwise it becomes
     /// FAILED. If the agent has reached `max_tasks_waiting_per_agent`, `retry_after` is capped by
-    /// the setting `retry_max_seconds`.
+    /// the setting `retry_max_seconds`. The `cause` of a turn's failure chooses its public comment.
     ///
     /// Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
-    /// invalid `retry_after` or a missing argument.
+    /// invalid `retry_after` or `cause`, or a missing argument.
     fn report_task_failure(
         task_id: Option<Uuid>,
         lease_token: Option<Uuid>,
         error: Option<&str>,
         retryable: default!(Option<bool>, true),
         retry_after: default!(Option<Interval>, "NULL"),
+        cause: default!(Option<&str>, "NULL"),
     ) {
         let task_id = given("task_id", task_id)?;
         let lease_token = given("lease_token", lease_token)?;
@@ -70,6 +76,9 @@ changes_leased_task! {
         let failed = spi::connect(|session| {
             let (retry_count, max_retries) =
                 lock_failing(session, task_id, lease_token, agent)?;
+            if let Some(cause) = cause {
+                NOTE_CAUSE.with(|it| it.rows(session, &[task_id.into(), cause.into()]).len());
+            }
             if retryable && let Some(requeued) = requeue_rate_limited(session, task_id) {
                 return Ok(requeued);
             }

@@ -3,6 +3,7 @@
 mod gitmodules;
 mod submodules;
 
+use devart_core::coding::turn_report::Cause;
 use devart_repository_file::{Error, MAX_BYTES, PATH, RepositoryFile};
 
 use crate::proposal::trees::Trees;
@@ -15,8 +16,15 @@ pub struct BaseBranch {
     /// Whether it is the repository's default branch.
     pub is_default: bool,
     pub commit: String,
-    pub environment: Option<RepositoryFile>,
+    pub environment: Result<Option<RepositoryFile>, InvalidFile>,
     pub submodules: Vec<Submodule>,
+}
+
+/// Why the repository's file cannot be used.
+pub struct InvalidFile {
+    pub words: String,
+    pub cause: Cause,
+    pub line: Option<i32>,
 }
 
 impl BaseBranch {
@@ -48,22 +56,31 @@ impl BaseBranch {
     }
 }
 
-/// The database recognizes these errors by their start, for the comment on the issue.
 async fn environment(
     remote: &Remote<'_>,
     trees: &Trees,
-) -> Result<Option<RepositoryFile>, Refusal> {
+) -> Result<Result<Option<RepositoryFile>, InvalidFile>, Refusal> {
     let parsed = match trees.file(PATH) {
-        None => return Ok(None),
+        None => return Ok(Ok(None)),
         Some(entry) if !entry.is_regular_file() => {
-            return Err(Refusal::invalid(format!(
-                "{PATH} is not a regular file: replace the link with its target"
-            )));
+            return Ok(Err(InvalidFile {
+                words: format!("{PATH} is not a regular file: replace the link with its target"),
+                cause: Cause::FileNotRegular,
+                line: None,
+            }));
         }
         Some(entry) if entry.size > MAX_BYTES => Err(Error::TooLarge),
         Some(entry) => RepositoryFile::parse(&remote.blob(&entry.id).await?),
     };
-    parsed
-        .map(Some)
-        .map_err(|error| Refusal::invalid(error.to_string()))
+    Ok(parsed.map(Some).map_err(|error| {
+        let (cause, line) = match error {
+            Error::TooLarge => (Cause::FileTooLarge, None),
+            Error::Invalid { line, .. } => (Cause::FileInvalid, line.try_into().ok()),
+        };
+        InvalidFile {
+            words: error.to_string(),
+            cause,
+            line,
+        }
+    }))
 }

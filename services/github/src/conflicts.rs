@@ -15,25 +15,32 @@ const MOST_ATTEMPTS: u32 = 7;
 /// The commit to merge, or why devart cannot merge. The comment shows that text.
 pub type Merge = Result<String, &'static str>;
 
-/// Returns `None` if there is nothing to merge. `inherited` is the commit that the turn's carried
-/// patch has merged.
+pub struct Wish<'a> {
+    /// The commit that the turn's carried patch has merged.
+    pub inherited: Option<&'a str>,
+    /// Whether it merges even without a conflict.
+    pub is_update: bool,
+    pub may_change_workflows: bool,
+}
+
+/// Returns `None` if there is nothing to merge.
 pub async fn plan(
     remote: &Remote<'_>,
     pull: &Value,
     head: &str,
     base: &BaseBranch,
-    inherited: Option<&str>,
+    wish: Wish<'_>,
     attempt: u32,
 ) -> Result<Option<Merge>, Refusal> {
     if remote.contains(head, &base.commit).await? {
         return Ok(None);
     }
-    let commit = if let Some(commit) = inherited
+    let commit = if let Some(commit) = wish.inherited
         && remote.contains(&base.commit, commit).await?
         && !remote.contains(head, commit).await?
     {
         commit
-    } else if has_conflicts(pull, head, attempt)? {
+    } else if wish.is_update || has_conflicts(pull, head, attempt)? {
         base.commit.as_str()
     } else {
         return Ok(None);
@@ -48,7 +55,9 @@ pub async fn plan(
     let changes = changes_of_branch(remote, commit, head).await?;
     let is_protected = changes.iter().any(|(path, is_submodule)| {
         let path = path.to_ascii_lowercase();
-        *is_submodule || path == ".gitmodules" || path.starts_with(".github/workflows/")
+        *is_submodule
+            || path == ".gitmodules"
+            || path.starts_with(".github/workflows/") && !wish.may_change_workflows
     });
     Ok(Some(match is_protected {
         true => Err("the pull request changes workflows or submodules"),

@@ -34,6 +34,13 @@ pub struct Proposal {
     pub goal: Option<Goal>,
     /// Whether the rule asks for pull requests that are not drafts, and no goal is missed.
     pub is_ready: bool,
+    #[serde(default)]
+    pub triage: Triage,
+    /// Whether its text replaces that of the open pull request.
+    #[serde(default)]
+    pub replaces_text: bool,
+    #[serde(default)]
+    pub may_change_workflows: bool,
     /// The user who started the work.
     pub reviewer: Option<String>,
     pub branch: String,
@@ -51,11 +58,25 @@ pub struct Proposal {
     pub blobs: Vec<u8>,
 }
 
+/// What the assignment gives its pull request.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Triage {
+    pub labels: Vec<String>,
+    /// A team has its organization before a slash.
+    pub reviewers: Vec<String>,
+}
+
 /// The outcome of a verification, with the names of its commands.
 #[derive(Deserialize)]
 pub struct Verification {
     /// False if it is flaky.
     pub has_passed: bool,
+    pub is_verified: bool,
+    pub has_no_new_failures: bool,
+    /// The core's sentences about the tests, which have only counts.
+    pub summary: Option<String>,
+    pub commands_from: Option<String>,
     #[serde(default)]
     pub is_flaky: bool,
     #[serde(default)]
@@ -96,6 +117,13 @@ struct Change<'a> {
     content: &'a [u8],
 }
 
+pub enum OnBase {
+    Untouched,
+    /// Every file is as proposed.
+    Applied,
+    Changed,
+}
+
 /// The state of the conversation's branch, relative to a proposal.
 pub enum Branch {
     Missing,
@@ -117,6 +145,44 @@ impl Proposal {
     /// Whether it changes only the title. Its parent then counts as its commit.
     pub fn is_only_title(&self) -> bool {
         self.merge_commit.is_none() && self.files.as_ref().is_none_or(Vec::is_empty)
+    }
+
+    pub fn changes_workflows(&self) -> bool {
+        let mut paths = self
+            .files
+            .iter()
+            .flatten()
+            .map(|it| it.path.to_ascii_lowercase());
+        paths.any(|it| it.starts_with(".github/workflows/"))
+    }
+
+    /// For a change without a branch: what the base has since done to its files.
+    pub async fn compare_with_base(&self, remote: &Remote<'_>) -> Result<OnBase, Refusal> {
+        let Some(head) = remote
+            .head(&self.base_ref)
+            .await?
+            .filter(|it| *it != self.parent)
+        else {
+            return Ok(OnBase::Untouched);
+        };
+        let Verified { changes, .. } = self.verify(remote).await?;
+        let paths = Vec::from_iter(changes.iter().map(|it| it.path));
+        let now = Trees::read(remote, remote.commit(&head).await?.tree.sha, &paths).await?;
+        Ok(
+            if changes
+                .iter()
+                .all(|it| now.file(it.path) == it.new.as_ref())
+            {
+                OnBase::Applied
+            } else if changes
+                .iter()
+                .all(|it| now.file(it.path) == it.old.as_ref())
+            {
+                OnBase::Untouched
+            } else {
+                OnBase::Changed
+            },
+        )
     }
 
     /// The files that the pull request changed before this merge, and no longer does.

@@ -33,7 +33,7 @@ pub struct TaskMessage {
     pub run_at: Option<OffsetDateTime>,
     pub reason: Option<String>,
     pub traceparent: Option<String>,
-    /// `internal` or `external`. Older database versions omit it.
+    /// `internal` or `external`.
     pub trust: Option<String>,
 }
 

@@ -21,6 +21,9 @@ pub struct RepositoryFile {
     pub services: Option<String>,
     /// In the order of the file.
     pub verify: Vec<Check>,
+    /// Patterns for the test reports that those commands write, relative to the root.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reports: Vec<String>,
 }
 
 /// A named command of `verify`.

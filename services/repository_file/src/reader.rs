@@ -4,10 +4,11 @@ use saphyr_parser::{Event, Parser, ScalarStyle};
 
 use crate::{Check, Error, RepositoryFile};
 
-const KEYS: &str = "setup, services and verify";
+const KEYS: &str = "setup, services, verify and reports";
 const LONGEST_NAME: usize = 100;
+const MOST_REPORTS: usize = 20;
 
-/// The start of a node, or the end of a mapping or of the file.
+/// The start of a node, or the end of a mapping, a list or the file.
 enum Token {
     Null,
     Text { text: String, is_plain: bool },
@@ -31,6 +32,7 @@ pub fn read(source: &str) -> Result<RepositoryFile, Error> {
             "setup" => file.setup = reader.script(key)?,
             "services" => file.services = reader.script(key)?,
             "verify" => file.verify = reader.checks()?,
+            "reports" => file.reports = reader.patterns()?,
             _ => {
                 let cause = format!("unknown key {key:?}: the keys are {KEYS}");
                 return Err(Error::at(line, cause));
@@ -81,7 +83,7 @@ fn tokens(source: &str) -> Result<Vec<(Token, usize)>, Error> {
             },
             Event::SequenceStart(..) => Token::List,
             Event::MappingStart(..) => Token::Mapping,
-            Event::MappingEnd => Token::End,
+            Event::MappingEnd | Event::SequenceEnd => Token::End,
             _ => continue,
         };
         tokens.push((token, line));
@@ -158,6 +160,33 @@ impl Reader {
         Err(Error::at(line, cause))
     }
 
+    /// One pattern, or a list.
+    fn patterns(&mut self) -> Result<Vec<String>, Error> {
+        let (mut token, mut line) = self.take();
+        let (is_list, mut patterns) = (matches!(token, Token::List), Vec::new());
+        loop {
+            if is_list {
+                (token, line) = self.take();
+            }
+            match &token {
+                Token::Text { text, .. } if is_pattern(text) && patterns.len() < MOST_REPORTS => {
+                    patterns.push(text.trim().trim_start_matches("./").to_owned());
+                }
+                Token::End => break,
+                Token::Null if !is_list => (),
+                _ => {
+                    let cause = "reports must list up to 20 paths or patterns within the \
+                                 repository, as in \"reports: build/junit/*.xml\"";
+                    return Err(Error::at(line, cause));
+                }
+            }
+            if !is_list {
+                break;
+            }
+        }
+        Ok(patterns)
+    }
+
     fn checks(&mut self) -> Result<Vec<Check>, Error> {
         let expected = "verify must map names to commands, as in \"tests: pytest -q\"";
         let mut checks = Vec::new();
@@ -176,6 +205,11 @@ fn is_name(text: &str) -> bool {
     !text.trim().is_empty()
         && text.chars().count() <= LONGEST_NAME
         && !text.contains(char::is_control)
+}
+
+fn is_pattern(text: &str) -> bool {
+    let text = text.trim();
+    !text.contains(char::is_control) && text.split('/').all(|it| !matches!(it, "" | ".."))
 }
 
 fn is_boolean_or_number(text: &str) -> bool {

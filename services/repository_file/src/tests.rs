@@ -16,6 +16,7 @@ fn every_encoding_and_line_ending_gives_the_same_scripts_in_the_order_of_the_fil
         command: command.into(),
     };
     let expected = RepositoryFile {
+        reports: Vec::new(),
         setup: Some("npm ci\necho 'é: 1' # kept\n".into()),
         services: Some("redis-server &".into()),
         verify: vec![check("tests", "npm test"), check("lint", "! grep -r TODO")],
@@ -77,4 +78,25 @@ fn an_error_names_the_file_the_line_and_the_cause() {
     assert!(error(b"\nsetup: caf\xe9").contains("line 2: the line is not valid UTF-8"));
     assert!(RepositoryFile::parse(&vec![b'#'; MAX_BYTES]).is_ok());
     assert!(error(&vec![b'#'; MAX_BYTES + 1]).contains("larger than 64 KiB"));
+}
+
+#[test]
+fn reports_are_one_pattern_or_a_list() {
+    let reports =
+        |text: &str| RepositoryFile::parse(text.as_bytes()).map(|it| it.reports.join(" "));
+    assert_eq!(
+        reports("reports: ./out/*.xml\nsetup: x").as_deref(),
+        Ok("out/*.xml")
+    );
+    assert_eq!(
+        reports("reports:\n- a.xml\n- '**/b.xml'\nsetup: x").as_deref(),
+        Ok("a.xml **/b.xml")
+    );
+    for text in [
+        "reports: /tmp/a.xml",
+        "reports: [../a.xml]",
+        "reports: {a: b}",
+    ] {
+        assert!(reports(text).is_err(), "{text}");
+    }
 }

@@ -105,8 +105,8 @@ begin
 end
 $$;
 
--- Counts the shown images and PDF pages in a result of short_files. Short forms that 0.8.0 saved
--- have no `pages`.
+-- Counts the shown images and PDF pages in a result of short_files. A stored short form may lack
+-- `pages`.
 create or replace function devart_private.count_media(
     p_task_id uuid, p_files jsonb, out images bigint, out pages bigint
 )

@@ -37,7 +37,9 @@ $$;
 
 -- A blocking problem makes devart.assign fail. With any other, the assignment is created, and may
 -- wait or fail later. Errors: 22023 repository, 42501.
-create or replace function devart.assignment_problems(repository text)
+create or replace function devart.assignment_problems(
+    repository text, needs_model boolean default true, changes_workflows boolean default false
+)
 returns table (code text, problem text, fix text, is_blocking boolean)
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -75,7 +77,7 @@ begin
     end if;
     return query
     select p.code, p.problem,
-        concat(p.fix, case when p.code in ('rule', 'runner') then v_in_project end), p.is_blocking
+        concat(p.fix, case when p.code in ('rule', 'runner', 'workflows') then v_in_project end), p.is_blocking
     from (values
         (v_rule.id is null, 'rule', true,
             format('No work rule of this project covers %s.', repository),
@@ -86,6 +88,10 @@ begin
         (not devart_private.setting('outbox_topics') ? 'github.checkout', 'bridge', true,
             'The GitHub bridge has never run. Give it a token, and start it.',
             v_add_token),
+        (changes_workflows and v_rule.assignable and not v_rule.allows_workflows, 'workflows', true,
+            format('The work names .github/workflows, which the work rule for %s does not allow '
+                'changing.', v_rule.repository),
+            devart_private.command_to_allow_assignments(repository, v_rule) || ' --allow-workflows'),
         (v_bridge.credential = 'none', 'credential', true,
             'The GitHub bridge has no token and no App.',
             v_add_token),
@@ -111,8 +117,10 @@ begin
             concat('devart agent run',
                 (select string_agg(' --capability ' || devart_private.shell_word(c), '')
                  from unnest(v_needs) c),
-                ' --preset ', case v_model.provider when 'anthropic' then 'claude' else 'codex' end,
-                ' --model ', devart_private.shell_word(coalesce(v_model.name, 'gpt-6.1-terra')),
+                case when needs_model is not false then concat(' --preset ', case
+                    when v_model.provider = 'anthropic' or v_model.name ~* 'claude' then 'claude'
+                    when v_model.name ~* 'gemini' then 'gemini' else 'codex' end, ' --model ',
+                    devart_private.shell_word(coalesce(v_model.name, 'gpt-6.1-terra'))) end,
                 ' --allow-untrusted')),
         (devart_private.setting('self_approval') <> 'true' and (v_runners = '{}' or exists (
                 select from unnest(v_runners) r, devart_private.owners_of_agent(r) o
@@ -124,6 +132,6 @@ begin
                 || ' cannot approve its diff. Ask another user, or allow self-approval.',
             'devart settings set self_approval true')
     ) p (applies, code, is_blocking, problem, fix)
-    where p.applies;
+    where p.applies and (p.code <> 'model' or needs_model is not false);
 end
 $$;

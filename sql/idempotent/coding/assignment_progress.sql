@@ -24,14 +24,6 @@ set search_path = pg_catalog, pg_temp as $$
     returning id
 $$;
 
-create or replace function devart_private.add_prompt_turn(p_issue_id uuid, p_message text)
-returns uuid language sql
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.add_issue_turn(jsonb_build_object(
-        'issue_id', p_issue_id, 'kind', 'prompt', 'subject', gen_random_uuid(),
-        'message', p_message))
-$$;
-
 -- The turn that finished last.
 create or replace function devart_private.last_finished_turn(p_issue_id uuid)
 returns devart.tasks language sql stable
@@ -51,7 +43,7 @@ set search_path = pg_catalog, pg_temp as $$
             when p_task.status = 'WAITING' then case when a.is_started then 'started'
                 when exists (
                     select from devart.tasks c join devart_private.issue_turns u on u.task_id = c.id
-                    where c.parent_task_id = p_task.id) then 'retried'
+                    where c.parent_task_id = p_task.id and u.kind <> 'screening') then 'retried'
                 else 'new' end
             -- A reopened pull request starts no turns in a run that a user has cancelled.
             when p_task.result ->> 'outcome' = 'declined' then case
@@ -62,7 +54,9 @@ set search_path = pg_catalog, pg_temp as $$
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
             when p_task.status = 'SKIPPED' then 'done' else 'held' end,
         'goal', case when p_task.payload ? 'dry_run' then 'dry_run'
-            when p_task.payload ? 'goal' then 'required' end,
+            when devart_private.instructions_of(i.id, devart_private.revision_of_work(i.id)) ? 'goal'
+                then 'required' end,
+        'screening', devart_private.screening_of(p_task, a),
         'taken_key', case when a.key is not null then (devart_private.taken_key(a)).kind end,
         'pull_request', case when i.pull_state = 'open' and i.is_archived then 'archived'
             when i.pull_state = 'open' and i.is_pull_missing then 'missing'
@@ -102,6 +96,7 @@ create or replace function devart_private.end_assignment(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.count_campaign_failure(p_task, p_outcome);
     -- DONE and SKIPPED would start them.
     perform devart_private.cancel_unfinished(
         array(select d from devart_private.dependents(p_task.id) d where devart_private.waits(d)),
@@ -149,8 +144,9 @@ declare
     v_problem constant text := devart_private.why_not_started(p_task, p_issue);
 begin
     if v_problem is null then
-        perform devart_private.add_prompt_turn(
-            p_issue.id, coalesce(p_message, p_task.description, p_task.title));
+        perform devart_private.add_issue_turn(jsonb_build_object(
+            'issue_id', p_issue.id, 'kind', 'prompt', 'subject', gen_random_uuid(),
+            'is_afresh', true, 'message', coalesce(p_message, p_task.description, p_task.title)));
     else
         perform devart_private.end_assignment(p_task, null, v_problem);
     end if;
@@ -196,14 +192,22 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue constant devart_private.issues := devart_private.issue_of_assignment(p_task.id);
     v_step constant jsonb := devart_private.step_of_assignment(p_task);
-    v_turn constant devart.tasks := devart_private.last_finished_turn(v_issue.id);
+    v_turn constant devart.tasks := coalesce((
+        select t from devart_private.assignments a join devart.tasks t on t.id = a.screening_id
+        where a.task_id = p_task.id and p_task.status = 'BLOCKED'
+    ), devart_private.last_finished_turn(v_issue.id));
     v_why_taken constant text := (
         select (devart_private.taken_key(a)).reason from devart_private.assignments a
         where a.task_id = p_task.id and not a.is_started and a.key is not null);
 begin
     update devart_private.assignments a set is_started = true
     where a.task_id = p_task.id and p_task.status = 'WAITING' and not a.is_started;
+    update devart_private.assignments a set screening_id = null
+    where a.task_id = p_task.id and a.screening_id is not null and v_step ->> 'step' <> 'wait';
     case v_step ->> 'step'
+    when 'start_screening' then
+        perform devart_private.start_screening(p_task.id, v_issue.id)
+        where devart_private.why_not_started(p_task, v_issue) is null;
     when 'wait', 'needs_attention' then null;
     when 'start_turn' then perform devart_private.start_assignment(p_task, v_issue, null);
     when 'start_conversation' then perform devart_private.restart_assignment(p_task, v_issue);

@@ -10,6 +10,7 @@ begin
     perform devart_private.check_proposed_json(p_field, p_environment, '{
         "type": "object", "additionalProperties": false, "properties": {
             "setup": {"type": ["string", "null"]}, "services": {"type": ["string", "null"]},
+            "reports": {"type": "array", "maxItems": 20, "items": {"type": "string"}},
             "verify": {"type": "array", "items": {
                 "type": "object", "required": ["name", "command"], "additionalProperties": false,
                 "properties": {
@@ -108,9 +109,10 @@ begin
 end
 $$;
 
--- environment is a parsed devart.yml, which counts only if the repository has none. goal is a
--- command that passes when the work is done, and dry_run only checks it. The other optional
--- arguments work as in create_task.
+-- environment is a parsed devart.yml, which counts only if the repository has none; an empty one
+-- turns inference off. goal is a command that passes when the work is done, and only_if rules the
+-- repository out by exiting with 1. script makes the change before any model is called, and prompt
+-- may then be null. dry_run proposes nothing. The other optional arguments work as in create_task.
 -- Errors: 22023, 23503 a dependency, 23505 the key was used with other arguments, 55000 a rule, the
 -- bridge or its credential is missing, 42501.
 create or replace function devart.assign(
@@ -119,27 +121,29 @@ create or replace function devart.assign(
     priority devart.task_priority default null, files uuid[] default null,
     depends_on uuid[] default null, needs_approval boolean default false,
     untrusted boolean default false, idempotency_key text default null, goal text default null,
-    dry_run boolean default false
+    dry_run boolean default false, only_if text default null, script text default null,
+    pr_title text default null, pr_body text default null, labels text[] default null,
+    reviewers text[] default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_project_id constant uuid := devart.current_project();
+    v_given constant jsonb := jsonb_strip_nulls(jsonb_build_object(
+        'only_if', only_if, 'script', script, 'pr_title', pr_title, 'pr_body', pr_body,
+        'labels', array_remove(labels, null), 'reviewers', array_remove(reviewers, null)));
     v_rule devart.github_rules;
     v_new devart.tasks;
 begin
     perform devart_private.require_supervisor('tasks');
-    perform devart_private.check_prompt('prompt', prompt);
+    perform devart_private.check_prompt('prompt', prompt) where prompt is not null or script is null;
     perform devart_private.check_length('title', title, 300);
     perform devart_private.check_base(base);
     perform devart_private.check_list('depends_on', depends_on);
     environment := devart_private.checked_environment(nullif(environment, 'null'), 'environment');
-    if devart_private.goal_problem(goal) is not null then
-        perform devart_private.refuse_argument('goal', devart_private.goal_problem(goal));
-    elsif dry_run and goal is null then
-        perform devart_private.refuse_argument('dry_run', 'needs a goal');
-    end if;
+    perform devart_private.check_instructions(
+        v_given || jsonb_build_object('prompt', prompt, 'goal', goal, 'dry_run', dry_run is true));
     if budget_usd is not null then
         budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
     end if;
@@ -148,7 +152,7 @@ begin
         v_new.request_digest := sha256(convert_to(jsonb_build_array(
             'assign', prompt, repository, title, base, environment, trim_scale(budget_usd),
             priority, files, depends_on, needs_approval is true, untrusted is true, goal,
-            dry_run is true)::text, 'UTF8'));
+            dry_run is true)::text || coalesce(nullif(v_given, '{}')::text, ''), 'UTF8'));
         -- Makes a repeated request wait for the standbys, as in begin_idempotent.
         perform pg_logical_emit_message(true, 'devart.repeated', '');
         if devart_private.earlier_assignment(v_new) is not null then
@@ -158,14 +162,14 @@ begin
     perform devart_private.require_active_project(v_project_id);
     perform devart_private.require_assignable(repository);
     v_rule := devart_private.rule_of_repository(repository, 'work');
-    v_new.title := coalesce(title, devart_private.title_of_prompt(prompt));
+    v_new.title := coalesce(title, devart_private.title_of_prompt(prompt), pr_title, 'Run a script');
     v_new.description := prompt;
     v_new.priority := coalesce(priority, v_rule.priority);
     v_new.needs_approval := needs_approval is true;
     v_new.trust := case when untrusted then 'external' else 'internal' end;
     v_new.payload := jsonb_strip_nulls(jsonb_build_object(
         'repository', repository, 'base', coalesce(base, v_rule.base), 'environment', environment,
-        'goal', goal, 'dry_run', nullif(dry_run, false)));
+        'goal', goal, 'dry_run', nullif(dry_run, false))) || v_given;
     v_new.id := devart_private.insert_assignment(
         v_new, devart_private.begin_conversation(
             v_project_id, repository, v_new.title, v_new.payload ->> 'base'),
@@ -190,7 +194,6 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue devart_private.issues;
     v_task devart.tasks;
-    v_turn_id uuid;
 begin
     perform devart_private.require_supervisor('tasks');
     perform devart_private.check_prompt('message', message);
@@ -209,7 +212,8 @@ begin
     -- Another message may have added it while this one waited for the lock.
     select t.* into v_task from devart.tasks t where t.id = v_task.id for no key update;
     perform devart_private.refuse_argument('id', w, '55000')
-    from devart_private.why_not_continued(v_task) w where w is not null;
+    from coalesce(devart_private.why_not_continued(v_task), devart_private.why_no_model(v_issue.id)) w
+    where w is not null;
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.require_assignable(v_issue.name);
     if v_task.status = 'DONE' then
@@ -222,8 +226,9 @@ begin
     else
         perform devart_private.reopen_assignment(v_task.id);
         perform devart_private.make_way_for_turn(v_issue.id, true);
-        v_turn_id := devart_private.add_prompt_turn(v_issue.id, message);
-        update devart_private.issue_turns u set author = devart.my_id() where u.task_id = v_turn_id;
+        perform devart_private.add_issue_turn(jsonb_build_object(
+            'issue_id', v_issue.id, 'kind', 'prompt', 'subject', gen_random_uuid(),
+            'author', devart.my_id(), 'message', message));
     end if;
     return devart.assignment(v_task.id);
 end

@@ -157,10 +157,13 @@ set search_path = pg_catalog, pg_temp as $$
     where u.task_id = p_task_id
 $$;
 
--- Without runs_goals, a turn with a goal is declined, and the result has only the reason, as
--- `declined`. Errors: those of lock_lease.
+-- features has `scripts` for a runner that runs scripts and conditions, and `no_agent` for one
+-- without a coding agent. A turn that needs more than is announced is declined, and the result has
+-- only the reason, as `declined`. inferred fixes the commands of a turn that has may_infer.
+-- Errors: those of lock_lease and store_inferred_commands.
 create or replace function devart.task_checkout(
-    task_id uuid, lease_token uuid, runs_goals boolean default false
+    task_id uuid, lease_token uuid, runs_goals boolean default false, features text[] default '{}',
+    inferred jsonb default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -171,7 +174,6 @@ declare
     v_turn devart_private.issue_turns;
     v_issue devart_private.issues;
     v_patch jsonb;
-    v_goal jsonb;
     v_declined text;
     v_awaits_bridge boolean;
 begin
@@ -185,15 +187,12 @@ begin
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
     end if;
-    v_goal := devart_private.goal_of_turn(v_turn);
-    if v_goal is not null then
-        update devart_private.issue_turns u set goal_lease_digest = sha256(uuid_send(lease_token))
-        where u.task_id = task_id and runs_goals
-          and u.goal_lease_digest is distinct from sha256(uuid_send(lease_token));
-        v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
-        if v_declined is not null then
-            return jsonb_build_object('declined', v_declined);
-        end if;
+    v_turn := devart_private.note_features(v_turn, v_task.agent_id, lease_token, runs_goals, features);
+    v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
+    if v_declined is not null then
+        return jsonb_build_object('declined', v_declined);
+    elsif inferred is not null then
+        v_turn := devart_private.store_inferred_commands(v_turn, inferred);
     end if;
     v_issue := devart_private.issue_of_task(task_id);
     v_awaits_bridge := devart_private.awaits_base(v_turn);
@@ -205,7 +204,9 @@ begin
     ) then
         if not devart_private.message_about_issue(
             'github.checkout', v_issue, jsonb_build_object(
-                'id', task_id, 'base', v_issue.base, 'inherited_merge',
+                'id', task_id, 'base', v_issue.base, 'kind', v_turn.kind,
+                'may_change_workflows', devart_private.may_change_workflows(v_issue),
+                'inherited_merge',
                 devart_private.merge_in_patch(devart_private.turn_to_continue(v_turn)))
         ) then
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
@@ -215,14 +216,14 @@ begin
         'merge_commit', devart_private.merge_in_patch(u.task_id))
     into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
-    return v_checkout || jsonb_build_object(
+    return v_checkout || devart_private.plan_of_turn(v_task, v_turn, v_issue) || jsonb_build_object(
         'commit', case when not v_awaits_bridge then v_turn.commit_id end,
         'branch', v_issue.branch, 'issue_number', v_issue.number,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
         'has_given_environment', v_turn.has_given_environment is true,
-        'goal', v_goal,
+        'goal', devart_private.goal_of_turn(v_turn),
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),
@@ -275,14 +276,13 @@ create or replace function devart_private.set_turn_commit(
     submodules jsonb default null, merge_commit text default null, merge_problem text default null,
     pull_request_title text default null, repository_id bigint default null,
     repository_name text default null, pull_base_ref text default null,
-    pull_base_commit text default null
+    pull_base_commit text default null, cause text default null, line int default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_turn devart_private.issue_turns;
-    v_given jsonb;
 begin
     perform devart_private.lock_task_trees(array[task_id]);
     select u.* into v_turn from devart_private.issue_turns u
@@ -292,7 +292,6 @@ begin
     elsif commit_id is not null and problem is null then
         problem := devart_private.identify_repository(v_turn, repository_id, repository_name);
     end if;
-    v_given := (devart_private.assignment_of_issue(v_turn.issue_id)).payload -> 'environment';
     -- A response that comes after its attempt serves the next one.
     update devart_private.issue_turns u
     set base_head = base_commit, base_read_attempt = t.attempt + (t.status <> 'IN_PROGRESS')::int
@@ -302,16 +301,22 @@ begin
         perform devart_private.cancel_turns(
             array[task_id], 'The issue or its pull request is closed.');
     elsif commit_id is null or problem is not null then
-        perform devart_private.fail_turn(task_id, concat('The checkout failed: ', problem));
+        perform devart_private.fail_turn(
+            task_id, concat('The checkout failed: ', problem), cause, line);
     elsif v_turn.checked_commit <> commit_id then
         perform devart_private.cancel_turns(
             array[task_id], 'The commit whose checks failed is no longer the head.');
+    elsif v_turn.kind = 'redo' and is_on_branch and not exists (
+        select from devart_private.issue_turns u
+        join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = v_turn.issue_id and p.commit_id = commit_id
+    ) then
+        perform devart_private.cancel_turns(array[task_id], 'A user has changed the branch.');
     elsif v_turn.commit_id is null
           or devart_private.goal_of_turn(v_turn) @> '{"checks_base": true}' then
         update devart_private.issue_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
-            base_commit = base_commit, environment = coalesce(environment, v_given),
-            has_given_environment = environment is null and v_given is not null,
+            base_commit = base_commit, environment = environment, not_covered = null,
             pull_base_ref = pull_base_ref, pull_base_commit = pull_base_commit,
             submodules = submodules,
             merge_commit = merge_commit, merge_problem = merge_problem,
@@ -321,6 +326,7 @@ begin
                     devart_private.merge_in_patch(c) m
                 where m is null or m = merge_commit)
         where u.task_id = task_id;
+        perform devart_private.fix_instructions(task_id);
     end if;
 end
 $$;

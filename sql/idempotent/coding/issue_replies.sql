@@ -31,7 +31,8 @@ $$;
 create or replace function devart_private.answers_prompt(p_turn devart_private.issue_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce((devart_private.answered_turn(p_turn)).kind = 'prompt', false)
+    select coalesce(
+        (devart_private.answered_turn(p_turn)).kind in ('prompt', 'redo', 'update'), false)
 $$;
 
 -- Posts a finished turn's reply where the request was made. The reply to a prompt stays in devart,
@@ -54,5 +55,5 @@ set search_path = pg_catalog, pg_temp as $$
             when not p.opens_pull_request or left(p.reply, 20000) <> p.body then p.reply
         end) r (body)
     where u.task_id = p_task_id and u.subject is not null and r.body ~ '[^[:space:]]'
-      and (a.kind <> 'prompt' or p.id is not null)
+      and (not devart_private.answers_prompt(u) or p.id is not null)
 $$;

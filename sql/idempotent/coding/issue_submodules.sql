@@ -2,7 +2,7 @@
 
 -- The entries that the bridge read from the default branch, numbered from 0. Each has a source for
 -- the proxy, or else a problem. The current rule decides, so removing a name ends access at once.
--- A public repository has a key of its own, so that an older bridge cannot fetch it with a token.
+-- A public repository has a key of its own, so that the bridge fetches it without a token.
 create or replace function devart_private.submodules_of_turn(p_task_id uuid)
 returns table (number bigint, path text, url text, source jsonb, problem text) language sql stable
 set search_path = pg_catalog, pg_temp as $$

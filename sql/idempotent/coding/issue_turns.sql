@@ -65,9 +65,13 @@ set search_path = pg_catalog, pg_temp as $$
     where i.id = p_issue_id;
 $$;
 
-create or replace function devart_private.fail_turn(p_task_id uuid, p_error text)
+create or replace function devart_private.fail_turn(
+    p_task_id uuid, p_error text, p_cause text default null, p_line int default null
+)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
+    update devart_private.issue_turns u set failure_cause = p_cause, failure_line = p_line
+    where u.task_id = p_task_id and p_cause is not null;
     update devart.tasks t
     set status = 'FAILED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = left(p_error, 10000)
@@ -119,7 +123,7 @@ begin
     perform devart_private.copy_file(f, v_task.id) from (
         select distinct on (o.name) o.* from devart_private.assignments a
         join devart_private.files o on o.task_id = a.task_id and o.kind = 'input'
-        where a.issue_id = v_issue.id and o.name not in (
+        where a.issue_id = v_issue.id and v_turn.kind <> 'screening' and o.name not in (
             select h.name from devart_private.files h where h.task_id = v_task.id)
         order by o.name, a.task_id desc) s join devart_private.files f using (upload_id);
     -- A task with a parent does not get the project's default by itself.
@@ -251,6 +255,8 @@ begin
               not in ('WAITING', 'FAILED') then
         return devart_private.github_answer(
             'ignored', 'its assignment has ended: comment /devart to start a turn');
+    elsif devart_private.why_no_model(v_issue.id) is not null then
+        return devart_private.github_answer('ignored', devart_private.why_no_model(v_issue.id));
     elsif p_event ? 'checks' and v_checks is null then
         return devart_private.github_answer('ignored', 'each failed check already has a turn');
     elsif v_is_for_checks and devart_private.checks_have_used_their_turns(v_issue.id) then
@@ -348,6 +354,8 @@ begin
     update devart_private.issue_turns u set outage_since = null
     where u.task_id = new.id and u.outage_since is not null
       and new.status not in ('TODO', 'SCHEDULED', 'IN_PROGRESS');
+    update devart_private.issue_turns u set failure_cause = null, failure_line = null
+    where u.task_id = new.id and u.failure_cause is not null and new.status <> 'FAILED';
     insert into devart_private.changed_assignments
     select a.task_id from devart_private.assignments a
     where a.task_id = new.parent_task_id

@@ -48,18 +48,56 @@ set search_path = pg_catalog, pg_temp as $$
     select p_verdict @> '{"goal": {"is_required": true}}' and p_verdict #>> '{goal,status}' <> 'met'
 $$;
 
+create or replace function devart_private.changes_workflows(p_proposal_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.proposals p, jsonb_array_elements(p.files) f
+        where p.id = p_proposal_id and f ->> 'path' ~* '^[.]github/workflows(/|$)')
+$$;
+
+-- The approval that still covers a merge of the base, or null. Each of the pull request's files has
+-- its approved content, and the verdict and the goal are no worse.
+create or replace function devart_private.carried_approval(p_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with published as materialized (
+        select e.id, e.files, e.approval_id, e.commit_id, e.created_at
+        from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
+        join devart_private.issue_turns u on u.issue_id = i.id
+        join devart_private.proposals e on e.task_id = u.task_id and e.state = 'published'
+        where p.id = p_id and p.is_plain_merge and p.dropped_paths = '{}' and p.edited_by is null
+    ), approved as (
+        select distinct on (f ->> 'path') f from published e, jsonb_array_elements(e.files) f
+        order by f ->> 'path', e.created_at desc
+    )
+    select l.approval_id
+    from devart_private.proposals p, (select * from published e order by e.created_at desc limit 1) l,
+        devart_private.verdict_of_proposal(p.id) v, devart_private.verdict_of_proposal(l.id) o
+    where p.id = p_id and p.parent = l.commit_id
+      and not exists (select from published e where e.approval_id is null)
+      and not exists (select jsonb_array_elements(p.files) except select a.f from approved a)
+      and (v -> 'is_verified' = 'true' or o -> 'is_verified' = 'false'
+          and v ->> 'status' = o ->> 'status'
+          and (v ->> 'status' <> 'failed' or v -> 'has_no_new_failures' = 'true')
+          and v -> 'is_flaky' = 'false'
+          and (v #> '{tests,missing}') is not distinct from (o #> '{tests,missing}'))
+      and (v #>> '{goal,status}' = 'met'
+          or v #>> '{goal,status}' is not distinct from o #>> '{goal,status}')
+$$;
+
 -- Whether a user must approve it, whatever the policies say. An edit alone never publishes.
 create or replace function devart_private.proposal_needs_approval(p_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select (devart_private.rule_of_issue(i)).needs_approval is not false
-        or p.edited_by is not null
-        or (v -> 'is_required')::boolean and v ->> 'status' <> 'passed'
-        or devart_private.misses_goal(v) or (v -> 'is_flaky')::boolean
-        or devart_private.commands_from(p.task_id) is not distinct from 'assignment'
-        or exists (
-            select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-            where a.issue_id = i.id and t.trust = 'external')
+    select devart_private.carried_approval(p_id) is null and (
+            (devart_private.rule_of_issue(i)).needs_approval is not false
+            or p.edited_by is not null or v @> '{"is_required": true, "is_verified": false}'
+            or devart_private.misses_goal(v) or (v -> 'is_flaky')::boolean
+            or coalesce(devart_private.commands_from(p.task_id), 'repository') <> 'repository'
+            or devart_private.changes_workflows(p_id) or exists (
+                select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+                where a.issue_id = i.id and t.trust = 'external'))
         or devart_private.restored_at(p.task_id) is not null
         or devart_private.ends_in_doubt(p.task_id)
     from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i,
@@ -76,6 +114,7 @@ set search_path = pg_catalog, pg_temp as $$
         'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
         'verification_text', devart_private.verification_in_words(v), 'goal', v #> '{goal,status}',
         'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
+        'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
         'files', jsonb_array_length(p.diff),
         'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
         'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
@@ -104,6 +143,8 @@ begin
         v_request.subject, p_call.task_id, v_request.digest, v_request.action, v_request.key,
         concat('Publish a change to ', p_call.arguments::jsonb ->> 'repository',
             '. The push runs its code in CI, with the repository''s secrets.',
+            case when devart_private.changes_workflows(p_id)
+                then ' It changes the repository''s workflows.' end,
             case when devart_private.ends_in_doubt(p_call.task_id)
                 then ' The agent did not make a tool call that it had asked about.' end),
         v_request.quorum, p_call.agent_id,
@@ -151,7 +192,9 @@ begin
         v_call.approval_id := p_approval.id;
         v_call.id := devart_private.record_tool_call(v_call, 'run', 'running') ->> 'call_id';
         perform devart_private.count_tool_call(v_call.id, null, v_verdicts);
-        update devart_private.proposals p set state = 'publishing', call_id = v_call.id
+        update devart_private.proposals p
+        set state = 'publishing', call_id = v_call.id,
+            approval_id = coalesce(p.approval_id, devart_private.carried_approval(p_id))
         where p.id = p_id;
         perform devart_private.move_proposal_wait(v_call.task_id, null);
         perform devart_private.send_proposal('github.publish', p_id, v_call.task_id);

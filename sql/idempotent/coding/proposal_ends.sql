@@ -65,11 +65,28 @@ begin
         perform devart_private.end_proposal(p_id, 'refused',
             p_reason || ' No turn follows, because the repository no longer has a work rule.');
         return;
+    elsif p_kind = 'revision' and devart_private.why_no_model(v_issue.id) is not null then
+        perform devart_private.end_proposal(
+            p_id, 'refused', p_reason || ' ' || devart_private.why_no_model(v_issue.id));
+        return;
     end if;
     perform devart_private.end_proposal(
         p_id, case p_kind when 'outdated' then 'outdated' else 'returned' end,
         p_reason || ' A new turn continues with this change.');
     perform devart_private.add_issue_turn(jsonb_build_object(
         'issue_id', v_issue.id, 'kind', p_kind, 'subject', p_id, 'message', p_message));
+end
+$$;
+
+-- Ends the turn of a dry run, whose diff stays to be read.
+create or replace function devart_private.end_as_preview(p_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = p_id);
+begin
+    perform devart_private.close_proposal(p_id, 'previewed', null, false);
+    update devart_private.issue_turns u set goal_on_base = 'failed' where u.task_id = v_task_id;
+    update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
 end
 $$;

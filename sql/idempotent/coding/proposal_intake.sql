@@ -35,7 +35,9 @@ end
 $$;
 
 -- Why a change cannot be published, or null. The bridge checks what depends on the parent's files.
-create or replace function devart_private.objection_to_files(p_files jsonb, p_bytes bigint)
+create or replace function devart_private.objection_to_files(
+    p_files jsonb, p_bytes bigint, p_allows_workflows boolean
+)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select format('It has %s files and %s, and the limits are %s files and %s.',
@@ -48,6 +50,7 @@ set search_path = pg_catalog, pg_temp as $$
     from jsonb_array_elements(p_files) f, coalesce(case
         when f ->> 'path' ~* '(^|/)([.]{0,2}|[.]git)(/|$)' then 'is not a valid path'
         when f ->> 'path' ~* '^[.]github(/workflows(/|$)|$)'
+            and not (p_allows_workflows and f ->> 'path' ^@ '.github/workflows/')
             then 'affects GitHub''s workflows, which an agent may not change'
         when f ->> 'mode' = '160000' or lower(f ->> 'path') = '.gitmodules'
             then 'changes a submodule or is a nested repository, which devart cannot publish'
@@ -56,13 +59,15 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
+-- made_by is who has worked in this turn: agent, script, both, or nobody for a plain merge.
 -- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue, 42501 a
 -- verification from a task token.
 create or replace function devart.propose_change(
     task_id uuid, lease_token uuid, parent text, tree text, files jsonb, title text default null,
     body text default null, verification jsonb default null, left_out text[] default null,
     commit_message text default null, pull_request_title text default null,
-    replaces_body boolean default false, reply text default null, merge_commit text default null
+    replaces_body boolean default false, reply text default null, merge_commit text default null,
+    made_by text default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -83,6 +88,8 @@ begin
         v_new.verification := devart_private.checked_verification(verification);
         perform devart_private.check_proposed_texts(title, pull_request_title, commit_message);
         v_new := devart_private.with_all_texts(v_new, replaces_body);
+        v_new := devart_private.with_given_texts(v_new);
+        v_new := devart_private.with_maker(v_new, coalesce(made_by, 'agent'));
         perform devart_private.check_proposed_change(v_new);
         v_new.verification := devart_private.with_earlier_failure(v_new);
         v_new.left_out := devart_private.all_left_out(v_new);
@@ -120,6 +127,30 @@ begin
     perform devart_private.check_proposed_files(p_new.files);
     perform devart_private.check_proposed_json('left_out', to_jsonb(p_new.left_out),
         '{"maxItems": 100, "items": {"type": "string", "maxLength": 4096}}');
+end
+$$;
+
+-- Who has made the change, together with the earlier work that it continues. Errors: 22023.
+create or replace function devart_private.with_maker(p_new devart_private.proposals, p_made_by text)
+returns devart_private.proposals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turn constant devart_private.issue_turns :=
+        (select u from devart_private.issue_turns u where u.task_id = p_new.task_id);
+    v_earlier constant text := (
+        select p.made_by from devart_private.issue_turns u
+        join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = v_turn.issue_id and v_turn.runs_script is not true
+          and (p.state = 'published' or p.task_id = v_turn.continues)
+        order by p.created_at desc limit 1);
+begin
+    perform devart_private.refuse_argument('made_by', 'must be agent, script, both or nobody')
+    where p_made_by not in ('agent', 'script', 'both', 'nobody');
+    p_new.is_plain_merge := p_made_by = 'nobody' and v_turn.kind = 'update'
+        and v_turn.continues is null and p_new.merge_commit is not null;
+    p_new.made_by := case when p_made_by = 'nobody' then coalesce(v_earlier, 'script')
+        when p_made_by <> v_earlier then 'both' else p_made_by end;
+    return p_new;
 end
 $$;
 
@@ -169,15 +200,17 @@ begin
     insert into devart_private.proposals as p (
         task_id, agent_id, lease_digest, parent, merge_commit, tree, files, blobs, title,
         pull_request_title, commit_message, body, reply, verification, left_out, digest,
-        opens_pull_request, patch_file_id)
+        opens_pull_request, patch_file_id, made_by, is_plain_merge, triage)
     select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_new.parent, p_new.merge_commit,
         p_new.tree, p_new.files, p_new.blobs, p_new.title, p_new.pull_request_title,
         p_new.commit_message, p_new.body, p_new.reply, p_new.verification, p_new.left_out,
         devart_private.digest_of_proposal(p_new),
-        (devart_private.issue_of_task(t.id)).pull_number is null, devart_private.patch_of_turn(t.id)
+        (devart_private.issue_of_task(t.id)).pull_number is null, devart_private.patch_of_turn(t.id),
+        p_new.made_by, p_new.is_plain_merge, p_new.triage
     from devart.tasks t where t.id = p_new.task_id
     returning p.id into v_id;
-    v_objection := devart_private.objection_to_files(p_new.files, octet_length(p_new.blobs));
+    v_objection := devart_private.objection_to_files(p_new.files, octet_length(p_new.blobs),
+        devart_private.may_change_workflows(devart_private.issue_of_task(p_new.task_id)));
     if v_objection is not null then
         perform devart_private.end_proposal(
             v_id, 'refused', 'The change was refused. ' || v_objection);

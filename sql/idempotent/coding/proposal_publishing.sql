@@ -18,6 +18,8 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'has_passed', v @> '{"status": "passed", "is_flaky": false}', 'is_flaky', v -> 'is_flaky',
+        'is_verified', v -> 'is_verified', 'summary', v -> 'summary',
+        'has_no_new_failures', v -> 'has_no_new_failures', 'commands_from', v -> 'commands_from',
         'also_fails_without_change', v -> 'also_fails_without_change',
         -- The line replaces that of the earlier commits, whose edits are still there.
         'edited_tests', array(
@@ -26,11 +28,12 @@ set search_path = pg_catalog, pg_temp as $$
                 on u.issue_id = (devart_private.issue_of_task(own.task_id)).id
             join devart_private.proposals e on e.task_id = u.task_id, jsonb_array_elements_text(
                 devart_private.verdict_of_proposal(e.id) -> 'edited_tests') t
-            where own.id = p_id and (e.id = p_id or e.state = 'published') order by t),
+            where own.id = p_id and (e.id = p_id or e.state = 'published')
+              and v -> 'ran_same_tests' = 'false' order by t),
         'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
-            && @.exit_code == 0 && @.problem == null).name'),
-        'failed', jsonb_path_query_array(
-            v, '$.commands[*] ? (!(@.exit_code == 0) || @.problem != null).name'))
+            && @.exit_code == 0 && @.problem == null && !(@.tests.failed > 0)).name'),
+        'failed', jsonb_path_query_array(v, '$.commands[*] ? (!(@.exit_code == 0)
+            || @.problem != null || @.tests.failed > 0).name'))
     from devart_private.verification_of(p_id) v where v ->> 'status' in ('passed', 'failed')
 $$;
 
@@ -56,7 +59,10 @@ begin
                 from devart.tasks t, devart_private.rival_proposals(t.parent_task_id) r
                 where t.id = p.task_id and i.pull_number is null),
             'is_ready', (devart_private.rule_of_issue(i)).ready is true
-                and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false',
+                and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false'
+                and not v @> '{"is_required": true, "is_verified": false}',
+            'triage', coalesce(p.triage, '{}'), 'replaces_text', u.kind = 'redo',
+            'may_change_workflows', devart_private.may_change_workflows(i),
             'reviewer', (
                 select f.sender from devart_private.issue_turns f
                 where f.issue_id = i.id and f.is_on_issue and f.subject is not null
@@ -93,7 +99,15 @@ begin
             select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
             from jsonb_array_elements(files) f) l)
     where p.id = id;
-    perform devart_private.decide_proposal(id, null);
+    if exists (
+        select from devart_private.proposals p
+        join devart_private.issue_turns u on u.task_id = p.task_id
+        where p.id = id and devart_private.instructions_of_turn(u) ? 'dry_run'
+    ) then
+        perform devart_private.end_as_preview(id);
+    else
+        perform devart_private.decide_proposal(id, null);
+    end if;
 end
 $$;
 
@@ -198,7 +212,8 @@ begin
 end
 $$;
 
--- outcome is refused, outdated (the branch is no longer at the parent) or closed.
+-- outcome is refused, outdated (the branch is no longer at the parent, or the base has changed one
+-- of its files), not_needed (the base has the change) or closed.
 create or replace function devart_private.abandon_proposal(
     id uuid, outcome text, problem text, is_pushed boolean
 )
@@ -216,6 +231,8 @@ begin
     elsif outcome = 'closed' then
         perform devart_private.end_proposal(
             id, 'withdrawn', 'The issue or its pull request is closed.', is_pushed);
+    elsif outcome = 'not_needed' then
+        perform devart_private.end_as_not_needed(id);
     elsif outcome is distinct from 'outdated' then
         perform devart_private.end_proposal(id, 'refused', concat(case
             when is_pushed is not true then 'The change was refused: '
@@ -227,10 +244,14 @@ begin
     elsif exists (
         select from devart_private.proposals p
         join devart_private.issue_turns u on u.task_id = p.task_id
-        where p.id = id and u.kind = 'checks'
+        where p.id = id and (u.kind = 'checks' or u.kind in ('update', 'redo') and u.is_on_branch)
     ) then
         perform devart_private.end_proposal(
-            id, 'withdrawn', 'The commit whose checks failed is no longer the head.');
+            id, 'withdrawn', case u.kind
+                when 'checks' then 'The commit whose checks failed is no longer the head.'
+                else 'A user has changed the branch.' end)
+        from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
+        where p.id = id;
     else
         perform devart_private.return_to_new_turn(id, 'outdated', 'The branch has changed.',
             'The branch changed before your change was published. Adapt your change to its new '

@@ -108,6 +108,9 @@ begin
             'left_out', p.left_out, 'commit_message', p.commit_message, 'reply', p.reply,
             'pull_request_title', p.pull_request_title, 'edited_by', p.edited_by,
             'merge_commit', p.merge_commit, 'dropped_paths', p.dropped_paths,
+            'made_by', p.made_by, 'changes_workflows', devart_private.changes_workflows(p.id),
+            'labels', coalesce(p.triage -> 'labels', '[]'),
+            'reviewers', coalesce(p.triage -> 'reviewers', '[]'),
             'changed_paths', devart_private.paths_changed_since(p.task_id, p.files),
             'issue', devart_private.issue_json(v_issue), 'files', p.diff)
         from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = id);

@@ -76,11 +76,44 @@ begin
 end
 $$;
 
+-- Applies the assignment's own texts to a change that opens a pull request, or is done again. An
+-- approver's edit of the earlier proposal stands.
+create or replace function devart_private.with_given_texts(p_new devart_private.proposals)
+returns devart_private.proposals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_given constant jsonb := (
+        select devart_private.instructions_of_turn(u)
+        from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+        where u.task_id = p_new.task_id and (i.pull_number is null or u.kind = 'redo'));
+begin
+    p_new.triage := nullif(jsonb_strip_nulls(jsonb_build_object(
+        'labels', v_given -> 'labels', 'reviewers', v_given -> 'reviewers')), '{}');
+    if exists (
+        select from devart_private.proposals p, devart_private.issue_turns u
+        where p.id = (select devart_private.revised_proposal(p_new.task_id))
+          and p.edited_by is not null and u.task_id = p_new.task_id and u.kind <> 'redo'
+    ) then
+        return p_new;
+    elsif v_given ? 'pr_title' then
+        p_new.title := v_given ->> 'pr_title';
+        p_new.pull_request_title := p_new.title;
+        p_new.commit_message := left(
+            p_new.title || coalesce(substring(p_new.commit_message from e'\n.*'), ''), 5000);
+    end if;
+    if not coalesce(p_new.body, '') ^@ (v_given ->> 'pr_body') then
+        p_new.reply := nullif(p_new.reply, p_new.body);
+        p_new.body := left(concat_ws(e'\n\n', v_given ->> 'pr_body', nullif(p_new.body, '')), 20000);
+    end if;
+    return p_new;
+end
+$$;
+
 -- Covers everything of the proposal that is published.
 create or replace function devart_private.digest_of_proposal(p_it devart_private.proposals)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select encode(sha256(sha256(p_it.blobs) || convert_to(jsonb_build_array(
         p_it.parent, p_it.merge_commit, p_it.tree, p_it.files, p_it.title, p_it.body,
-        p_it.commit_message, p_it.pull_request_title, p_it.reply)::text, 'UTF8')), 'hex')
+        p_it.commit_message, p_it.pull_request_title, p_it.reply, p_it.triage)::text, 'UTF8')), 'hex')
 $$;

@@ -19,13 +19,27 @@ returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb '{"type": "object", "required": ["stage", "name", "command", "seconds"],
         "additionalProperties": false, "properties": {
-            "stage": {"enum": ["setup", "services", "verify", "goal"]},
+            "stage": {"enum": ["setup", "services", "verify", "goal", "only_if", "script"]},
             "name": {"type": "string"}, "command": {"type": "string"},
             "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
             "problem": {"type": "string"},
             "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
             "output": {"type": "string", "maxLength": 16384},
-            "output_file": {"type": "string", "pattern": "^proposal[.]output-[0-9a-z.-]{1,99}$"}}}'
+            "output_file": {"type": "string", "pattern": "^proposal[.]output-[0-9a-z.-]{1,99}$"},
+            "tests": {"type": "object", "additionalProperties": false, "properties": {
+                "passed": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "failed": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "skipped": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "new_failures": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "missing": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "has_unnamed_passes": {"type": "boolean"}, "is_compared": {"type": "boolean"},
+                "has_unnamed_failures": {"type": "boolean"},
+                "missing_names": {"type": "array", "items": {"type": "string"}},
+                "failures": {"type": "array", "items": {
+                    "type": "object", "required": ["name", "message", "is_new"],
+                    "additionalProperties": false, "properties": {
+                        "name": {"type": "string"}, "message": {"type": "string"},
+                        "is_new": {"type": "boolean"}}}}}}}}'
 $$;
 
 -- Returns the record to store, without its null fields. Errors: 22023, 42501 a task token.
@@ -73,17 +87,21 @@ set search_path = pg_catalog, pg_temp as $$
         where own.task_id = p_new.task_id and p_new.verification ? 'commands'
           and e.tree = p_new.tree and e.files = p_new.files and exists (
               select from jsonb_array_elements(f.runs) r
-              where (r ? 'problem' or r -> 'exit_code' is distinct from '0')
+              where (r ? 'problem' or r -> 'exit_code' is distinct from '0'
+                    or r #> '{tests,failed}' > '0')
                 and (r ->> 'stage' <> 'goal' or e.opens_pull_request))
         order by e.created_at desc limit 1), '{}') || p_new.verification
 $$;
 
--- Whose commands a turn runs: those of the repository or of the assignment. Null without any.
+-- Whose commands a turn runs: repository, assignment or inferred. Null without any.
 create or replace function devart_private.commands_from(p_task_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when u.has_given_environment then 'assignment' else 'repository' end
+    select case when u.not_covered is not null then 'inferred'
+        when u.has_given_environment then 'assignment' else 'repository' end
     from devart_private.issue_turns u where u.task_id = p_task_id and u.environment is not null
+      and (u.has_given_environment is not true
+          or jsonb_strip_nulls(u.environment) not in ('{}', '{"verify": []}'))
 $$;
 
 -- The Verdict of pg_devart/core/src/coding/verification.rs.
@@ -93,6 +111,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.judge_verification(jsonb_build_object(
         'environment', u.environment, 'record', p.verification, 'tree', p.tree,
         'source', case when u.has_given_environment then 'assignment'
+            when u.not_covered <> '{}' then 'inferred'
             when i.base is null then 'default_branch' else 'base_branch' end,
         -- The bridge stores the diff only after it has derived the same tree from the files.
         'is_tree_confirmed', p.diff is not null,
@@ -103,9 +122,16 @@ set search_path = pg_catalog, pg_temp as $$
             where f.status <> 'added'),
         'added_paths', jsonb_path_query_array(
             coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
+        'removed_paths', array(
+            select coalesce(f.previous_path, f.path)
+            from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
+            where f.status in ('deleted', 'renamed')),
+        'edited_manifests', jsonb_path_query_array(
+            coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
         'goal', (
-            select jsonb_build_object('command', g -> 'goal', 'is_required', p.opens_pull_request)
-            from devart_private.goal_of_issue(i.id) g where g is not null)))
+            select jsonb_build_object(
+                'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
+            from devart_private.instructions_of_turn(u) g where g ? 'goal')))
     from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
     join devart_private.issues i on i.id = u.issue_id
     where p.id = p_id
@@ -116,7 +142,8 @@ create or replace function devart_private.verification_runs(
 )
 returns jsonb language sql immutable strict
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(jsonb_agg(r.run || jsonb_build_object(
+    select coalesce(jsonb_agg(
+        r.run #- '{tests,failures}' #- '{tests,missing_names}' || jsonb_build_object(
         'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
         'output', case when p_has_output then coalesce(r.run ->> 'output', '') end
     ) order by r.place), '[]')
@@ -131,7 +158,7 @@ create or replace function devart_private.goal_in_verification(
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_verdict || jsonb_build_object(
-        'command', devart_private.goal_of_issue(u.issue_id) -> 'goal',
+        'command', devart_private.instructions_of_turn(u) -> 'goal',
         'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
         'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
         case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
@@ -147,7 +174,15 @@ create or replace function devart_private.verification_of(
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.verdict - 'is_required' - 'has_record' - 'is_verified' || jsonb_build_object(
+    select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
+        'failed_tests', jsonb_path_query_array(
+            coalesce(case when p_has_output then v.record end, '{}'), '$.commands.tests.failures[*]'),
+        'missing_tests', jsonb_path_query_array(
+            coalesce(case when p_has_output then v.record end, '{}'),
+            '$.commands.tests.missing_names[*]'),
+        'not_covered', (
+            select coalesce(u.not_covered, '{}') from devart_private.issue_turns u
+            where u.task_id = p.task_id),
         'goal', devart_private.goal_in_verification(
             p.task_id, w.verdict -> 'goal', v.record, p_has_output),
         'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
@@ -176,12 +211,14 @@ set search_path = pg_catalog, pg_temp as $$
         'Verification ', case when p_verification -> 'is_flaky' = 'true' then 'flaky'
             else p_verification ->> 'status' end,
         ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
-        case when (p_verification -> 'also_fails_without_change')::boolean
+        ' ' || (p_verification ->> 'summary'),
+        case when p_verification @> '{"also_fails_without_change": true, "has_no_new_failures": false}'
             then ' It also fails without this change, so devart cannot tell whether the change '
                 'broke more.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
-        case when p_verification ->> 'commands_from' = 'assignment'
-            then ' The requester chose these commands.' end))
+        case p_verification ->> 'commands_from'
+            when 'assignment' then ' The requester chose these commands.'
+            when 'inferred' then ' devart inferred these commands.' end))
         || case p_verification #>> '{goal,status}' when 'met' then ' The goal is met.'
             when 'failed' then ' The goal is not met.'
             when 'not_run' then ' The goal was not checked.' else '' end
@@ -191,5 +228,5 @@ set search_path = pg_catalog, pg_temp as $$
                 || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
     where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
-       or c.run ->> 'problem' is not null
+       or c.run ->> 'problem' is not null or c.run #> '{tests,failed}' > '0'
 $$;

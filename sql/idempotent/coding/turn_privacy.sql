@@ -25,6 +25,13 @@ declare
 begin
     p_task.description :=
         replace(p_task.description, v_mark, coalesce(v_turn.withheld_message, v_mark));
+    if v_turn.is_afresh and v_turn.kind <> 'screening' then
+        select devart_private.prompt_with_notes(case
+            when v_turn.kind = 'redo' then concat_ws(e'\n\n', 'The instructions were revised. The '
+                'earlier ones no longer hold, so undo any work that does not fit these:', g ->> 'prompt')
+            when g ? 'revised' then g ->> 'prompt' else p_task.description end, g)
+        into p_task.description from devart_private.instructions_of_turn(v_turn) g;
+    end if;
     p_task.result := coalesce(v_turn.withheld_result, p_task.result);
     p_task.last_error := coalesce((
         select e.value from jsonb_each_text(v_turn.withheld_errors) e

@@ -1,28 +1,6 @@
 -- The comment that shows the state of a conversation's turns: on its issue, or on the pull request
 -- of an assignment.
 
--- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
--- secrets, so only fixed words and a line number are taken from it.
-create or replace function devart_private.public_cause(p_error text)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(
-        '`.github/devart.yml` is invalid at line ' || substring(
-            p_error from '^The checkout failed: [.]github/devart[.]yml, line ([0-9]{1,5}):'),
-        '`.github/devart.yml` is ' || substring(p_error from
-            '^The checkout failed: [.]github/devart[.]yml is '
-            '(larger than 64 KiB|not a regular file)'),
-        '`' || m.parts[1] || '` in `.github/devart.yml` '
-            || coalesce(m.parts[2], 'failed'),
-        case when p_error ~ '^(setup|services) in the assignment''s environment failed'
-                then 'A script of the assignment''s environment failed'
-            when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
-            when devart_private.names_outage(p_error)
-                then 'The model''s provider was still unavailable after a day' end)
-    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
-        '(?: [(]it (changed tracked files))?') m (parts)
-$$;
-
 -- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
 -- it has lasted longer than the runner waits for a checkout. After an outage, the provider must
 -- also have answered.
@@ -45,42 +23,21 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
-    v_state constant text := (devart_private.last_proposal(p_task.id)).state;
-    v_place constant text := case when v_issue.number is null then 'pull request' else 'issue' end;
     v_is_declined constant boolean :=
         devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
-    v_text constant text := case
-        when v_is_declined and devart_private.outage_deadline(p_task.id) is not null
-            then 'The model''s provider is unavailable. devart keeps trying for up to a day.'
-        when v_is_declined then format('This %s is waiting for an agent that can work on it. '
-            '`devart why %s` has the reason.', v_place, p_task.id)
-        when p_task.status = 'TODO' and p_task.attempt = 0
-            then format('devart has queued this %s.', v_place)
-        when p_task.status = 'IN_PROGRESS' then format('An agent is working on this %s.', v_place)
-        when v_state = 'pending' then 'The agent''s change is waiting for approval.'
-        when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
-        when v_state = 'published' then 'The agent''s change is published.'
-        when p_task.status = 'DONE' then 'The agent finished without a change.' || case
-            when (select u.continues from devart_private.issue_turns u
-                  where u.task_id = p_task.id) is null then ''
-            when not devart_private.has_only_replied(p_task)
-                then ' It dropped its earlier, unpublished change.'
-            else ' Comment `/devart` to continue with its earlier, unpublished change.' end
-        when p_task.status = 'FAILED'
-            then coalesce(devart_private.public_cause(p_task.last_error), 'The work failed')
-                || ', and devart has the details. Comment `/devart` to try again.'
-        when p_task.status <> 'CANCELLED' then null
-        when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
-        when v_state = 'rejected' then 'The agent''s change was not approved.'
-        else 'The work was cancelled.'
-    end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
-        || coalesce((
-            select format(' devart could not fetch %s of the attachments, so describe in a comment '
-                'what the agent needs from them.', u.unfetched_attachments)
-            from devart_private.issue_turns u
-            where u.task_id = p_task.id and u.unfetched_attachments > 0), '')
-        || case when v_issue.number is null then ''
-            else coalesce(' Pull request: #' || v_issue.pull_number, '') end;
+    v_text constant text := (
+        select devart_private.compose_turn_report(jsonb_build_object(
+            'task_id', p_task.id, 'stage', case when p_task.status = 'TODO' and p_task.attempt = 0
+                then 'new' else lower(p_task.status::text) end,
+            'proposal', (devart_private.last_proposal(p_task.id)).state,
+            'is_declined', v_is_declined is true,
+            'awaits_provider', devart_private.outage_deadline(p_task.id) is not null,
+            'cause', u.failure_cause, 'line', u.failure_line, 'keeps_earlier_change',
+            case when u.continues is not null then devart_private.has_only_replied(p_task) end,
+            'conflict', devart_private.why_not_merged(p_task.id),
+            'unfetched_attachments', u.unfetched_attachments,
+            'has_issue', v_issue.number is not null, 'pull_number', v_issue.pull_number))
+        from devart_private.issue_turns u where u.task_id = p_task.id and u.kind <> 'screening');
 begin
     update devart_private.issue_turns u set is_declined = v_is_declined
     where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;

@@ -30,6 +30,11 @@ comment on function devart.list_issues is
 comment on function devart.assign is
     'Asks a coding agent for one pull request, and returns the assignment. The repository needs an '
     'assignable work rule.';
+comment on function devart.revise_campaign is
+    'Changes the instructions of a campaign''s open runs, and stores them as a new version of its '
+    'workflow. Work that has begun keeps its instructions.';
+comment on function devart.redo_assignment is
+    'Sends the work of an assignment back, so that it is done with the newest instructions.';
 comment on function devart.continue_assignment is
     'Starts a turn with a message, and returns the assignment. After a reply, that is a new one.';
 comment on function devart.assignment is

@@ -39,7 +39,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         where o.id = p_erasure.subject_id and c.id = any (p_call_ids)
     ), messages as materialized (
         -- Each message is read once, although every later turn has it too.
-        select m.digest, unnest(m.parts || m.previous) as part,
+        select m.digest, unnest(coalesce(m.parts, '{null}')) as part,
             m.content = (select e.sample from erased e)
             or (select bool_and(strpos(m.content, q) > 0) from unnest(p_erasure.quotes) q) as is_hit
         from devart_private.messages_of_calls(array(select c.id from calls c)) p

@@ -11,7 +11,7 @@ begin
         from devart_private.stored_requests r where r.call_id = any (p_call_ids)
         union
         select u.day, u.owner_id, unnest((
-            select m.parts || m.previous from devart_private.model_messages m
+            select m.parts from devart_private.model_messages m
             where m.day = u.day and m.owner_id = u.owner_id and m.digest = u.digest))
         from used u where u.digest is not null
     )

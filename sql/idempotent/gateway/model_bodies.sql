@@ -25,16 +25,14 @@ set search_path = pg_catalog, pg_temp as $$
         then 'The provider rejected the request as invalid.' else p_error end
 $$;
 
--- The stored parts of a call's request. A body from before 0.6.0 has only the last part of each of
--- two chains, and model_messages.previous leads to the others.
+-- The stored parts of a call's request.
 create or replace view devart_private.stored_requests with (security_invoker) as
 select b.call_id, b.day,
     coalesce(b.conversation_id, c.task_id, c.agent_id, c.key_id, c.service_id) as owner_id,
-    coalesce(b.member_parts, array[b.members]) as members,
-    coalesce(b.message_parts, array[b.messages]) as messages, b.member_parts is null as is_chained
+    b.member_parts as members, b.message_parts as messages
 from devart_private.model_bodies b join devart.model_calls c on c.id = b.call_id;
 
--- Expands the groups or the chain in a list into the digests of its text parts, in order.
+-- Expands the groups in a list into the digests of its text parts, in order.
 create or replace function devart_private.expand_parts(
     p_request devart_private.stored_requests, p_list uuid[]
 )
@@ -43,19 +41,6 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_before uuid[];
 begin
-    if p_request.is_chained then
-        return array(
-            with recursive chain (digest, depth) as (
-                select p_list[1], 0
-                union all
-                select (
-                    select m.previous from devart_private.model_messages m
-                    where m.day = p_request.day and m.owner_id = p_request.owner_id
-                      and m.digest = c.digest), c.depth + 1
-                from chain c where c.digest is not null
-            )
-            select c.digest from chain c where c.digest is not null order by c.depth desc);
-    end if;
     while p_list is distinct from v_before loop
         v_before := p_list;
         p_list := array(
@@ -139,11 +124,9 @@ begin
         select m.* into v_part from devart_private.model_messages m
         where m.day = v_request.day and m.owner_id = v_request.owner_id and m.digest = v_next;
         excerpt := devart_private.excerpt(v_part.content, p_phrase);
-        v_stack := v_stack
-            || case when v_request.is_chained then array[v_part.previous] else v_part.parts end;
+        v_stack := v_stack || v_part.parts;
         -- The id of a group stands for the messages in it.
-        if v_request.is_chained or v_part.parts is not null
-           or v_next = any (v_request.members || v_request.messages) then
+        if v_part.parts is not null or v_next = any (v_request.members || v_request.messages) then
             part_ids := part_ids || v_next;
         end if;
     end loop;

@@ -26,6 +26,13 @@ set max_parallel_workers_per_gather = 0 as $$
         where t.workflow_run_id = p_run_id and t.claimed_at is not null)
 $$;
 
+create or replace function devart_private.has_timed_out(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status = 'FAILED'
+        and p_task.finished_at > p_task.claimed_at + make_interval(secs => p_task.timeout_seconds)
+$$;
+
 -- Returns the state of the linked task or run: waits (for an agent), asks (for approval), runs,
 -- done, skipped, failed, timed_out, cancelled, or gone (deleted).
 create or replace function devart_private.state_of_work(p_link devart_private.github_links)
@@ -33,13 +40,17 @@ returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_status text;
-    v_error text;
+    v_has_timed_out boolean;
 begin
     if p_link.task_id is not null then
-        select t.status, t.last_error into v_status, v_error
+        select t.status, devart_private.has_timed_out(t) into v_status, v_has_timed_out
         from devart.tasks t where t.id = p_link.task_id;
     else
-        select r.status, r.reason into v_status, v_error
+        select r.status, r.status = 'FAILED' and (
+            exists (select from devart_private.timed_out_runs o where o.run_id = r.id) or exists (
+                select from devart.tasks t
+                where t.workflow_run_id = r.id and devart_private.has_timed_out(t)))
+        into v_status, v_has_timed_out
         from devart.workflow_runs r where r.id = p_link.run_id;
     end if;
     return case
@@ -51,9 +62,7 @@ begin
         when v_status in ('DONE', 'COMPLETED') then 'done'
         when v_status = 'SKIPPED' then 'skipped'
         when v_status = 'CANCELLED' then 'cancelled'
-        -- Matches the message that time_out_tasks and time_out_runs write.
-        when v_status = 'FAILED' and v_error like '%ran for longer than timeout_seconds, which is%'
-            then 'timed_out'
+        when v_has_timed_out then 'timed_out'
         when v_status = 'FAILED' then 'failed'
         else 'waits' end;
 end

@@ -239,10 +239,11 @@ set search_path = pg_catalog, pg_temp as $$
     insert into devart_private.issue_turns (
         task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues, base_ref,
         base_commit, environment, submodules, merge_commit, merge_problem, pull_request_title,
-        withheld_message, has_given_environment, pull_base_ref, pull_base_commit)
+        withheld_message, has_given_environment, pull_base_ref, pull_base_commit, not_covered,
+        is_afresh, revision, runs_script)
     select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
         u.continues, u.base_ref, u.base_commit, u.environment, u.submodules, u.merge_commit,
         u.merge_problem, u.pull_request_title, u.withheld_message, u.has_given_environment,
-        u.pull_base_ref, u.pull_base_commit
+        u.pull_base_ref, u.pull_base_commit, u.not_covered, u.is_afresh, u.revision, u.runs_script
     from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
 $$;

@@ -41,7 +41,6 @@ begin
     when 'deferrals_ended' then return devart_private.resume_deferred_tasks(2000);
     when 'deferred' then return devart_private.defer_waiting_tasks(2000);
     when 'unblocked' then return devart_private.promote_stuck_tasks(1000);
-    when 'set_aside' then return devart_private.fail_out_of_range_tasks(1000);
     when 'woken_by_events' then return devart_private.go_on_with_events(1000);
     when 'waits_ended' then return devart_private.end_waits(1000);
     when 'parents_woken' then return devart_private.look_after_parents(1000);
@@ -107,7 +106,7 @@ declare
         'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
         'streams_forgotten', 'uploads_forgotten', 'erasures_continued', 'messages_swept',
         'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten', 'prices_changed',
-        'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
+        'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
         'lanes_deleted', 'outliers_marked', 'rescued', 'runs_timed_out', 'agents_refreshed',
         'approvals_expired', 'approvals_reminded', 'approvals_asked_again', 'requests_forgotten',

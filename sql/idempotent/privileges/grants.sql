@@ -209,10 +209,10 @@ grant execute on function
     devart.claim_next_task(uuid), devart.claim_tasks(uuid, int, uuid),
     devart.start_task(uuid, uuid, uuid),
     devart.extend_lease(uuid, uuid, int), devart.release_task(uuid, uuid),
-    devart.decline_task(uuid, uuid, text, boolean),
+    devart.decline_task,
     devart.complete_task(uuid, uuid, jsonb),
     devart.complete_tasks(uuid[], uuid[], jsonb[]),
-    devart.report_task_failure(uuid, uuid, text, boolean, interval),
+    devart.report_task_failure,
     devart.begin_step(uuid, uuid, text, text),
     devart.complete_step(uuid, uuid, text, jsonb, uuid, jsonb, numeric),
     devart.complete_step_json(uuid, uuid, text, json, uuid, jsonb, numeric),
@@ -412,7 +412,8 @@ grant execute on function
     devart_private.confirm_repository, devart_private.record_pull
     to devart_bridge_github;
 grant execute on function
-    devart.assign, devart.continue_assignment, devart.assignment, devart.assignment_problems
+    devart.assign, devart.continue_assignment, devart.assignment, devart.assignment_problems,
+    devart.revise_campaign, devart.redo_assignment
     to authenticated;
 
 -- Workspaces

@@ -59,7 +59,7 @@ $$;
 
 create or replace function devart_private.report_task_failure_as(
     caller_role text, caller_claims text, task_id uuid, lease_token uuid, error text,
-    retryable boolean, retry_after interval
+    retryable boolean, retry_after interval, cause text default null
 )
 returns table (status text, run_at timestamptz, lease_expires_at timestamptz) language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -68,7 +68,7 @@ begin
     caller_role := set_config('role', caller_role, true);
     return query select * from devart.report_task_failure(
         task_id => task_id, lease_token => lease_token, error => error, retryable => retryable,
-        retry_after => retry_after);
+        retry_after => retry_after, cause => cause);
 end
 $$;
 

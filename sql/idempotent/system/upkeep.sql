@@ -28,7 +28,7 @@ end
 $$;
 
 -- Queues BLOCKED tasks that have no unfinished dependency. They were inserted without their
--- dependencies, or left that way by an earlier version. A direct insert has one minute to add them.
+-- dependencies. A direct insert has one minute to add them.
 create or replace function devart_private.promote_stuck_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -39,37 +39,6 @@ begin
           and s.ready_at < now() - interval '1 minute'
           and s.id <> all ((select devart_private.put_off('promote_tasks'))::uuid[])
         order by s.ready_at limit p_limit
-        for no key update skip locked));
-end
-$$;
-
--- Fails these tasks, whose run_at is out of range, with an error that explains why.
-create or replace function devart_private.fail_endless_tasks(p_ids uuid[])
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_count int;
-begin
-    perform devart_private.lock_runs_to_complete(p_ids);
-    update devart.tasks t
-    set status = 'FAILED', finished_at = now(),
-        last_error = 'run_at must be a time from 1970 to 2999: it never came'
-    where t.id = any (p_ids);
-    get diagnostics v_count = row_count;
-    return v_count;
-end
-$$;
-
--- Fails tasks that are scheduled for the year 3000 or later. They predate the check on run_at.
-create or replace function devart_private.fail_out_of_range_tasks(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.do_rows('fail_endless_tasks', array(
-        select d.id from devart.tasks d
-        where d.status = 'SCHEDULED' and d.run_at >= '3000-01-01 00:00+00'
-          and d.id <> all ((select devart_private.put_off('fail_endless_tasks'))::uuid[])
-        order by d.run_at limit p_limit
         for no key update skip locked));
 end
 $$;

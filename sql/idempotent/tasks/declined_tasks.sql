@@ -95,7 +95,8 @@ $$;
 -- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023 an
 -- argument is missing.
 create or replace function devart.decline_task(
-    task_id uuid, lease_token uuid, error text, for_now boolean default false
+    task_id uuid, lease_token uuid, error text, for_now boolean default false,
+    cause text default null
 )
 returns table (status text, run_at timestamptz) language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -107,28 +108,29 @@ begin
     elsif decline_task.for_now is null then
         perform devart_private.refuse_argument('for_now', 'must be given');
     end if;
+    perform devart_private.check_length('cause', decline_task.cause, 50);
     perform devart_private.lock_lease(decline_task.task_id, decline_task.lease_token);
     select t.* into v_task from devart.tasks t where t.id = decline_task.task_id;
     if cardinality(v_task.required_capabilities) > 0 and not decline_task.for_now then
         return query
         select f.status, f.run_at
-        from devart.report_task_failure(
-            decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
+        from devart.report_task_failure(decline_task.task_id, decline_task.lease_token,
+            decline_task.error, false, cause => decline_task.cause) f;
         return;
     end if;
     -- The reason may contain untrusted input, so it stays out of last_error, which agents read.
     -- offer_later sets the backoff.
-    insert into devart_private.declined_tasks (task_id, agent_id, until, attempt, reason)
-    values (v_task.id, v_task.agent_id, to_timestamp(0), v_task.attempt,
+    insert into devart_private.declined_tasks (task_id, agent_id, until, attempt, cause, reason)
+    values (v_task.id, v_task.agent_id, to_timestamp(0), v_task.attempt, decline_task.cause,
         left(substring(decline_task.error from '[^[:space:][:cntrl:]][^[:cntrl:]]*'), 500))
     on conflict on constraint declined_tasks_pkey
-        do update set attempt = excluded.attempt, reason = excluded.reason;
-    if devart_private.names_outage(decline_task.error) then
+        do update set attempt = excluded.attempt, cause = excluded.cause, reason = excluded.reason;
+    if decline_task.cause = 'provider_unavailable' then
         if devart_private.note_outage(v_task.id) then
             return query
             select f.status, f.run_at
-            from devart.report_task_failure(
-                decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
+            from devart.report_task_failure(decline_task.task_id, decline_task.lease_token,
+                decline_task.error, false, cause => decline_task.cause) f;
             return;
         end if;
     end if;

@@ -1,11 +1,13 @@
--- The wait of an issue's turn for its model's provider. The agent declines the turn with a reason
--- that names the outage, so the backoff is that of declined_tasks.sql.
+-- The typed causes of a turn's failure (pg_devart/core/src/coding/turn_report.rs), and its wait for
+-- its model's provider. The agent declines the turn with the cause provider_unavailable, so the
+-- backoff is that of declined_tasks.sql.
 
--- The runner writes these words (services/cli/runner/src/attempt/outage.rs).
-create or replace function devart_private.names_outage(p_reason text)
-returns boolean language sql immutable
+-- The caller has locked the task. Errors: 22023.
+create or replace function devart_private.note_cause(p_task_id uuid, p_cause text)
+returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    select p_reason ^@ 'the model''s provider is unavailable'
+    select devart_private.check_length('cause', p_cause, 50);
+    update devart_private.issue_turns u set failure_cause = p_cause where u.task_id = p_task_id;
 $$;
 
 -- When a turn stops waiting, or null unless it was last declined because of an outage.
@@ -14,7 +16,7 @@ returns timestamptz language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select u.outage_since + interval '24 hours' from devart_private.issue_turns u
     where u.task_id = p_task_id and (
-        select devart_private.names_outage(d.reason) from devart_private.declined_tasks d
+        select d.cause = 'provider_unavailable' from devart_private.declined_tasks d
         where d.task_id = p_task_id order by d.attempt desc nulls last limit 1)
 $$;
 

@@ -20,7 +20,8 @@ begin
 end
 $$;
 
--- Binds the grants and approvals from before 0.8.0, which have no URL, to their server's.
+-- Binds the stored grants and approvals that have no URL to their server's. A migration cannot do
+-- that, because only the gateway knows the URL.
 create or replace function devart_private.adopt_server_url(p_server_id uuid, p_url_digest text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$

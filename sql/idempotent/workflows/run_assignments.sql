@@ -68,8 +68,13 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_strip_nulls(jsonb_build_object(
             'environment', p_assign -> 'environment', 'goal', p_assign -> 'goal',
-            'dry_run', nullif(p_assign -> 'dry_run', 'false')))
-        || case when p_assign ->> 'goal' is null or p_run.variables = '{}' then '{}'
+            'dry_run', nullif(p_assign -> 'dry_run', 'false'), 'only_if', p_assign -> 'only_if',
+            'script', p_assign -> 'script', 'screening', p_assign -> 'screening',
+            'notes', nullif(p_assign -> 'notes', '[]'), 'pr_title', p_assign -> 'pr_title',
+            'pr_body', p_assign -> 'pr_body', 'labels', p_assign -> 'labels',
+            'reviewers', p_assign -> 'reviewers'))
+        || case when coalesce(p_assign ->> 'goal', p_assign ->> 'only_if', p_assign ->> 'script')
+                is null or p_run.variables = '{}' then '{}'
             else jsonb_build_object('variables', p_run.variables) end
 $$;
 
@@ -83,6 +88,7 @@ language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_shared constant jsonb := devart_private.shared_payload(p_run, p_template.assign);
+    v_files constant jsonb := coalesce(p_template.assign -> 'files', '[]');
     v_from record;
     v_plan record;
     v_rule devart.github_rules;
@@ -114,7 +120,8 @@ begin
             select v_plan.outcome, v_plan.reason into outcome, reason;
             return;
         end if;
-        v_bytes := v_bytes + octet_length(v_plan.description) + pg_column_size(v_shared);
+        v_bytes := v_bytes + coalesce(octet_length(v_plan.description), 0)
+            + pg_column_size(v_shared) + pg_column_size(v_files);
         if v_bytes > 64 << 20 then
             raise exception 'its assignments take more than 64 MiB' using errcode = '54000';
         end if;
@@ -145,12 +152,18 @@ begin
         made := made || v_id;
     end loop;
     perform devart_private.identify_assignments(made);
+    perform devart_private.attach_input(t, f)
+    from devart.tasks t, jsonb_array_elements(v_files) f where t.id = any (made);
     insert into devart.budgets (
         project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)
     select p_run.project_id, 'task', m, devart.round_up_usd(b::numeric), true, '{}'
     from unnest(made) m, coalesce(p_template.assign ->> 'budget_usd') b where b is not null;
     update devart.tasks t set status = 'TODO'
     where t.id = any (made) and t.status = 'BLOCKED' and t.open_dependencies = 0;
+    -- The others can be ruled out while they wait for a place.
+    insert into devart_private.changed_assignments
+    select t.id from devart.tasks t
+    where t.id = any (made) and t.status = 'BLOCKED' and v_shared ? 'screening';
 end
 $$;
 

@@ -72,6 +72,7 @@ begin
     loop
         continue when devart_private.lock_free_runs(array[v_run.id]) = '{}';
         if v_run.ends_at <= now() then
+            insert into devart_private.timed_out_runs values (v_run.id) on conflict do nothing;
             v_count := v_count + devart_private.fail_run(v_run.id, format(
                 'it ran for longer than timeout_seconds, which is %s', v_run.timeout_seconds))::int;
         else

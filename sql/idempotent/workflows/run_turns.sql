@@ -13,6 +13,27 @@ set search_path = pg_catalog, pg_temp as $$
     where t.open_dependencies = 0 and t.status <> all (devart_private.finished_statuses())
 $$;
 
+-- The number of a campaign's places after a revision, or 0 while it holds after failures. Null if
+-- its template's max_parallel applies.
+create or replace function devart_private.revised_places(p_node devart.run_nodes)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select coalesce((
+            select 0 from devart_private.campaign_failures f
+            where (f.project_id, f.name) = (w.project_id, w.name) and f.failures >= 5
+        ), (
+            select (c.changes -> 'max_open')::int
+            from devart.workflows n join devart_private.campaign_revisions c on c.workflow_id = n.id
+            where (n.project_id, n.name) = (w.project_id, w.name) and n.version > w.version
+              and c.changes ? 'max_open'
+            order by n.version desc limit 1))
+        from devart.task_templates k join devart.workflows w on w.id = k.workflow_id
+        where k.id = p_node.template_id and k.assign is not null);
+end
+$$;
+
 -- Returns the explanation for a fan-out task that is waiting for its turn (max_parallel), or null
 -- for any other task.
 create or replace function devart_private.why_not_its_turn(p_task devart.tasks)
@@ -24,7 +45,7 @@ set search_path = pg_catalog, pg_temp as $$
             from (select t.id, t.title, t.status from devart_private.tasks_with_a_turn(n) t
                   where devart_private.may_see_task(t.id) limit 10) o), '[]')),
         'why', format('Waiting for its turn: of the %s tasks of %s, at most %s can run at once.',
-        n.items, k.key, k.max_parallel))
+        n.items, k.key, coalesce(devart_private.revised_places(n), k.max_parallel)))
     from devart.task_templates k
     join devart.run_nodes n on n.run_id = p_task.workflow_run_id and n.position = k.position
     where k.id = p_task.template_id and k.max_parallel is not null
@@ -131,6 +152,11 @@ declare
     v_first uuid := devart_private.next_in_turn(p_node, false);
     v_task_id uuid := devart_private.next_in_turn(p_node, true);
 begin
+    if devart_private.revised_places(p_node) is not null then
+        if devart_private.turns_left(p_node) < 1 then
+            return;
+        end if;
+    end if;
     if v_task_id is null then
         insert into devart_private.due_runs (run_id)
         select p_node.run_id where v_first is not null;
@@ -216,7 +242,8 @@ set search_path = pg_catalog, pg_temp
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     select least(
-        (select k.max_parallel from devart.task_templates k where k.id = p_node.template_id)
+        (select coalesce(devart_private.revised_places(p_node), k.max_parallel)
+         from devart.task_templates k where k.id = p_node.template_id)
             - count(*) filter (where not o.has_none),
         count(*) filter (where o.has_none and o.status = 'BLOCKED'))::int
     from (

@@ -26,6 +26,8 @@ const REPOSITORIES: [(&str, &str); 5] = [
     ("search", OUTDATED),
     ("stock", CURRENT),
 ];
+/// It does not import `timezone`, so the script breaks its test, and the agent repairs it.
+const FRAGILE: &str = "billing";
 const TEST: &str = r#"import unittest
 
 from clock import now
@@ -91,10 +93,10 @@ pub async fn await_diffs(api: &Api, run_id: Uuid, runner: &mut ExampleAgent) -> 
 
 /// Prints the campaign's table.
 pub async fn print(admin: &Api, run_id: Uuid) -> Result<()> {
-    let steps = Steps::begin("Campaigns: one prompt replaces utcnow() in many repositories.");
+    let steps = Steps::begin("Campaigns: one script replaces utcnow() in many repositories.");
     steps.say(match has_namespaces() {
-        true => "its goal ran first, and no model was paid where it passed already",
-        false => "a goal needs a sandbox, so this campaign names the repositories to change",
+        true => "a model was paid only in the repository whose test the script broke",
+        false => "a goal and a script need a sandbox, so here the agent makes each change",
     });
     say!("");
     follow::show(&admin.into(), run_id, false).await
@@ -115,14 +117,16 @@ fn definition() -> Result<Value> {
         let assign = &mut definition["templates"][0]["assign"];
         assign["repositories"]["match"] = outdated.map(|it| format!("{OWNER}/{}", it.0)).collect();
         assign["goal"].take();
+        assign["script"].take();
     }
     Ok(definition)
 }
 
 async fn push(github: &MockGithub) -> Result<()> {
     for (name, expression) in REPOSITORIES {
+        let more = if name == FRAGILE { "" } else { ", timezone" };
         let code = format!(
-            "from datetime import datetime, timezone\n\n\n\
+            "from datetime import datetime{more}\n\n\n\
              def now() -> datetime:\n    return {expression}\n"
         );
         let files = json!({

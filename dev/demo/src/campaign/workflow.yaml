@@ -8,3 +8,5 @@ templates:
       repositories: {match: [devart-shop/*]}
       prompt: Replace the deprecated datetime.utcnow()
       goal: "! git grep -n utcnow"
+      script: sed -i 's/utcnow()/now(timezone.utc)/' clock.py
+      pr_title: Stop using datetime.utcnow()

@@ -8,7 +8,7 @@ curl -fsS -o /dev/null "$OPENAI_BASE_URL/chat/completions" \
     -d '{"model": "'"$DEVART_MODEL"'", "messages": [{"role": "user", "content": "Fix it."}]}'
 
 if [ -f clock.py ]; then
-    sed -i 's/utcnow()/now(timezone.utc)/' clock.py
+    sed -i 's/utcnow()/now(timezone.utc)/; s/import datetime$/&, timezone/' clock.py
     echo 'now() returns an aware datetime, without the deprecated call.'
     exit
 fi

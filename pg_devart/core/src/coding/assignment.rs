@@ -14,6 +14,17 @@ pub struct Facts {
     pub goal: Option<Goal>,
     /// Why another assignment with its key keeps it from starting, or from opening a pull request.
     pub taken_key: Option<TakenKey>,
+    /// Set only while it waits for nothing but a place in its campaign.
+    pub screening: Option<Screening>,
+}
+
+/// A cheap check of whether the repository needs the change, which takes no place.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Screening {
+    Due,
+    RuledOut,
+    Failed,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -31,7 +42,7 @@ pub enum TakenKey {
     Declined,
 }
 
-/// The goal's status before any change.
+/// Whether the work was done before any change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OnBase {
@@ -99,6 +110,7 @@ pub enum Step {
     /// It stays open, but only a user can move it on, for this reason.
     NeedsAttention(&'static str),
     StartTurn,
+    StartScreening,
     /// Its pull request is closed, so the work gets a new branch.
     StartConversation,
     /// The last turn only has to open the pull request, which costs nothing.
@@ -155,9 +167,13 @@ fn next_step(facts: &Facts) -> Step {
         (Stage::Failed, pull) if facts.has_open_turn || pull.is_some() => Step::Reopen,
         (Stage::Cancelled, Some(PullRequest::Open)) => Step::AnnounceCancellation,
         (Stage::Declined, Some(PullRequest::Open | PullRequest::Merged)) => Step::Resume,
-        (Stage::Held | Stage::Done | Stage::Failed | Stage::Cancelled | Stage::Declined, _) => {
-            Step::Wait
-        }
+        (Stage::Held, _) => match facts.screening {
+            Some(Screening::Due) if facts.taken_key.is_none() => Step::StartScreening,
+            Some(Screening::RuledOut) => Step::End(Outcome::NotNeeded),
+            Some(Screening::Failed) => Step::Fail,
+            _ => Step::Wait,
+        },
+        (Stage::Done | Stage::Failed | Stage::Cancelled | Stage::Declined, _) => Step::Wait,
         (_, Some(PullRequest::Merged)) => Step::End(Outcome::Merged),
         (_, Some(PullRequest::Archived)) => Step::End(Outcome::Declined),
         (Stage::New | Stage::Retried, Some(PullRequest::Closed)) => Step::StartConversation,
@@ -187,7 +203,7 @@ const UNPUBLISHED: &str = "The agent only replied, and its earlier change is sti
 fn before_pull_request(turn: Turn, goal: Option<Goal>) -> Step {
     match turn.end {
         TurnEnd::Done => match (goal, turn.goal_on_base) {
-            (Some(_), Some(OnBase::Met)) => Step::End(Outcome::NotNeeded),
+            (_, Some(OnBase::Met)) => Step::End(Outcome::NotNeeded),
             _ if turn.leaves_change => Step::NeedsAttention(UNPUBLISHED),
             (None, _) => Step::End(Outcome::Replied),
             (Some(Goal::DryRun), Some(OnBase::Failed)) => Step::End(Outcome::Needed),

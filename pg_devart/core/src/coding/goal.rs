@@ -7,6 +7,8 @@ use super::verification::Run;
 
 /// The `stage` of the goal's run.
 pub const STAGE: &str = "goal";
+/// The same for the command of `--only-if`.
+pub const CONDITION_STAGE: &str = "only_if";
 const MAX_BYTES: usize = 10_000;
 /// These exit with 1 only to say "no", and write no file.
 const ANSWERING: &str = "grep, egrep, fgrep, zgrep, rg, git grep, git diff, git ls-files, \
@@ -93,9 +95,45 @@ pub fn problem(goal: &str) -> Option<String> {
     read(&cleaned(goal)).err()
 }
 
+/// Why the command of `--only-if` is refused. Its status 1 rules a repository out, so it must not
+/// be that of a crash.
+pub fn condition_problem(condition: &str) -> Option<String> {
+    let condition = cleaned(condition);
+    let script = match read(&condition) {
+        Ok(script) => script,
+        Err(problem) => return Some(problem),
+    };
+    let is_unfit = |it: &&Command<'_>| !answers(it) || script.functions.contains(&it.words[0]);
+    script.commands.iter().find(is_unfit).map(|it| {
+        format!(
+            "runs `{:.60}`, whose errors could rule a repository out. Use only {ANSWERING}",
+            it.words[0]
+        )
+    })
+}
+
+/// Whether a goal may depend on `setup`: it runs a program of its own, looks for one, or names one
+/// of these folders of installed packages.
+pub fn may_need_setup(goal: &str, folders: &[String]) -> bool {
+    let goal = cleaned(goal);
+    let reads = |it: &Command<'_>| match program(it).0 {
+        "command" | "type" | "which" => false,
+        name => answers(it) || matches!(name, "cat" | "head" | "sort" | "wc"),
+    };
+    folders.iter().any(|it| goal.contains(it))
+        || !read(&goal).is_ok_and(|it| it.commands.iter().all(reads))
+}
+
+/// For a condition, `Met` means that it has passed, so the repository is not ruled out.
 pub fn judge(command: &str, run: &Run) -> Outcome {
     let broken = |cause: &str| Outcome::Broken(cause.to_owned());
-    if run.stage != STAGE || run.command != command {
+    let is_condition = run.stage == CONDITION_STAGE;
+    let problem = if is_condition {
+        condition_problem
+    } else {
+        problem
+    };
+    if run.stage != STAGE && !is_condition || run.command != command {
         return broken("the runner ran another command");
     } else if let Some(problem) = problem(command) {
         return Outcome::Broken(format!("it {problem}"));
@@ -106,6 +144,9 @@ pub fn judge(command: &str, run: &Run) -> Outcome {
         (None, Some(0.0)) => Outcome::Met,
         (None, Some(126.0)) => broken("a command is not executable"),
         (None, Some(127.0)) => broken("a command was not found"),
+        (None, Some(code)) if is_condition && code != 1.0 => {
+            Outcome::Broken(format!("it exited with {code}, and only 1 means \"no\""))
+        }
         (None, Some(_)) => Outcome::Failed,
     }
 }
@@ -115,6 +156,35 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+
+    #[test]
+    fn a_condition_rules_out_only_with_the_answer_of_a_search() {
+        assert_eq!(
+            condition_problem("test -f go.mod && ! git grep -q old"),
+            None
+        );
+        for command in [
+            "python3 check.py",
+            "git grep a | head -1",
+            "grep() { x; }; grep a",
+        ] {
+            assert!(condition_problem(command).is_some(), "{command}");
+        }
+        let outcome = |code: i32| {
+            let run = serde_json::json!({
+                "stage": "only_if", "name": "only_if", "command": "git grep a", "exit_code": code});
+            judge("git grep a", &serde_json::from_value(run).expect("a run"))
+        };
+        assert_eq!((outcome(0), outcome(1)), (Outcome::Met, Outcome::Failed));
+        assert!(matches!(outcome(129), Outcome::Broken(_)));
+    }
+
+    #[test]
+    fn a_search_of_source_files_needs_no_setup() {
+        let needs = |goal| may_need_setup(goal, &["node_modules".to_owned()]);
+        assert!(!needs("! grep -r old src && test -f LICENSE"));
+        assert!(needs("! test -d node_modules/left-pad") && needs("npm test") && needs("which x"));
+    }
 
     #[test]
     fn only_a_program_whose_failure_means_no_can_be_negated() {

@@ -2,6 +2,10 @@
 
 pub mod assignment;
 pub mod goal;
+pub mod instructions;
 pub mod shell;
 pub mod test_files;
+pub mod test_results;
+pub mod tracked_search;
+pub mod turn_report;
 pub mod verification;

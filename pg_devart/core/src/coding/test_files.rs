@@ -29,6 +29,11 @@ const SETTINGS: [&str; 9] = [
     "tox.ini",
     "vitest.",
 ];
+/// The beginnings of the names of files that can have the tests' script or settings among others.
+const MANIFESTS: &str = "Cargo.toml GNUmakefile Makefile build.gradle justfile noxfile.py \
+    package.json pom.xml pyproject.toml settings.gradle setup.cfg vite.config.";
+/// A changed line of a manifest with one of these may change which tests run, or what counts.
+const SIGNS: &str = "test spec mocha jest addopts surefire failsafe skip ignore exclude ||";
 /// A document or an interface description with such a name or in such a folder tests nothing.
 const DOCUMENTS: [&str; 4] = ["adoc", "md", "mdx", "rst"];
 
@@ -51,6 +56,21 @@ pub fn chooses_tests(path: &str) -> bool {
     SETTINGS.iter().any(|it| name.starts_with(it))
 }
 
+pub fn is_manifest(path: &str) -> bool {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    MANIFESTS.split(' ').any(|it| name.starts_with(it))
+}
+
+/// Whether the hunks of a manifest's diff seem to change the tests' script or settings.
+pub fn edits_test_settings(path: &str, patch: &str) -> bool {
+    let has_sign = |line: &str| {
+        let line = line.to_lowercase().replace("latest", "");
+        SIGNS.split(' ').any(|it| line.contains(it))
+    };
+    let mut changed = patch.lines().filter(|it| it.starts_with(['+', '-']));
+    is_manifest(path) && changed.any(has_sign)
+}
+
 /// As `test_cart`, `cart_test`, `cart.spec`, `CartTest`, `TestCart` and `CartIT` are.
 fn is_named_so(name: &str) -> bool {
     let lower = name.to_lowercase();
@@ -71,6 +91,27 @@ fn is_named_so(name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_some_lines_of_a_manifest_are_settings_of_tests() {
+        for (path, line, expected) in [
+            ("package.json", r#"+  "test": "node --test || true","#, true),
+            (
+                "a/package.json",
+                r#"+  "unit": "mocha --invert --grep cart","#,
+                true,
+            ),
+            ("pyproject.toml", r#"+addopts = "-k 'not cart'""#, true),
+            (
+                "package.json",
+                "+  \"left-pad\": \"latest\",\n   \"test\": \"jest\"",
+                false,
+            ),
+            ("cart.py", "+skip = True", false),
+        ] {
+            assert_eq!(edits_test_settings(path, line), expected, "{line}");
+        }
+    }
 
     #[test]
     fn the_conventions_of_common_languages_are_recognized() {

@@ -1,10 +1,14 @@
 //! Derives the status of a proposal's verification from the runner's record. A runner reports what
 //! it ran and never a status, so one that skips a command cannot report a pass by mistake.
 
+mod findings;
+
 use serde::{Deserialize, Serialize};
 
 use super::goal::{self, Outcome};
 use super::test_files::{chooses_tests, is_test_file};
+use super::test_results::Tests;
+pub use findings::{Counts, Finding};
 
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -24,6 +28,12 @@ pub struct Facts {
     pub edited_paths: Vec<String>,
     #[serde(default)]
     pub added_paths: Vec<String>,
+    /// Those of `edited_paths` that are deleted or renamed.
+    #[serde(default)]
+    pub removed_paths: Vec<String>,
+    /// The manifests in which it changes lines about tests.
+    #[serde(default)]
+    pub edited_manifests: Vec<String>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -40,6 +50,7 @@ pub enum Source {
     DefaultBranch,
     BaseBranch,
     Assignment,
+    Inferred,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -63,7 +74,7 @@ pub struct Record {
     pub tree: Option<String>,
     /// The goal is the last.
     pub commands: Vec<Run>,
-    /// The same scripts without the change.
+    /// The same scripts on the commit at which the branch left, or last merged, its base.
     pub parent_commands: Vec<Run>,
     /// An earlier run on the same tree, which failed.
     pub earlier_commands: Vec<Run>,
@@ -77,6 +88,7 @@ pub struct Run {
     /// A whole number, which JSON may write as `0.0`.
     pub exit_code: Option<f64>,
     pub problem: Option<String>,
+    pub tests: Option<Tests>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -96,8 +108,18 @@ pub struct Verdict {
     pub also_fails_without_change: bool,
     /// Whether the tree has passed only after it had failed. The change may have added a race.
     pub is_flaky: bool,
-    /// Whether it has passed, and is not flaky.
+    /// Whether it has failed, but only with tests that also fail without the change.
+    pub has_no_new_failures: bool,
+    /// Whether it has passed, is not flaky, and has run the tests that passed before.
     pub is_verified: bool,
+    /// The totals of the commands that have a report.
+    pub tests: Option<Counts>,
+    /// Whether the reports show that every test that passed before has run again.
+    pub ran_same_tests: bool,
+    /// The deleted test files, and the changed settings and scripts of tests, unless that is so.
+    pub unchecked_test_changes: Vec<String>,
+    /// These findings in sentences. They have only counts, so they can be published.
+    pub summary: Option<String>,
     /// The test files among `edited_paths`, and the tests' settings among `added_paths`.
     pub edited_tests: Vec<String>,
     /// Whether there is a `verify` command that the change should pass.
@@ -142,6 +164,7 @@ impl Source {
             Self::DefaultBranch => "The default branch has no verify in .github/devart.yml.",
             Self::BaseBranch => "The base branch has no verify in .github/devart.yml.",
             Self::Assignment => "The assignment's environment has no verify.",
+            Self::Inferred => "There is no .github/devart.yml, and no inferred command works here.",
         }
     }
 }
@@ -165,8 +188,15 @@ impl Run {
     }
 
     fn has_failed(&self) -> bool {
-        self.exit_code != Some(0.0) || self.problem.is_some()
+        self.exit_code != Some(0.0)
+            || self.problem.is_some()
+            || self.tests.as_ref().is_some_and(|it| it.failed > 0)
     }
+}
+
+/// What the runs of `setup`, `services` and `verify` show, given those of the base.
+pub fn finding(commands: &[Run], base: &[Run]) -> Finding {
+    findings::of_all(commands, base)
 }
 
 impl Ran<'_> {
@@ -189,13 +219,18 @@ pub fn judge(facts: &Facts) -> Verdict {
         reason: None,
         also_fails_without_change: false,
         is_flaky: missed.is_none() && ran.as_ref().is_ok_and(Ran::is_second_try),
+        has_no_new_failures: false,
         is_verified: false,
+        tests: None,
+        ran_same_tests: false,
+        unchecked_test_changes: Vec::new(),
+        summary: None,
         edited_tests: edited_tests.chain(new_settings).cloned().collect(),
         is_required: has_verify,
         has_record: ran.is_ok() && (has_verify || goal.is_some()),
         goal,
     };
-    match ran {
+    match &ran {
         _ if !has_verify => verdict.reason = Some(facts.source.lacks_verify()),
         Err(reason) => verdict.reason = Some(reason),
         Ok(ran) => match (failed(ran.commands).as_slice(), missed.map(|it| it.status)) {
@@ -205,11 +240,20 @@ pub fn judge(facts: &Facts) -> Verdict {
                 let before = failed(ran.parent_commands);
                 verdict.status = Status::Failed;
                 verdict.also_fails_without_change = missed != Some(GoalStatus::Failed)
-                    && scripts.iter().all(|it| before.contains(it));
+                    && scripts.iter().all(|it| before.contains(it))
+                    && ran.commands.iter().all(|it| !it.has_new_failures());
+                verdict.has_no_new_failures = missed.is_none()
+                    && findings::of_all(ran.commands, ran.parent_commands) == Finding::OldFailures;
             }
         },
     }
-    verdict.is_verified = verdict.status == Status::Passed && !verdict.is_flaky;
+    if let (Ok(ran), true) = (&ran, verdict.status != Status::NotVerified) {
+        findings::add(&mut verdict, facts, ran.commands);
+    }
+    verdict.is_verified = verdict.status == Status::Passed
+        && !verdict.is_flaky
+        && verdict.tests.is_none_or(|it| it.missing == 0)
+        && verdict.unchecked_test_changes.is_empty();
     verdict
 }
 
@@ -240,7 +284,7 @@ fn valid_record<'a>(
         .as_ref()
         .ok_or(match facts.changes_only_title {
             true => "Only the title changes.",
-            false => "The change comes from an SDK or an older runner, which do not run verify.",
+            false => "The change comes from an SDK, which does not run verify.",
         })?;
     let (goal, commands) = match record.commands.split_last() {
         Some((last, others)) if last.stage == goal::STAGE => (Some(last), others),
@@ -308,7 +352,7 @@ mod tests {
         for (pointer, value, reason) in [
             ("/environment", Value::Null, "has no verify"),
             ("/environment/verify", json!([]), "has no verify"),
-            ("/record", Value::Null, "an SDK or an older runner"),
+            ("/record", Value::Null, "from an SDK"),
             ("/record/skipped", json!("no_sandbox"), "--no-sandbox"),
             ("/record/tree", json!("b"), "another tree"),
             ("/is_tree_confirmed", json!(false), "not confirmed"),

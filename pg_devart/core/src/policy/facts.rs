@@ -123,7 +123,7 @@ pub fn result_value(tool: &str, text: &str) -> Result<Value, String> {
     read_result(tool, text).map(|(value, _)| value)
 }
 
-/// Also returns whether the value was in a wrapper that policies could read before 0.9.0.
+/// Also returns whether the value was in a wrapper that some stored policies read.
 fn read_result(tool: &str, text: &str) -> Result<(Value, bool), String> {
     let mut result = parse(text)?;
     if !tool.contains('/') {

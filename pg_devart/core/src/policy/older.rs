@@ -1,4 +1,4 @@
-//! Keeps the meaning of policies that were written for the facts of 0.8.0.
+//! Keeps the meaning of stored policies that were written for fewer facts.
 
 use std::collections::BTreeSet;
 

@@ -146,7 +146,7 @@ pub struct Objection {
     pub version: String,
     pub action: Action,
     pub reason: String,
-    /// The fields that fail, and the count that would be exceeded. `None` before 0.9.0.
+    /// The fields that fail, and the count that would be exceeded. A stored approval may lack them.
     pub parts: Option<Vec<String>>,
     pub message: Option<String>,
     pub quorum: Option<u32>,

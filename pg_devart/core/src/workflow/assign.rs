@@ -1,5 +1,7 @@
 //! Task templates with `assign`, whose tasks are assignments for a coding agent.
 
+mod environment;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, json};
 
@@ -7,10 +9,12 @@ use super::check::{check_usd, mistake};
 use super::definition::Template;
 use super::placeholder;
 use crate::argument_error::ArgumentError;
-use crate::coding::goal;
+use crate::coding::{instructions, tracked_search};
 use crate::template;
+use environment::Environment;
 
 const MAX_PATTERNS: usize = 10_000;
+const MAX_FILES: usize = 20;
 
 /// What to assign, and where.
 #[derive(Debug, Clone, Deserialize, Serialize)]
@@ -18,18 +22,45 @@ const MAX_PATTERNS: usize = 10_000;
 pub struct Assign {
     pub repository: Option<String>,
     pub repositories: Option<Repositories>,
-    pub prompt: String,
+    /// It may be left out if there is a script.
+    pub prompt: Option<String>,
+    /// Additions to the prompt. They are no part of the work's key.
+    #[serde(default)]
+    pub notes: Vec<String>,
     pub base: Option<String>,
     /// A command, so it has no placeholders.
     pub goal: Option<String>,
+    pub only_if: Option<String>,
+    pub script: Option<String>,
+    #[serde(default)]
+    pub files: Vec<InputFile>,
+    pub pr_title: Option<String>,
+    pub pr_body: Option<String>,
+    pub labels: Option<Vec<String>>,
+    pub reviewers: Option<Vec<String>>,
     #[serde(default)]
     pub dry_run: bool,
+    #[serde(default, deserialize_with = "environment::read")]
     pub environment: Option<Environment>,
     /// For each assignment.
     pub budget_usd: Option<Number>,
     /// Whether the prompt reads a value, so that different prompts are different work.
     #[serde(skip_deserializing)]
     pub has_variable_prompt: bool,
+    /// The last check that can rule a repository out without `setup`: `only_if` or `goal`.
+    #[serde(skip_deserializing)]
+    pub screening: Option<&'static str>,
+}
+
+/// An input file of every assignment, as text or as bytes.
+#[derive(Debug, Clone, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct InputFile {
+    pub name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub content: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base64: Option<String>,
 }
 
 /// Names as `owner/name`, in which `*` matches any characters.
@@ -43,28 +74,25 @@ pub struct Repositories {
     pub topic: Option<String>,
 }
 
-/// A parsed `devart.yml`. `verify` is a list, because jsonb does not keep the order of keys.
-#[derive(Debug, Clone, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-pub struct Environment {
-    pub setup: Option<String>,
-    pub services: Option<String>,
-    #[serde(default)]
-    pub verify: Vec<Check>,
-}
-
-#[derive(Debug, Clone, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-pub struct Check {
-    pub name: String,
-    pub command: String,
-}
-
 impl Assign {
+    fn instructions(&self) -> instructions::Instructions {
+        instructions::Instructions {
+            prompt: self.prompt.clone(),
+            goal: self.goal.clone(),
+            only_if: self.only_if.clone(),
+            script: self.script.clone(),
+            dry_run: self.dry_run,
+            pr_title: self.pr_title.clone(),
+            pr_body: self.pr_body.clone(),
+            labels: self.labels.clone().unwrap_or_default(),
+            reviewers: self.reviewers.clone().unwrap_or_default(),
+        }
+    }
+
     /// The texts that may have placeholders, with their places.
     pub(super) fn texts(&self) -> impl Iterator<Item = (&'static str, &str)> {
         [
-            ("assign.prompt", Some(&self.prompt)),
+            ("assign.prompt", self.prompt.as_ref()),
             ("assign.repository", self.repository.as_ref()),
             ("assign.base", self.base.as_ref()),
         ]
@@ -101,14 +129,10 @@ pub(super) fn check(template: &Template, assign: &Assign) -> Result<(), Argument
                        skip_cascade, or min_success";
         return refuse("when_exhausted", problem);
     }
-    if assign.prompt.trim().is_empty() {
-        return refuse("assign.prompt", "must not be empty");
+    if let Some((part, problem)) = instructions::problem(&assign.instructions()) {
+        return refuse(&format!("assign.{part}"), &problem);
     }
-    if let Some(problem) = assign.goal.as_deref().and_then(goal::problem) {
-        return refuse("assign.goal", &problem);
-    } else if assign.dry_run && assign.goal.is_none() {
-        return refuse("assign.dry_run", "needs a goal");
-    }
+    check_files(&assign.files).or_else(|it| refuse("assign.files", &it))?;
     check_usd(assign.budget_usd.as_ref()).or_else(|it| refuse("assign.budget_usd", it))?;
     match (&assign.repository, &assign.repositories) {
         (Some(name), None) if name.contains("{{") || is_pattern(name) && !name.contains('*') => {
@@ -125,6 +149,43 @@ pub(super) fn check(template: &Template, assign: &Assign) -> Result<(), Argument
             .or_else(|(part, problem)| refuse(&format!("assign.repositories.{part}"), &problem)),
         _ => refuse("assign", "must have either repository or repositories"),
     }
+}
+
+fn check_files(files: &[InputFile]) -> Result<(), String> {
+    let is_base64 = |text: &str| {
+        let digits = text.strip_suffix('=').unwrap_or(text);
+        let digits = digits.strip_suffix('=').unwrap_or(digits);
+        let is_digit = |it: u8| it.is_ascii_alphanumeric() || b"+/".contains(&it);
+        text.len().is_multiple_of(4) && digits.bytes().all(is_digit)
+    };
+    if files.len() > MAX_FILES {
+        return Err(format!("must be {MAX_FILES} at most"));
+    }
+    for (
+        index,
+        InputFile {
+            name,
+            content,
+            base64,
+        },
+    ) in files.iter().enumerate()
+    {
+        let problem = if matches!(name.as_str(), "" | "." | "..")
+            || name.len() > 255
+            || name.contains(|it: char| it.is_control() || matches!(it, '/' | '\\'))
+        {
+            "is not the name of a file"
+        } else if files[..index].iter().any(|it| it.name == *name) {
+            "is given twice"
+        } else if content.is_some() == base64.is_some() || !base64.as_deref().is_none_or(is_base64)
+        {
+            "needs either content or valid base64"
+        } else {
+            continue;
+        };
+        return Err(format!("has {name:.100?}, which {problem}"));
+    }
+    Ok(())
 }
 
 fn check_repositories(it: &Repositories) -> Result<(), (&'static str, String)> {
@@ -167,15 +228,22 @@ pub(super) fn lower(mut template: Template) -> Template {
         return template;
     };
     let reads = |text: &str| !placeholder::paths(text).is_ok_and(|paths| paths.is_empty());
-    let placeholders = template::paths(&assign.prompt).unwrap_or_default();
+    let prompt = assign.prompt.as_deref().unwrap_or_default();
+    let placeholders = template::paths(prompt).unwrap_or_default();
+    let is_cheap = tracked_search::reads_only_tracked_files;
+    assign.screening = match assign.goal.as_deref().is_some_and(is_cheap) {
+        true => Some("goal"),
+        false => assign.only_if.as_ref().map(|_| "only_if"),
+    };
     assign.has_variable_prompt = placeholders.into_iter().any(reads);
     if template.title_template.is_none() {
-        let line = assign.prompt.trim().lines().next();
+        let line = prompt.trim().lines().next();
+        let line = line.or(assign.pr_title.as_deref().filter(|it| !it.contains('{')));
         // A placeholder can span lines.
         let line = line.filter(|line| template::paths(line).is_ok());
         template.title_template = Some(line.unwrap_or(&template.key).to_owned());
     }
-    template.description_template = Some(assign.prompt.clone());
+    template.description_template = assign.prompt.clone();
     template.payload_template = json!({"repository": assign.repository, "base": assign.base});
     template
 }

@@ -33,7 +33,7 @@ pub struct Planning {
     pub condition: Option<String>,
     pub for_each: Option<String>,
     pub max_items: Option<usize>,
-    /// False for versions stored before 0.9.0, where `default` covers a field of any text.
+    /// False for some stored versions, in which `default` covers a field of any text.
     #[serde(default)]
     pub strict_for_each: bool,
 }

@@ -3,6 +3,7 @@
 mod assignments {
     mod data;
     pub mod model;
+    mod revisions;
     pub mod routes;
 }
 pub mod broker {
@@ -33,6 +34,7 @@ mod issues {
     mod data;
     mod goal;
     pub mod model;
+    mod plan;
     pub mod routes;
     mod verification;
 }

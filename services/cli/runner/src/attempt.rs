@@ -2,16 +2,18 @@
 
 mod checkout;
 mod execution;
-mod goal;
 mod outage;
+mod screening;
 mod setup;
 mod turn;
 
 use std::process::ExitStatus;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use devart_common::{output::one_line, say, warn};
+use devart_core::coding::turn_report::Cause;
 use devart_snapshot::TooLarge;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -31,6 +33,7 @@ use crate::options::Options;
 use crate::output::{self, ERROR_BYTES, Printed};
 use crate::program::Program;
 use crate::sandbox::Sandbox;
+use crate::scripts::ScriptFailed;
 use crate::secrets;
 
 const RESULT_BYTES: usize = 128 * 1024;
@@ -59,6 +62,20 @@ enum Outcome {
     Deferred(String),
     Untrusted,
     Interrupted(Interruption),
+    /// A failure or a deferral whose cause the database knows.
+    Caused(Cause, Box<Outcome>),
+}
+
+impl Outcome {
+    fn because(self, cause: Cause) -> Self {
+        Self::Caused(cause, Box::new(self))
+    }
+
+    /// For a runner without a preset or a command.
+    fn needs_agent() -> Self {
+        let reason = "it needs a coding agent, and this runner has no --preset and no command";
+        Self::Deferred(reason.to_owned()).because(Cause::NeedsAgent)
+    }
 }
 
 impl From<anyhow::Error> for Outcome {
@@ -73,6 +90,8 @@ impl From<anyhow::Error> for Outcome {
             Self::Ended(text)
         } else if obstacle.is_some() || error.is::<TooLarge>() {
             Self::FailedPermanently(text)
+        } else if let Some(script) = error.downcast_ref::<ScriptFailed>() {
+            Self::Failed(text).because(script.1)
         } else {
             Self::Failed(text)
         }
@@ -90,17 +109,23 @@ pub struct Attempt<'a> {
     pub crashes: &'a Crashes,
     pub lease: Lease,
     pub task: Value,
+    /// Its checkout says so.
+    pub is_turn: OnceLock<bool>,
 }
 
 impl Attempt<'_> {
     pub async fn run(self, mut interrupted: oneshot::Receiver<Interruption>) {
         let id = self.lease.task_id;
+        let mut cause = None;
         let outcome = if self.task["trust"] == "external" && !self.options.takes_untrusted() {
             Outcome::Untrusted
         } else {
             say!("task {id}: started: {}", one_line(self.text_of("title")));
             let missed_beats = self.api.missed_beats();
-            let (Ok(outcome) | Err(outcome)) = self.execute(&mut interrupted).await;
+            let (Ok(mut outcome) | Err(mut outcome)) = self.execute(&mut interrupted).await;
+            if let Outcome::Caused(known, inner) = outcome {
+                (cause, outcome) = (Some(known), *inner);
+            }
             match outcome {
                 Outcome::Failed(error) if self.api.missed_beats() > missed_beats => {
                     Outcome::MetOutage(error)
@@ -116,7 +141,7 @@ impl Attempt<'_> {
                 | Outcome::FailedPermanently(_)
                 | Outcome::Unsaved(_)
         );
-        let reported = self.report(outcome).await;
+        let reported = self.report(outcome, cause).await;
         let has_ended = is_final && reported.is_ok();
         if has_ended {
             self.crashes.forget(id);
@@ -232,15 +257,16 @@ impl Attempt<'_> {
         }
         let calls = self.model_calls().await.unwrap_or_default();
         let call = calls.into_iter().next().unwrap_or_default();
-        if let Some(reason) = outage::reason(&self.task, &call) {
-            return Outcome::Deferred(explained(&reason));
+        let is_turn = self.is_turn.get() == Some(&true);
+        if let Some(reason) = outage::reason(&call).filter(|_| is_turn) {
+            return Outcome::Deferred(explained(&reason)).because(Cause::ProviderUnavailable);
         }
         if let Some(error) = call["error"].as_str() {
             cause.push_str("\nits last model call failed: ");
             cause.extend(error.chars().take(ERROR_BYTES));
         }
         // With 404, the gateway or the provider does not know the model.
-        match call["status_code"] == 404 || outage::is_too_large(&self.task, &call) {
+        match call["status_code"] == 404 || is_turn && outage::is_too_large(&call) {
             true => Outcome::FailedPermanently(explained(&cause)),
             false => Outcome::Failed(explained(&cause)),
         }
@@ -260,7 +286,7 @@ impl Attempt<'_> {
     }
 
     /// Returns a line for the runner's own output.
-    async fn report(&self, outcome: Outcome) -> Result<String, Failure> {
+    async fn report(&self, outcome: Outcome, cause: Option<Cause>) -> Result<String, Failure> {
         let retryable = !matches!(
             outcome,
             Outcome::FailedPermanently(_) | Outcome::Unsaved(_) | Outcome::Proposed(_)
@@ -286,6 +312,9 @@ impl Attempt<'_> {
                     });
                 }
             },
+            Outcome::Caused(cause, outcome) => {
+                return Box::pin(self.report(*outcome, Some(cause))).await;
+            }
             Outcome::Ended(reason) => return Ok(format!("ended: {}", one_line(&reason))),
             Outcome::Failed(error)
             | Outcome::FailedPermanently(error)
@@ -304,7 +333,7 @@ impl Attempt<'_> {
                 return Ok(format!("requeued: {reason}"));
             }
             Outcome::Deferred(reason) => {
-                let body = json!({"error": reason, "for_now": true});
+                let body = json!({"error": reason, "for_now": true, "cause": cause});
                 self.change(Method::POST, "decline", body).await?;
                 return Ok(format!("requeued: {}", one_line(&reason)));
             }
@@ -320,7 +349,7 @@ impl Attempt<'_> {
             }
             Outcome::Interrupted(Interruption::LeaseLost) => return Ok(self.lost()),
         };
-        let body = json!({"error": error, "retryable": retryable});
+        let body = json!({"error": error, "retryable": retryable, "cause": cause});
         self.change(Method::POST, "report-failure", body).await?;
         Ok(format!("failed: {}", one_line(&error)))
     }

@@ -20,7 +20,7 @@ use crate::obstacle::Interruption;
 use crate::options::{SandboxOptions, VariableOptions};
 use crate::output::{Log, without_tabs};
 use crate::sandbox::Sandbox;
-use crate::scripts::{Checks, Scripts, Start};
+use crate::scripts::{Checks, Run, Scripts, Start};
 use crate::secrets;
 use crate::shell::Shell;
 
@@ -93,7 +93,10 @@ pub async fn check(options: CheckOptions) -> Result<()> {
     let mut scripts = Scripts::new(&file, &repository, Start::Clean, variables);
     let result = scripts.run_all(shell, None, Checks::All).await;
     report_egress(&sandbox, &options.sandbox.egress, result.is_ok());
-    for note in uncovered {
+    for note in uncovered
+        .into_iter()
+        .chain(scripts.runs.iter().filter_map(Run::many_skips))
+    {
         say!("Not covered: {note}");
     }
     result.map_err(|it| anyhow!(without_tabs(&format!("{it:#}"))))?;

@@ -2,8 +2,10 @@
 
 mod change;
 mod goal;
+mod plan;
 mod repository;
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -19,6 +21,7 @@ use crate::leases::Lease;
 use crate::obstacle::Obstacle;
 pub use change::{BLOBS_FILE, Change, PATCH_FILE};
 pub use goal::Goal;
+pub use plan::{AgentUse, Plan};
 pub use repository::{GitFailed, Remote, Repository, Stage};
 
 pub const INSTRUCTIONS: &str = include_str!("checkout/instructions.txt");
@@ -53,6 +56,11 @@ pub struct Checkout {
     pub merge_commit: Option<String>,
     pub pull_request_title: Option<String>,
     pub goal: Option<Goal>,
+    #[serde(default)]
+    pub plan: Plan,
+    /// The commands that this attempt has inferred and reported.
+    #[serde(skip)]
+    pub inferred: OnceLock<RepositoryFile>,
 }
 
 #[derive(Clone, Deserialize)]
@@ -77,13 +85,22 @@ impl Checkout {
             setup: None,
             services: None,
             verify: Vec::new(),
+            reports: Vec::new(),
         };
-        self.environment.as_ref().unwrap_or(&EMPTY)
+        self.scripts().unwrap_or(&EMPTY)
     }
 
-    /// Whether the goal has yet to run before any change. No model may be called until then.
-    pub fn awaits_goal(&self) -> bool {
-        self.goal.as_ref().is_some_and(|it| it.checks_base)
+    pub fn scripts(&self) -> Option<&RepositoryFile> {
+        self.environment.as_ref().or(self.inferred.get())
+    }
+
+    /// Whether its scripts are neither the requester's nor inferred.
+    pub fn has_own_file(&self) -> bool {
+        self.origin_of_file() == PATH
+    }
+
+    fn is_inferred(&self) -> bool {
+        self.plan.is_inferred || self.inferred.get().is_some()
     }
 
     /// Whether the change must meet a goal.
@@ -95,6 +112,7 @@ impl Checkout {
     pub fn origin_of_file(&self) -> &'static str {
         match self.has_given_environment {
             Some(true) => "the assignment's environment",
+            _ if self.is_inferred() => "the inferred commands",
             _ => PATH,
         }
     }
@@ -112,43 +130,41 @@ impl Checkout {
         name.zip(self.pull_base_commit.as_ref())
     }
 
-    /// The commit against which a proposal lists its files. It has no goal, which fails there.
-    pub fn without_change(&self) -> Self {
+    /// Another commit with the same scripts. It has no goal, and no change.
+    pub fn at(&self, commit: &str) -> Self {
         Self {
             repository: self.repository.clone(),
-            commit: self.merge_commit.as_ref().unwrap_or(&self.commit).clone(),
+            commit: commit.to_owned(),
             branch: self.branch.clone(),
             base_ref: self.base_ref.clone(),
             base_commit: self.base_commit.clone(),
             pull_base_ref: self.pull_base_ref.clone(),
             pull_base_commit: self.pull_base_commit.clone(),
             has_given_environment: self.has_given_environment,
-            environment: self.environment.clone(),
+            environment: self.scripts().cloned(),
+            plan: Plan::only_inferred(self.is_inferred()),
             ..Self::default()
         }
     }
 
     /// The base branch's head, for the scripts alone.
     pub fn at_base(&self) -> Self {
-        Self {
-            commit: self.base_commit.as_ref().unwrap_or(&self.commit).clone(),
-            ..self.without_change()
-        }
+        self.at(self.base_commit.as_ref().unwrap_or(&self.commit))
     }
 
-    /// A newer head of the base, for the goal alone.
-    pub fn to_recheck(&self) -> Option<Self> {
-        let mut goal = self.goal.clone()?;
-        let commit = goal.recheck_commit.take()?;
-        goal.checks_base = true;
-        Some(Self {
-            base_commit: Some(commit.clone()),
-            commit,
-            is_turn: true,
-            submodules: self.submodules.clone(),
-            goal: Some(goal),
-            ..self.without_change()
-        })
+    /// The commit on which the goal has yet to run before any change, with that goal. No model may
+    /// be called until then.
+    pub fn for_goal(&self) -> Option<Self> {
+        let goal = self.goal.clone()?;
+        let mut base = match &goal.recheck_commit {
+            Some(newer) => Self {
+                base_commit: Some(newer.clone()),
+                ..self.at(newer)
+            },
+            None => goal.checks_base.then(|| self.at(&self.commit))?,
+        };
+        base.goal = Some(goal);
+        Some(base)
     }
 
     /// Whether it is the base branch's head, or has no base.
@@ -158,16 +174,16 @@ impl Checkout {
             .is_none_or(|it| *it == self.commit)
     }
 
-    /// Returns `None` if the task has no checkout. Without `runs_goals`, the API declines a turn
-    /// that has a goal.
+    /// Returns `None` if the task has no checkout. `body` says what the runner can do, and the API
+    /// declines a turn that needs more.
     pub async fn of(
         api: &Api,
         lease: Lease,
         task: &Value,
-        runs_goals: bool,
+        mut body: Value,
     ) -> Result<Option<Self>> {
         let path = format!("/api/tasks/{}/checkout", lease.task_id);
-        let body = json!({"lease_token": lease.lease_token, "runs_goals": runs_goals});
+        body["lease_token"] = json!(lease.lease_token);
         let [mut pause, longest_pause] = PAUSES;
         let deadline = Instant::now() + COMMIT_TIMEOUT;
         while Instant::now() < deadline {
@@ -177,9 +193,8 @@ impl Checkout {
                     return Err(Obstacle::Ended(failure.to_string()).into());
                 }
                 Err(failure) if failure.status == Some(404) => {
-                    let payload = &task["payload"];
                     ensure!(
-                        payload["source"] != "github" || payload["event"] != "work",
+                        task["payload"]["source"] != "github" || task["payload"]["event"] != "work",
                         "the task is a coding agent's turn, but the API has no checkout for it. \
                          Start a new turn"
                     );

@@ -74,7 +74,7 @@ impl<'a> Launcher<'a> {
             false => program.preset.prompt_prefix.clone(),
         };
         let mut variables = api_access(api, lease).await?;
-        if !checkout.is_some_and(Checkout::awaits_goal) {
+        if !checkout.is_some_and(|it| it.is_turn) {
             variables.extend(gateway_access(api, program, lease).await?);
         }
         let goal = checkout.and_then(|it| it.goal.as_ref());
@@ -100,7 +100,27 @@ impl<'a> Launcher<'a> {
         })
     }
 
-    pub fn variable(&self, name: &str) -> &str {
+    /// A turn gets the gateway's token only when its agent is about to start.
+    pub async fn connect_gateway(&mut self, api: &Api, lease: Lease) -> Result<()> {
+        if !self.variables.contains_key("DEVART_GATEWAY_KEY") {
+            self.variables
+                .extend(gateway_access(api, self.program, lease).await?);
+            self.list_servers();
+        }
+        Ok(())
+    }
+
+    fn list_servers(&mut self) {
+        self.servers = servers(self.program, &self.variables, self.continues_session);
+        self.variables
+            .insert("DEVART_TOOLS".to_owned(), json!(self.servers).to_string());
+    }
+
+    pub fn task_token(&self) -> &str {
+        self.variable("DEVART_TASK_TOKEN")
+    }
+
+    fn variable(&self, name: &str) -> &str {
         self.variables.get(name).map_or("", String::as_str)
     }
 
@@ -120,7 +140,7 @@ impl<'a> Launcher<'a> {
             services: urls
                 .filter_map(|it| self.variables.get(*it).cloned())
                 .collect(),
-            has_fixed_home: self.checkout.is_some_and(|it| it.environment.is_some()),
+            has_fixed_home: self.checkout.is_some_and(|it| it.scripts().is_some()),
             ..Access::default()
         }
     }
@@ -162,9 +182,7 @@ impl<'a> Launcher<'a> {
     pub fn continue_session(&mut self) {
         self.continues_session = true;
         self.prompt_prefix.clear();
-        self.servers = servers(self.program, &self.variables, true);
-        self.variables
-            .insert("DEVART_TOOLS".to_owned(), json!(self.servers).to_string());
+        self.list_servers();
     }
 
     /// The task's part of the prompt.
@@ -293,7 +311,7 @@ fn servers(program: &Program, variables: &Variables, continues_session: bool) ->
 }
 
 /// The API's addresses, with a token that is limited to this task.
-async fn api_access(api: &Api, lease: Lease) -> Result<Variables> {
+pub async fn api_access(api: &Api, lease: Lease) -> Result<Variables> {
     let token = lease.change(api, Method::POST, "token", json!({})).await?;
     Ok(named([
         ("DEVART_API_URL", api.url.clone()),

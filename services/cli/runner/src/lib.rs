@@ -27,6 +27,7 @@ mod preset;
 mod process;
 mod program;
 mod pull_request;
+mod reports;
 #[cfg_attr(not(target_os = "linux"), path = "sandbox/unsupported.rs")]
 mod sandbox;
 mod scripts;

@@ -69,8 +69,9 @@ pub struct Options {
         overrides_with = "allow_untrusted"
     )]
     allow_untrusted: Option<Untrusted>,
-    /// The command to run, or more arguments for the preset
-    #[arg(last = true, required_unless_present = "preset")]
+    /// The command to run, or more arguments for the preset. Without either, the runner takes only
+    /// the scripts, conditions and goals of assignments
+    #[arg(last = true)]
     pub command: Vec<String>,
 }
 

@@ -26,11 +26,9 @@ const LOG_INTERVAL: Duration = Duration::from_millis(100);
 /// Bounds the memory of a stream's queued lines. A task's log is full before this is reached.
 const QUEUED_BYTES: usize = 16 * 1024 * 1024;
 const BYTES_PER_QUEUED_LINE: usize = 64;
-const CUT_MARK: &str = "[earlier output was cut]\n";
+pub const CUT_MARK: &str = "[earlier output was cut]\n";
 /// How much of a command's standard output is kept. It fits into one of the task's files.
 const COMMAND_BYTES: usize = 16 * 1024 * 1024;
-/// The same for a repository's script.
-const SCRIPT_BYTES: usize = 4 * 1024 * 1024;
 /// A turn runs its scripts up to five times, and its log must still have room for the verdict.
 const LOGGED_SCRIPT_BYTES: usize = 768 * 1024;
 const LOG_CUT_MARK: &str = "[the rest of this output is not logged]";
@@ -115,7 +113,7 @@ impl Capture {
             Log::Terminal => QUEUED_BYTES,
         };
         Self::start(
-            [SCRIPT_BYTES, logged],
+            [COMMAND_BYTES, logged],
             output,
             tokio::io::empty(),
             log,

@@ -26,6 +26,8 @@ pub struct Program {
     pub executable: PathBuf,
     pub preset: Preset,
     pub has_preset: bool,
+    /// False without a preset and a command.
+    pub has_agent: bool,
     pub arguments: Vec<String>,
     pub passed: Variables,
     /// The script of `--setup`.
@@ -63,7 +65,14 @@ impl Program {
                 .append(&mut preset.no_provider_fetch.arguments);
         }
         let mut arguments = options.command.clone();
+        let has_agent = options.preset.is_some() || !arguments.is_empty();
+        ensure!(
+            has_agent || options.takes_untrusted() && !options.no_sandbox,
+            "give a --preset, or a command after --. A runner without either takes only the \
+             scripts of assignments, and needs --allow-untrusted and its sandbox"
+        );
         let executable = match preset.command.is_empty() {
+            true if !has_agent => "bash".to_owned(),
             true => arguments.remove(0),
             false => preset.command.remove(0),
         };
@@ -72,6 +81,7 @@ impl Program {
             executable: find(&executable)?,
             preset,
             has_preset: options.preset.is_some(),
+            has_agent,
             arguments: arguments.into_iter().map(absolute_if_file).collect(),
             setup: options.setup.as_deref().map(strict_setup).transpose()?,
             secrets,
@@ -190,6 +200,7 @@ impl Program {
         let words = stem.split(|it: char| !it.is_ascii_alphanumeric());
         let words: Vec<_> = words.filter(|it| !it.is_empty()).take(3).collect();
         match words.is_empty() {
+            _ if !self.has_agent => "scripts".to_owned(),
             true => "runner".to_owned(),
             false => words.join("-"),
         }

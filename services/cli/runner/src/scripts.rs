@@ -1,6 +1,7 @@
 //! Runs the scripts of a repository's `.github/devart.yml` in its checkout, and a turn's goal.
 
 mod cache_trial;
+mod codemod;
 mod goal;
 mod record;
 mod strict;
@@ -11,6 +12,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
+use devart_core::coding::turn_report::Cause;
 use devart_repository_file::{Check, RepositoryFile};
 use devart_snapshot::Folder;
 use tokio::task::block_in_place;
@@ -19,6 +21,7 @@ use crate::access::Access;
 use crate::cache::Cache;
 use crate::checkout::{Goal, Repository, Stage};
 use crate::environment::{self, Variables};
+use crate::reports::{self, Moment};
 use crate::shell::{Ended, Group, Shell};
 use crate::{directory, executable};
 pub use record::Run;
@@ -26,9 +29,11 @@ pub use strict::strict_setup;
 
 /// Runs the script `$2`, and writes its variables to the file `$1` before each command. So they are
 /// known even if it is killed, calls `exec`, or has an exit trap of its own.
-/// The trap's argument preserves `$_`. It is one line, so that errors have the script's line numbers.
+/// It also numbers the commands, for the names of reports. The trap's argument preserves `$_`.
+/// It is one line, so that errors have the script's line numbers.
 const WRAPPER: &str = concat!(
-    r#"devart_file=$1; devart_save() { /usr/bin/env -0 >|"$devart_file" || :; }; "#,
+    r#"devart_file=$1; devart_save() { export DEVART_COMMAND=$((${DEVART_COMMAND:-0} + 1)); "#,
+    r#"/usr/bin/env -0 >|"$devart_file" || :; }; "#,
     r#"trap '{ devart_save "$_"; } 2>/dev/null' DEBUG EXIT; eval "set --; $2"; exit"#,
 );
 /// That file, in the state directory.
@@ -58,11 +63,13 @@ pub enum Start {
     Changed,
     /// A change, or its parent, in a fresh checkout.
     Verification,
+    /// Like `Clean`, but a failed command does not stop the others.
+    Trial,
 }
 
 /// The error of a script, as opposed to one of the runner.
 #[derive(Debug)]
-pub struct ScriptFailed(String);
+pub struct ScriptFailed(String, pub Cause);
 
 impl fmt::Display for ScriptFailed {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -135,8 +142,8 @@ impl<'a> Scripts<'a> {
             self.runs.pop();
             error = self.run_setup(shell, script).await?;
         }
-        self.conclude(shell, &self.title("setup"), error).await?;
-        if let Some(cache) = cache.filter(|_| self.start == Start::Clean)
+        self.conclude(shell, "setup", error).await?;
+        if let Some(cache) = cache.filter(|_| matches!(self.start, Start::Clean | Start::Trial))
             && let Err(error) = block_in_place(|| cache.save(&home))
         {
             shell
@@ -176,7 +183,7 @@ impl<'a> Scripts<'a> {
             error =
                 error.map(|it| it + "\nThe script must exit, so start servers in the background.");
         }
-        if let Err(error) = self.conclude(shell, &self.title("services"), error).await {
+        if let Err(error) = self.conclude(shell, "services", error).await {
             group.end().await;
             return Err(error);
         }
@@ -207,10 +214,13 @@ impl<'a> Scripts<'a> {
         let commands = self.file.verify.iter().filter(|_| checks == Checks::All);
         for Check { name, command } in commands {
             let name = format!("verify.{name}");
+            let began = Moment::now(shell.directory)?;
             let ended = self.run(shell, group, &name, command).await?;
-            let can_go_on = self.start == Start::Verification && ended.status.is_ok();
-            let error = ended.error(&self.title(&name)).filter(|_| !can_go_on);
-            self.conclude(shell, &self.title(&name), error).await?;
+            let hidden = self.count_tests(shell, began, &ended).await;
+            let can_go_on = self.start != Start::Clean && ended.status.is_ok();
+            let error = ended.error(&self.title(&name)).or(hidden);
+            self.conclude(shell, &name, error.filter(|_| !can_go_on))
+                .await?;
         }
         if let Some(goal) = &self.repository.checkout.goal {
             shell.log.note("running the goal").await;
@@ -221,18 +231,45 @@ impl<'a> Scripts<'a> {
         Ok(())
     }
 
+    /// Adds the reports of the last command to its record. Returns an error if they have a failure.
+    async fn count_tests(
+        &mut self,
+        shell: &Shell<'_>,
+        began: Moment,
+        ended: &Ended,
+    ) -> Option<String> {
+        let (patterns, output) = (&self.file.reports, &ended.printed.result);
+        let run = self.runs.last_mut()?;
+        match block_in_place(|| reports::read(shell.directory, patterns, began, output)) {
+            Ok(results) => run.count_tests(results?),
+            Err(error) => {
+                let note = format!("the tests of {} were not counted: {error:#}", run.name());
+                shell
+                    .log
+                    .note(&crate::secrets::masked(&note, &shell.secrets))
+                    .await;
+            }
+        }
+        (!run.has_passed()).then(|| format!("verify.{} failed ({})", run.name(), run.cause()))
+    }
+
     /// The goal is judged on the committed files, so it must find them, and leave them, as they are.
-    async fn run_goal(&self, shell: &mut Shell<'_>, group: &mut Group, goal: &Goal) -> Result<Run> {
+    pub async fn run_goal(
+        &self,
+        shell: &mut Shell<'_>,
+        group: &mut Group,
+        goal: &Goal,
+    ) -> Result<Run> {
         let (bash, state) = (executable::find("bash")?, shell.directory.join("state"));
         if let Some(name) = goal.missing_variable() {
             let problem = format!(
                 "{name} is not set: the run has no such variable, or its value is too large"
             );
-            return Ok(Run::of_invalid_goal(&goal.command, problem));
+            return Ok(Run::of_invalid_goal(goal.stage(), &goal.command, problem));
         }
         let prepared = match block_in_place(|| goal::prepare(&bash, &goal.command))? {
             Ok(prepared) => prepared,
-            Err(problem) => return Ok(Run::of_invalid_goal(&goal.command, problem)),
+            Err(problem) => return Ok(Run::of_invalid_goal(goal.stage(), &goal.command, problem)),
         };
         // With `verify`, a script that changes tracked files has failed by now.
         if self.file.verify.is_empty() && !self.runs.is_empty() {
@@ -248,7 +285,12 @@ impl<'a> Scripts<'a> {
             .envs(&self.variables)
             .envs(goal.variables());
         let ended = shell.run_script(group, command).await?;
-        let mut run = Run::new("goal", &goal.command, &ended, self.file.verify.len() + 3);
+        let mut run = Run::new(
+            goal.stage(),
+            &goal.command,
+            &ended,
+            self.file.verify.len() + 3,
+        );
         if let Some(exit_code) = run.exit_code {
             let trace = Folder::open(&state)?.read(TRACE)?.take(MAX_TRACE_BYTES);
             let trace = std::io::read_to_string(trace)?;
@@ -256,7 +298,7 @@ impl<'a> Scripts<'a> {
                 (trace.len() as u64) < MAX_TRACE_BYTES,
                 "the goal runs too many commands"
             );
-            run.problem = goal::examine(exit_code, &trace);
+            run.problem = goal::examine(exit_code, &trace, goal.is_condition);
         }
         let has_found_changes = prepared.compares && !run.has_passed();
         if run.problem.is_none() && prepared.may_write && !has_found_changes {
@@ -285,8 +327,8 @@ impl<'a> Scripts<'a> {
     }
 
     /// Keeps the error for an agent that is about to start on its own change, and otherwise fails.
-    async fn fail(&mut self, shell: &Shell<'_>, error: String) -> Result<()> {
-        ensure!(self.start == Start::Changed, ScriptFailed(error));
+    async fn fail(&mut self, shell: &Shell<'_>, error: String, cause: Cause) -> Result<()> {
+        ensure!(self.start == Start::Changed, ScriptFailed(error, cause));
         let summary = error.lines().next().unwrap_or_default();
         shell
             .log
@@ -296,16 +338,25 @@ impl<'a> Scripts<'a> {
         Ok(())
     }
 
-    /// Checks how a script has ended.
+    /// Checks how the script with this key has ended.
     pub async fn conclude(
         &mut self,
         shell: &mut Shell<'_>,
-        name: &str,
+        key: &str,
         error: Option<String>,
     ) -> Result<()> {
+        let cause = match (key, error.is_some()) {
+            ("--setup", _) => Cause::RunnerSetupFailed,
+            _ if !self.repository.checkout.has_own_file() => Cause::EnvironmentFailed,
+            ("setup", true) => Cause::SetupFailed,
+            ("setup", false) => Cause::SetupChangedFiles,
+            ("services", true) => Cause::ServicesFailed,
+            ("services", false) => Cause::ServicesChangedFiles,
+            _ => Cause::Other,
+        };
         let error = match error {
             None if self.start != Start::Changed && !self.file.verify.is_empty() => {
-                self.find_changed_files(shell, name).await?
+                self.find_changed_files(shell, &self.title(key)).await?
             }
             error => error,
         };
@@ -313,7 +364,7 @@ impl<'a> Scripts<'a> {
             shell.log.note(&run.summary()).await;
         }
         match error {
-            Some(error) => self.fail(shell, error).await,
+            Some(error) => self.fail(shell, error, cause).await,
             None => Ok(()),
         }
     }
@@ -356,15 +407,15 @@ impl<'a> Scripts<'a> {
             .await;
         let bash = executable::find("bash")?;
         let mut command = Command::new(&bash);
-        if name.starts_with("verify.") {
-            command.envs(CI);
-        }
+        let is_check = name.starts_with("verify.");
+        command.envs(CI.into_iter().filter(|_| is_check));
         let code = block_in_place(|| strict::with_checks(&bash, script))?;
         command
             .args(["-eo", "pipefail", "-c", WRAPPER, name])
             .arg(shell.directory.join("state").join(EXPORTS))
             .arg(code)
-            .envs(&self.variables);
+            .envs(&self.variables)
+            .envs(is_check.then(|| reports::pytest_options(&self.variables, &shell.temporary())));
         let ended = shell.run_script(group, command).await?;
         self.record(name, script, &ended);
         Ok(ended)
@@ -436,10 +487,13 @@ impl<'a> Scripts<'a> {
     }
 
     fn title(&self, name: &str) -> String {
-        format!("{name} in {}", self.repository.checkout.origin_of_file())
+        match name {
+            "--setup" => name.to_owned(),
+            _ => format!("{name} in {}", self.repository.checkout.origin_of_file()),
+        }
     }
 }
 
-fn indented(text: &str) -> String {
+pub fn indented(text: &str) -> String {
     text.lines().map(|line| format!("    {line}\n")).collect()
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::future::pending;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::{Duration, Instant};
 
@@ -176,15 +176,19 @@ impl Shell<'_> {
         })
     }
 
-    fn placed<'c>(&self, command: &'c mut Command) -> &'c Command {
-        let work = self.directory.join("work");
-        let temporary = match self.sandbox {
+    /// The `TMPDIR` of its commands.
+    pub fn temporary(&self) -> PathBuf {
+        match self.sandbox {
             Some(_) => TMPDIR.into(),
             None => self.directory.join("tmp"),
-        };
+        }
+    }
+
+    fn placed<'c>(&self, command: &'c mut Command) -> &'c Command {
+        let work = self.directory.join("work");
         command
             .current_dir(&work)
-            .envs([("PWD", work), ("TMPDIR", temporary)])
+            .envs([("PWD", work), ("TMPDIR", self.temporary())])
     }
 
     async fn wait(

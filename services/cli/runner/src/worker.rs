@@ -1,6 +1,6 @@
 //! The loop that claims tasks, and its shutdown.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -135,6 +135,7 @@ async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
                 crashes: &worker.crashes,
                 lease,
                 task,
+                is_turn: OnceLock::new(),
             };
             attempt.run(interrupted).await;
             worker.leases.remove(lease);

@@ -4,6 +4,7 @@ mod renames;
 
 use std::time::{Duration, Instant};
 
+use devart_core::coding::test_files::edits_test_settings;
 use futures::future::try_join_all;
 use serde::Serialize;
 use similar::{Algorithm, DiffOp, DiffTag, capture_diff_slices_deadline, group_diff_ops};
@@ -36,6 +37,8 @@ pub struct DiffFile {
     blob: Option<String>,
     was_binary: bool,
     is_not_utf8: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    edits_test_settings: bool,
 }
 
 pub async fn derive(
@@ -120,6 +123,7 @@ impl DiffFile {
         } else if self.mode.is_none() && before.len() > LARGEST_SHOWN_DELETION {
             self.omitted = Some("too_large");
         } else if !patch.is_empty() {
+            self.edits_test_settings = edits_test_settings(&self.path, &patch);
             self.patch = Some(patch);
         }
         self

@@ -16,7 +16,11 @@ const LARGEST_REQUEST: usize = 1 << 20;
 const MOST_ENTRIES: usize = 100;
 
 /// Returns the id that GitHub gives the tree.
-pub async fn tree(remote: &Remote<'_>, verified: &Verified<'_>) -> Result<String, Refusal> {
+pub async fn tree(
+    remote: &Remote<'_>,
+    verified: &Verified<'_>,
+    has_workflows: bool,
+) -> Result<String, Refusal> {
     let changes = &verified.changes;
     // GitHub does not document the order in which it applies the entries of one request.
     let (last, first): (Vec<_>, Vec<_>) =
@@ -42,7 +46,20 @@ pub async fn tree(remote: &Remote<'_>, verified: &Verified<'_>) -> Result<String
     let mut tree = verified.trees.root.clone();
     for entries in requests {
         let body = json!({"base_tree": tree, "tree": entries});
-        tree = remote.post::<Object>("/git/trees", &body).await?.sha;
+        let created: Object = match has_workflows {
+            true => {
+                let _writing = remote.access.lock_writes().await;
+                let created = remote
+                    .access
+                    .move_ref(&remote.path("/git/trees"), &body)
+                    .await;
+                created
+                    .map_err(|it| it.needs("Workflows", "write"))?
+                    .json()?
+            }
+            false => remote.post("/git/trees", &body).await?,
+        };
+        tree = created.sha;
     }
     Ok(tree)
 }

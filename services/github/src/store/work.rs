@@ -11,7 +11,7 @@ use sqlx::{Postgres, Row, query};
 use time::OffsetDateTime;
 
 use super::Store;
-use crate::base_branch::BaseBranch;
+use crate::base_branch::{BaseBranch, InvalidFile};
 use crate::conflicts::Merge;
 use crate::proposal::Proposal;
 use crate::proposal::diff::DiffFile;
@@ -118,7 +118,7 @@ impl Store {
                 .bind(&base.name)
                 .bind(head.is_some())
                 .bind(&base.commit)
-                .bind(base.environment.as_ref().map(Json))
+                .bind(base.environment.iter().flatten().next().map(Json))
                 .bind(Json(&base.submodules))
                 .bind(merge.and_then(|it| it.as_deref().ok()))
                 .bind(merge.and_then(|it| it.as_ref().err().copied()))
@@ -142,6 +142,19 @@ impl Store {
                 .bind(task)
                 .bind(problem)
                 .bind(is_closed)
+        };
+        self.call(&call).await.map(drop)
+    }
+
+    pub async fn refuse_file(&self, task: &str, file: &InvalidFile) -> Result<(), Refusal> {
+        const SQL: &str = "select devart_private.set_turn_commit(
+            $1::uuid, null, null, false, $2, false, cause => $3 #>> '{}', line => $4)";
+        let call = || {
+            query(SQL)
+                .bind(task)
+                .bind(&file.words)
+                .bind(Json(file.cause))
+                .bind(file.line)
         };
         self.call(&call).await.map(drop)
     }

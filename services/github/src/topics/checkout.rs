@@ -59,12 +59,20 @@ impl Stage for Checkout {
             )));
         }
         token_access?;
-        let (base, head) = (base?, head?);
+        let base = base?;
+        if let Err(file) = &base.environment {
+            return store.refuse_file(work.id(), file).await;
+        }
+        let head = head?;
         let (mut pull, mut merge) = (Value::Null, None);
         if let (Some(number), Some(head)) = (work.pull_number, &head) {
             pull = remote.get(&format!("/pulls/{number}")).await?;
-            let inherited = work.message["inherited_merge"].as_str();
-            merge = conflicts::plan(remote, &pull, head, &base, inherited, work.attempt).await?;
+            let wish = conflicts::Wish {
+                inherited: work.message["inherited_merge"].as_str(),
+                is_update: work.message["kind"] == "update",
+                may_change_workflows: work.message["may_change_workflows"] == true,
+            };
+            merge = conflicts::plan(remote, &pull, head, &base, wish, work.attempt).await?;
         }
         let pull_base = match pull["base"]["ref"].as_str().filter(|it| *it != base.name) {
             Some(name) => remote.head(name).await?.map(|commit| (name, commit)),

@@ -10,7 +10,7 @@ use std::time::Instant;
 
 use super::work::{Stage, Work};
 use crate::agent_text::Destination;
-use crate::proposal::{Branch, Proposal};
+use crate::proposal::{Branch, OnBase, Proposal};
 use crate::refs;
 use crate::refusal::{Kind, Refusal};
 use crate::remote::Remote;
@@ -148,6 +148,9 @@ impl Publish {
                 store.keep_commit(work.id(), &proposal.parent).await?
             }
             (Branch::Missing | Branch::AtParent, _) => {
+                if let Some(outcome) = objection(remote, work, proposal).await? {
+                    return Ok(outcome);
+                }
                 self.push(store, remote, work, &to, proposal).await?
             }
         };
@@ -162,6 +165,7 @@ impl Publish {
         if let (None, Some(login)) = (proposal.pull_number, &proposal.reviewer) {
             pull::request_review(remote, &pull, login).await?;
         }
+        pull::triage(remote, &pull, &proposal.triage).await?;
         Ok(Outcome::Finished(commit))
     }
 
@@ -210,6 +214,28 @@ impl Publish {
         }
         outcome.map(|()| Some(commit))
     }
+}
+
+/// Why the commit must not be pushed after all. An assignment's change may have waited for days.
+async fn objection(
+    remote: &Remote<'_>,
+    work: &Work,
+    proposal: &Proposal,
+) -> Result<Option<Outcome>, Refusal> {
+    let abandoned = |outcome, problem: &str| Some(Outcome::Abandoned(outcome, problem.to_owned()));
+    if proposal.changes_workflows() && !proposal.may_change_workflows {
+        return Ok(abandoned(
+            "refused",
+            "The work rule does not allow changing workflows.",
+        ));
+    } else if work.issue_number.is_some() || proposal.is_on_branch || proposal.commit.is_some() {
+        return Ok(None);
+    }
+    Ok(match proposal.compare_with_base(remote).await? {
+        OnBase::Untouched => None,
+        OnBase::Applied => abandoned("not_needed", "The base branch already has the change."),
+        OnBase::Changed => abandoned("outdated", "The base branch has changed one of its files."),
+    })
 }
 
 async fn record(store: &Store, id: &str, branch: &str, pull: &Pull) -> Result<(), Refusal> {

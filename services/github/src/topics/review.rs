@@ -30,8 +30,7 @@ pub struct Reviews(pub Arc<Bridge>);
 
 #[derive(Debug, Deserialize)]
 pub struct Review {
-    /// `None` in a message that was queued before 0.8.0, whose marker has the outbox's id.
-    review_id: Option<String>,
+    review_id: String,
     /// `None` means the current head.
     head_sha: Option<String>,
     event: Event,
@@ -49,9 +48,7 @@ impl OutboxHandler for Reviews {
         let Some(github) = self.0.github(|| format!("a review: {}", message.body)) else {
             return Ok(());
         };
-        let id = message.review_id.clone();
-        let id = id.unwrap_or_else(|| delivery.id.to_string());
-        with_lag_retry(|| message.deliver(github, place, &id)).await
+        with_lag_retry(|| message.deliver(github, place, &message.review_id)).await
     }
 }
 

@@ -5,7 +5,7 @@ use sqlx::PgConnection;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::model::{Assignment, AssignmentProblem, NewAssignment};
+use super::model::{Assignment, AssignmentProblem, NewAssignment, ProblemFilter};
 
 pub async fn create(
     db: &mut PgConnection,
@@ -16,7 +16,7 @@ pub async fn create(
     let Json(created) = sqlx::query_scalar(
         "select devart.assign(
              $1, $2, $3, $4, $5, $6, $7::text::devart.task_priority, $8, $9, $10, $11, $12, $13,
-             $14)",
+             $14, $15, $16, $17, $18, $19, $20)",
     )
     .bind(&new.prompt)
     .bind(&new.repository)
@@ -32,6 +32,12 @@ pub async fn create(
     .bind(idempotency_key)
     .bind(&new.goal)
     .bind(new.dry_run)
+    .bind(&new.only_if)
+    .bind(&new.script)
+    .bind(&new.pr_title)
+    .bind(&new.pr_body)
+    .bind(&new.labels)
+    .bind(&new.reviewers)
     .fetch_one(db)
     .await?;
     Ok(created)
@@ -55,8 +61,13 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Option<Assignm
 
 pub async fn problems(
     db: &mut PgConnection,
-    repository: &str,
+    filter: &ProblemFilter,
 ) -> sqlx::Result<Vec<AssignmentProblem>> {
-    let query = sqlx::query_as("select * from devart.assignment_problems($1)");
-    query.bind(repository).fetch_all(db).await
+    let query = sqlx::query_as("select * from devart.assignment_problems($1, $2, $3)");
+    query
+        .bind(&filter.repository)
+        .bind(filter.needs_model)
+        .bind(filter.changes_workflows)
+        .fetch_all(db)
+        .await
 }

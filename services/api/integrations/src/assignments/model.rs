@@ -14,8 +14,9 @@ use crate::issues::model::ProposalState;
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAssignment {
-    /// At most 100,000 bytes. It is never posted on GitHub.
-    pub prompt: String,
+    /// At most 100,000 bytes. It is never posted on GitHub. Without it, there must be a script,
+    /// and no model is called.
+    pub prompt: Option<String>,
     /// As `owner/name`. It needs an assignable work rule.
     pub repository: String,
     /// Defaults to the prompt's first line.
@@ -23,7 +24,8 @@ pub struct NewAssignment {
     pub title: Option<String>,
     /// The branch to change. Defaults to the rule's base, or else to the default branch.
     pub base: Option<String>,
-    /// The text of a `devart.yml`, which counts only if the repository has none.
+    /// The text of a `devart.yml`, which counts only if the repository has none. With `none`, no
+    /// commands are inferred.
     pub environment: Option<String>,
     /// The most that all of its turns may spend. The rule's budget for each turn applies too.
     pub budget_usd: Option<Usd>,
@@ -40,8 +42,19 @@ pub struct NewAssignment {
     pub untrusted: Option<bool>,
     /// A command that passes when the work is done. If it passes at the start, no model is called.
     pub goal: Option<String>,
-    /// Only checks the goal.
+    /// Only runs the condition, the goal, and the script with the tests. Nothing is proposed.
     pub dry_run: Option<bool>,
+    /// A search that rules the repository out by exiting with 1. It runs without `setup`.
+    pub only_if: Option<String>,
+    /// The text of a script that makes the change before any model is called. At most 64 KiB.
+    pub script: Option<String>,
+    /// The title of the pull request and of its commit.
+    pub pr_title: Option<String>,
+    /// The text with which the pull request begins.
+    pub pr_body: Option<String>,
+    pub labels: Option<Vec<String>>,
+    /// Logins, or teams such as `acme/platform`.
+    pub reviewers: Option<Vec<String>>,
 }
 
 /// A message to the agent.
@@ -133,6 +146,10 @@ pub struct AssignmentTurn {
 pub struct ProblemFilter {
     /// As `owner/name`.
     pub repository: String,
+    /// False for work without a prompt.
+    pub needs_model: Option<bool>,
+    /// Whether the work is to change `.github/workflows`.
+    pub changes_workflows: Option<bool>,
 }
 
 /// Something that an assignment would lack.

@@ -17,9 +17,17 @@ use super::data;
 use super::model::{
     Assignment, AssignmentMessage, AssignmentProblem, NewAssignment, ProblemFilter,
 };
+use super::revisions::*;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    routes![assign, assignment_problems, assignment, continue_assignment]
+    routes![
+        assign,
+        assignment_problems,
+        assignment,
+        continue_assignment,
+        revise_campaign,
+        redo_assignment
+    ]
 }
 
 /// Assign a prompt
@@ -40,7 +48,10 @@ async fn assign(change: Change<NewAssignment>) -> ApiResult<Response> {
         .await
 }
 
-fn parse(environment: &str) -> ApiResult<RepositoryFile> {
+pub fn parse(environment: &str) -> ApiResult<RepositoryFile> {
+    if environment == "none" {
+        return Ok(RepositoryFile::default());
+    }
     RepositoryFile::parse(environment.as_bytes()).map_err(|error| match error {
         Error::TooLarge => ApiError::invalid("environment", "environment must have at most 64 KiB"),
         Error::Invalid { line, cause } => {
@@ -60,7 +71,7 @@ async fn assignment_problems(
     session: Session,
     UrlQuery(filter): UrlQuery<ProblemFilter>,
 ) -> ApiResult<Json<Vec<AssignmentProblem>>> {
-    let found = data::problems(&mut *session.begin().await?, &filter.repository).await?;
+    let found = data::problems(&mut *session.begin().await?, &filter).await?;
     Ok(Json(found))
 }
 

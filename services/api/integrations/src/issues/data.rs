@@ -19,12 +19,15 @@ pub async fn checkout(
     request: &CheckoutRequest,
     objection: Option<&str>,
 ) -> sqlx::Result<Result<Option<Checkout>, String>> {
-    let found: Option<Value> = sqlx::query_scalar("select devart.task_checkout($1, $2, $3)")
-        .bind(task_id)
-        .bind(request.lease_token)
-        .bind(request.runs_goals.unwrap_or_default())
-        .fetch_one(&mut *db)
-        .await?;
+    let found: Option<Value> =
+        sqlx::query_scalar("select devart.task_checkout($1, $2, $3, $4, $5)")
+            .bind(task_id)
+            .bind(request.lease_token)
+            .bind(request.runs_goals.unwrap_or_default())
+            .bind(&request.features)
+            .bind(request.inferred.as_ref().map(Json))
+            .fetch_one(&mut *db)
+            .await?;
     let mut found = found.unwrap_or_default();
     if let Some(reason) = found["declined"].as_str() {
         return Ok(Err(reason.to_owned()));
@@ -63,7 +66,8 @@ pub async fn propose(
     new: &NewProposal,
 ) -> sqlx::Result<StoredProposal> {
     let Json(stored) = sqlx::query_scalar(
-        "select devart.propose_change($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)",
+        "select devart.propose_change(
+             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)",
     )
     .bind(task_id)
     .bind(new.lease_token)
@@ -79,6 +83,7 @@ pub async fn propose(
     .bind(new.replaces_body)
     .bind(new.reply.as_ref().map(|it| &it.0))
     .bind(&new.merge_commit)
+    .bind(&new.made_by)
     .fetch_one(db)
     .await?;
     Ok(stored)

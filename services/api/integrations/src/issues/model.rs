@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::goal::Goal;
+use super::plan::{InferredCommands, TurnPlan};
 use super::verification::{NewVerification, Verification};
 
 /// The attempt that needs a checkout.
@@ -18,6 +19,11 @@ pub struct CheckoutRequest {
     pub lease_token: Uuid,
     /// Whether the agent runs goals. If not, devart declines a turn that has one.
     pub runs_goals: Option<bool>,
+    /// `scripts` if it runs scripts and conditions, and `no_agent` if it has no coding agent.
+    #[serde(default)]
+    pub features: Vec<String>,
+    /// Fixes the commands of a turn whose plan has `may_infer`. It needs the agent's key.
+    pub inferred: Option<InferredCommands>,
 }
 
 /// The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`.
@@ -58,6 +64,7 @@ pub struct Checkout {
     pub pull_request_title: Option<String>,
     pub generated_files: Option<GeneratedFiles>,
     pub goal: Option<Goal>,
+    pub plan: Option<TurnPlan>,
     /// The limit on a proposal's changed files.
     pub max_files: i64,
     /// The limit on their total size.
@@ -90,6 +97,9 @@ pub struct RepositoryEnvironment {
     pub services: Option<String>,
     /// In the order of the file.
     pub verify: Vec<VerifyCommand>,
+    /// Patterns for the test reports that those commands write.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reports: Vec<String>,
 }
 
 /// A named command that checks a change.
@@ -152,6 +162,8 @@ pub struct NewProposal {
     pub verification: Option<NewVerification>,
     /// Up to 100 new files and folders of the agent that are not proposed.
     pub left_out: Option<Vec<String>>,
+    /// Who has changed files in this turn: `agent` (the default), `script`, `both` or `nobody`.
+    pub made_by: Option<String>,
 }
 
 /// New texts for a pending proposal. An omitted text is unchanged.
@@ -183,7 +195,8 @@ pub struct ProposedFile {
     pub blob: Option<String>,
 }
 
-/// The first three states are open. A later turn continues a returned or outdated proposal.
+/// The first three states are open. A later turn continues a returned or outdated proposal. A dry
+/// run ends with a previewed one.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ProposalState {
@@ -196,6 +209,7 @@ pub enum ProposalState {
     Rejected,
     Refused,
     Withdrawn,
+    Previewed,
 }
 
 /// A stored proposal. If it is refused, its task has failed with `error`.
@@ -232,7 +246,8 @@ pub struct Issue {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct IssueTurn {
     pub task_id: Uuid,
-    /// Its cause: `label`, `prompt`, `comment`, `review`, `checks`, `revision` or `outdated`.
+    /// Its cause: `label`, `prompt`, `comment`, `review`, `checks`, `revision`, `outdated`, `redo`
+    /// or `update`.
     pub kind: String,
     pub sender: Option<String>,
     pub status: TaskStatus,
@@ -262,6 +277,14 @@ pub struct Proposal {
     /// The user who last edited the texts. The nil UUID stands for an operator.
     pub edited_by: Option<Uuid>,
     pub verification: Verification,
+    /// Who has made the change: `script`, `agent` or `both`.
+    pub made_by: String,
+    /// Whether it changes a file in `.github/workflows`.
+    pub changes_workflows: bool,
+    /// The labels that the pull request gets.
+    pub labels: Vec<String>,
+    /// The users and teams that are asked for a review.
+    pub reviewers: Vec<String>,
     /// New files and folders of the agent that are not proposed, also those of the proposals that
     /// it revises.
     pub left_out: Vec<String>,

@@ -30,7 +30,7 @@ pub struct NewVerification {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VerificationRun {
-    /// `setup`, `services`, `verify` or `goal`.
+    /// `setup`, `services`, `verify` or `goal`. Before a change, also `only_if` or `script`.
     pub stage: String,
     /// The key under `verify`, or `setup`, `services`, `--setup` or `goal`.
     pub name: String,
@@ -46,6 +46,50 @@ pub struct VerificationRun {
     pub output: Option<StorableText>,
     /// The name of the task's file with the whole output, if it failed and `output` is only the end.
     pub output_file: Option<String>,
+    /// Null if it has no report.
+    pub tests: Option<ReportedTests>,
+}
+
+/// The tests in the reports of one command, compared with those of the base.
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ReportedTests {
+    pub passed: u32,
+    pub failed: u32,
+    pub skipped: u32,
+    /// Whether the base has a report too.
+    pub is_compared: bool,
+    pub new_failures: u32,
+    /// The tests that passed on the base, and are now missing or skipped.
+    pub missing: u32,
+    /// Whether a program has printed only its totals.
+    pub has_unnamed_passes: bool,
+    pub has_unnamed_failures: bool,
+    /// The first failures. A stored verification lists them as `failed_tests` instead.
+    pub failures: Vec<FailedTest>,
+    /// The same for `missing_tests`.
+    pub missing_names: Vec<String>,
+}
+
+/// A test that fails with the change.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FailedTest {
+    pub name: String,
+    pub message: String,
+    /// False if it also fails on the base.
+    pub is_new: bool,
+}
+
+/// The totals of all commands that have a report.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct TestCounts {
+    pub passed: u64,
+    pub failed: u64,
+    pub skipped: u64,
+    /// The tests that passed on the base, and are now missing or skipped.
+    pub missing: u64,
+    pub new_failures: u64,
 }
 
 /// `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree, and
@@ -62,18 +106,36 @@ pub enum VerificationStatus {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Verification {
     pub status: VerificationStatus,
+    /// Whether it has passed, is not flaky, misses no test and has no `unchecked_test_changes`.
+    pub is_verified: bool,
+    /// Whether it has failed, but only with tests that also fail on the base.
+    pub has_no_new_failures: bool,
+    /// The findings about the tests in sentences, with only counts.
+    pub summary: Option<String>,
+    /// Null if no command has a report.
+    pub tests: Option<TestCounts>,
+    /// The first of them. Empty for a caller who may not read prompts.
+    pub failed_tests: Vec<FailedTest>,
+    /// The same for the tests that passed on the base, and are now missing or skipped.
+    pub missing_tests: Vec<String>,
+    /// Whether the reports show that every test that passed on the base has run again.
+    pub ran_same_tests: bool,
+    /// Unless that is so: the deleted test files, and the changed settings and scripts of tests.
+    pub unchecked_test_changes: Vec<String>,
+    /// What inferred commands leave untested, or why they were dropped.
+    pub not_covered: Vec<String>,
     /// Why it is not verified. It then lists no runs, unless a goal was to run.
     pub reason: Option<String>,
     /// Null without a goal.
     pub goal: Option<VerifiedGoal>,
-    /// Whose commands apply: those of the `repository`, or those that the requester of the
-    /// `assignment` chose. Null without any.
+    /// Whose commands apply: those of the `repository`, those that the requester of the
+    /// `assignment` chose, or `inferred` ones. Null without any.
     pub commands_from: Option<String>,
     /// The name of the agent whose runner ran the commands.
     pub agent: Option<String>,
     pub tree: Option<String>,
     pub commands: Vec<VerificationRun>,
-    /// The same scripts without the change. They run only after a failure.
+    /// The same scripts on the base. They are listed only after a failure.
     pub parent_commands: Option<Vec<VerificationRun>>,
     /// Whether every failed command also failed without the change. The change may still have
     /// broken more.

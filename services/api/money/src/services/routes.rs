@@ -1,8 +1,7 @@
 //! Services that cost money.
 
 use axum::Json;
-use axum::http::header::USER_AGENT;
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::StatusCode;
 use axum::response::Response;
 use devart_api_base::auth::Session;
 use devart_api_base::data::page::{Limit, Page};
@@ -181,17 +180,10 @@ async fn defer(service: ServiceRef, change: Change<Deferral>) -> ApiResult<Respo
         Problems,
     ),
 )]
-async fn charge(
-    service: ServiceRef,
-    headers: HeaderMap,
-    change: Change<NewCharge>,
-) -> ApiResult<Response> {
+async fn charge(service: ServiceRef, change: Change<NewCharge>) -> ApiResult<Response> {
     let id = change.service_id(&service).await?;
     change
-        .call(async |db, mut charge| {
-            if charges_before_spending(&headers) {
-                charge.spent.get_or_insert(false);
-            }
+        .call(async |db, charge| {
             let outcome = data::charge(db, id, &charge).await?;
             if outcome.success {
                 Reply::ok(&outcome)
@@ -200,13 +192,6 @@ async fn charge(
             }
         })
         .await
-}
-
-/// Whether the client is a Python SDK whose `charge()` asks for permission to spend.
-fn charges_before_spending(headers: &HeaderMap) -> bool {
-    let client = headers.get(USER_AGENT).and_then(|it| it.to_str().ok());
-    let version = client.and_then(|it| it.strip_prefix("devart-python/"));
-    version.is_some_and(|it| it.starts_with("0.1.") || it.starts_with("0.2."))
 }
 
 pub fn refusal(outcome: &ChargeOutcome) -> ApiError {

@@ -31,7 +31,7 @@ const FAIL: &str = "
     select $3::uuid as task_id, status, run_at
     from devart_private.report_task_failure_as(
         $1, $2, task_id => $3, lease_token => $4, error => $5, retryable => $6,
-        retry_after => make_interval(secs => $7::float8))";
+        retry_after => make_interval(secs => $7::float8), cause => $8)";
 
 const EXTEND: &str = "
     select $3::uuid as task_id, status, lease_expires_at
@@ -42,7 +42,7 @@ const RELEASE: &str = "
     from devart_private.release_task_as($1, $2, task_id => $3, lease_token => $4)";
 
 const DECLINE: &str = "
-    select $1::uuid as task_id, status, run_at from devart.decline_task($1, $2, $3, $4)";
+    select $1::uuid as task_id, status, run_at from devart.decline_task($1, $2, $3, $4, $5)";
 
 /// Claims up to `max_tasks` tasks for the calling agent, or returns those already claimed under
 /// this key.
@@ -93,7 +93,7 @@ pub async fn set_status(
                 .error
                 .as_ref()
                 .map_or("failed", |error| error.0.as_str());
-            fail(db, task_id, change.lease_token, error, false, None).await
+            fail(db, task_id, change.lease_token, error, false, None, None).await
         }
     }
 }
@@ -125,6 +125,7 @@ pub async fn report_failure(
         &report.error.0,
         report.retryable,
         retry_after,
+        report.cause.as_deref(),
     )
     .await
 }
@@ -136,6 +137,7 @@ async fn fail(
     error: &str,
     retryable: bool,
     retry_after_seconds: Option<u32>,
+    cause: Option<&str>,
 ) -> sqlx::Result<TaskStanding> {
     sqlx::query_as(FAIL)
         .bind(db.caller.role())
@@ -145,6 +147,7 @@ async fn fail(
         .bind(error)
         .bind(retryable)
         .bind(retry_after_seconds.map(f64::from))
+        .bind(cause)
         .fetch_one(db.connection)
         .await
 }
@@ -191,6 +194,7 @@ pub async fn decline(
         .bind(refusal.lease_token)
         .bind(&refusal.error.0)
         .bind(refusal.for_now)
+        .bind(&refusal.cause)
         .fetch_one(db)
         .await
 }

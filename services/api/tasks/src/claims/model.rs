@@ -101,6 +101,9 @@ pub struct FailureReport {
     /// has reached its limit of waiting tasks, the delay is capped at the backoff.
     #[schema(minimum = 0, maximum = 31536000)]
     pub retry_after_seconds: Option<u32>,
+    /// For a coding agent's turn: a typed cause, such as `setup_failed` or `provider_unavailable`. It
+    /// chooses the words of the public comment, which never has the error itself.
+    pub cause: Option<String>,
 }
 
 /// A request to extend a task's lease.
@@ -133,6 +136,8 @@ pub struct TaskRefusal {
     #[serde(default)]
     #[schema(default = false)]
     pub for_now: bool,
+    /// As for a failure. With `provider_unavailable`, a turn fails after a day.
+    pub cause: Option<String>,
 }
 
 /// A task's status after its agent's report.

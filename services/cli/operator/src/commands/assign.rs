@@ -4,6 +4,7 @@ mod campaign;
 mod clone;
 mod definition;
 mod follow;
+pub(super) mod instructions;
 mod problems;
 
 use std::path::PathBuf;
@@ -19,21 +20,42 @@ use crate::ids::GivenId;
 use crate::remote::{Remote, without_nulls};
 use crate::table::{self, Format, plain};
 use crate::{api, names};
+use instructions::Instructions;
+use problems::Needs;
+
+/// The arguments that only a new assignment has. clap leaves a group empty if it contains another.
+const NEW: [&str; 15] = [
+    "Instructions",
+    "repositories",
+    "dry_run",
+    "ignore_workflows",
+    "base",
+    "budget",
+    "title",
+    "files",
+    "depends_on",
+    "untrusted",
+    "except",
+    "topic",
+    "max_open",
+    "name",
+    "print",
+];
 
 /// The arguments of `devart assign`.
 #[derive(Debug, Args)]
 pub struct Assign {
     /// What the agent should change; with --continue, the next message
-    #[arg(required_unless_present_any = ["prompt_file", "show"])]
+    #[arg(required_unless_present_any = ["prompt_file", "show", "script"])]
     prompt: Option<String>,
     /// Read the prompt from a file
     #[arg(long, value_name = "FILE", conflicts_with = "prompt")]
     prompt_file: Option<PathBuf>,
     /// Send the prompt to this assignment as its next message
-    #[arg(long = "continue", value_name = "ID", conflicts_with = "New")]
+    #[arg(long = "continue", value_name = "ID", conflicts_with_all = NEW)]
     continued: Option<GivenId>,
     /// Print the state of this assignment
-    #[arg(long, value_name = "ID", conflicts_with_all = ["New", "prompt", "prompt_file", "continued"])]
+    #[arg(long, value_name = "ID", conflicts_with_all = NEW, conflicts_with_all = ["prompt", "prompt_file", "continued"])]
     show: Option<GivenId>,
     #[command(flatten)]
     new: New,
@@ -53,25 +75,24 @@ struct New {
     /// The repository; repeat it or use * for a campaign [default: the current clone's origin]
     #[arg(long = "repo", value_name = "OWNER/NAME", value_parser = names::name)]
     repositories: Vec<String>,
-    /// A command that passes when the work is done; if it passes already, no model is called
-    #[arg(long, value_name = "COMMAND")]
-    goal: Option<String>,
-    /// Only run the goal, to see where the change is needed
-    #[arg(long, requires = "goal")]
+    #[command(flatten)]
+    instructions: Instructions,
+    /// Only run --only-if, the goal, and the script with the tests; nothing is proposed
+    #[arg(long)]
     dry_run: bool,
+    /// Go on although the work names .github/workflows, and the rule forbids changing them
+    #[arg(long)]
+    ignore_workflows: bool,
     /// The branch to change [default: the rule's base, or else the default branch]
     #[arg(long, value_name = "BRANCH")]
     base: Option<String>,
-    /// A devart.yml to use if the repository has none on GitHub
-    #[arg(long, value_name = "FILE")]
-    environment: Option<PathBuf>,
     /// The most that the assignment or the whole campaign may spend
     #[arg(long, value_name = "USD", allow_negative_numbers = true)]
     budget: Option<Decimal>,
     /// Its title in devart [default: the prompt's first line]
     #[arg(long)]
     title: Option<String>,
-    /// An input file of up to 25 MiB; may be repeated
+    /// An input file of up to 25 MiB, or for a campaign 500 KiB in all; may be repeated
     #[arg(long = "file", value_name = "FILE")]
     files: Vec<PathBuf>,
     /// A task that must finish first, or an assignment that must be merged; may be repeated
@@ -122,12 +143,19 @@ pub async fn run(it: &Assign) -> Result<()> {
         return Ok(());
     }
     let prompt = match &it.prompt_file {
-        Some(file) => text_file::read(file)?,
-        None => it.prompt.clone().unwrap_or_default(),
+        Some(file) => Some(text_file::read(file)?),
+        None => it.prompt.clone(),
     };
+    let prompt = prompt.as_deref();
+    ensure!(
+        it.new.instructions.script.is_none() || it.new.name.is_some(),
+        "--script needs --name. The name identifies the work, so that a corrected script opens no \
+         second pull request"
+    );
     if it.new.is_campaign() {
-        return campaign::run(it, &prompt).await;
+        return campaign::run(it, prompt).await;
     }
+    let prompt = prompt.unwrap_or_default();
     ensure!(
         it.new.except.is_empty() && it.new.max_open.is_none(),
         "--except and --max-open are for a campaign. Repeat --repo, or give it a pattern such as \
@@ -135,8 +163,8 @@ pub async fn run(it: &Assign) -> Result<()> {
     );
     let remote = Remote::to_change().await?;
     let (path, body) = match &it.continued {
-        Some(id) => continuation(&remote, id, &prompt).await?,
-        None => creation(&remote, &it.new, &prompt).await?,
+        Some(id) => continuation(&remote, id, prompt).await?,
+        None => creation(&remote, &it.new, prompt).await?,
     };
     let remote = remote.with_idempotency_key(it.idempotency_key.clone());
     let assignment = remote.post(&path, &body).await?;
@@ -158,10 +186,11 @@ async fn creation(remote: &Remote, it: &New, prompt: &str) -> Result<(String, Va
         Some(name) => name.clone(),
         None => clone::origin()?,
     };
-    let environment = it.environment.as_deref().map(text_file::read).transpose()?;
-    problems::report(remote, &repository, it.dry_run).await?;
+    let mut body = it.instructions.read()?;
+    body["prompt"] = json!(prompt);
+    problems::report(remote, &repository, Needs::of(it, &body)).await?;
     if it.repositories.is_empty() {
-        clone::warn_about_local_work(it.base.as_deref(), environment.is_some());
+        clone::warn_about_local_work(it.base.as_deref(), it.instructions.environment.is_some());
     }
     let (mut depends_on, mut uploads) = (Vec::new(), Vec::new());
     for given in &it.depends_on {
@@ -170,18 +199,18 @@ async fn creation(remote: &Remote, it: &New, prompt: &str) -> Result<(String, Va
     for path in &it.files {
         uploads.push(files::upload(remote, path).await?);
     }
-    let body = without_nulls(json!({
-        "prompt": prompt, "repository": repository, "title": it.title, "base": it.base,
-        "environment": environment, "budget_usd": it.budget.map(table::number),
-        "files": uploads, "depends_on": depends_on, "untrusted": it.untrusted,
-        "goal": it.goal, "dry_run": it.dry_run.then_some(true),
-    }));
+    let others = json!({
+        "repository": repository, "title": it.title, "base": it.base,
+        "budget_usd": it.budget.map(table::number), "files": uploads, "depends_on": depends_on,
+        "untrusted": it.untrusted, "dry_run": it.dry_run.then_some(true),
+    });
+    let body = without_nulls(instructions::joined(body, others));
     Ok(("/api/assignments".to_owned(), body))
 }
 
 async fn continuation(remote: &Remote, id: &GivenId, message: &str) -> Result<(String, Value)> {
     let path = format!("/api/assignments/{}", remote.resolve(id, &["task"]).await?);
     let repository = plain(&remote.get(&path).await?["repository"]);
-    problems::report(remote, &repository, false).await?;
+    problems::report(remote, &repository, Needs::default()).await?;
     Ok((format!("{path}/messages"), json!({"message": message})))
 }

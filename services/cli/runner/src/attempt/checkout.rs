@@ -29,7 +29,7 @@ impl Attempt<'_> {
         {
             repository.write("earlier.patch", &content)?;
         }
-        let remote = self.remote(launcher, "git");
+        let remote = self.remote(launcher.task_token(), "git");
         if let Err(error) = repository.run(shell, Stage::Fetch(&remote)).await {
             return Err(self.failed_fetch(&remote, error).await);
         }
@@ -47,7 +47,11 @@ impl Attempt<'_> {
                 submodules: Vec::new(),
             });
         }
-        let mut text = format!("\n{INSTRUCTIONS}{}", about_base(checkout));
+        let instructions = match checkout.plan.may_change_workflows {
+            true => INSTRUCTIONS.replace(".github/workflows, submodules", "submodules"),
+            false => INSTRUCTIONS.to_owned(),
+        };
+        let mut text = format!("\n{instructions}{}", about_base(checkout));
         if let Some(title) = &checkout.pull_request_title {
             text += &format!("\nThe pull request's title is {title:?}.\n");
         }
@@ -70,7 +74,7 @@ impl Attempt<'_> {
         let mut result = CheckedOut::default();
         for (number, submodule) in repository.checkout.submodules.iter().flatten().enumerate() {
             let (path, mut problem) = (&submodule.path, submodule.problem.clone());
-            let remote = self.remote(launcher, &format!("git/submodules/{number}"));
+            let remote = self.remote(launcher.task_token(), &format!("git/submodules/{number}"));
             if problem.is_none()
                 && let Err(error) = repository.run(shell, Stage::Submodule(&remote, path)).await
             {
@@ -90,15 +94,15 @@ impl Attempt<'_> {
         Ok(result)
     }
 
-    fn remote(&self, launcher: &Launcher<'_>, route: &str) -> Remote {
+    pub(super) fn remote(&self, token: &str, route: &str) -> Remote {
         Remote {
             url: format!("{}/api/tasks/{}/{route}", self.api.url, self.lease.task_id),
-            token: Some(launcher.variable("DEVART_TASK_TOKEN").to_owned()),
+            token: Some(token.to_owned()),
         }
     }
 
     /// git does not print the API's explanation, so the runner requests it.
-    async fn failed_fetch(&self, remote: &Remote, error: Error) -> Outcome {
+    pub(super) async fn failed_fetch(&self, remote: &Remote, error: Error) -> Outcome {
         let Some(mut is_temporary) = error.downcast_ref().map(GitFailed::is_outage) else {
             return error.into();
         };

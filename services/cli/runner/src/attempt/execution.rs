@@ -4,11 +4,12 @@ use std::path::Path;
 
 use anyhow::Result;
 use devart_common::say;
+use serde_json::{Value, json};
 use tokio::sync::oneshot::Receiver;
 
 use super::setup::Ready;
 use super::{Attempt, Outcome, turn};
-use crate::checkout::{Checkout, Repository};
+use crate::checkout::{AgentUse, Checkout, Plan, Repository};
 use crate::directory::Directory;
 use crate::launch::Launcher;
 use crate::obstacle::Interruption;
@@ -31,29 +32,23 @@ impl Attempt<'_> {
     ) -> Result<Outcome, Outcome> {
         let (api, program, lease) = (self.api, self.program, self.lease);
         let mut checkout = tokio::select! {
-            checkout = Checkout::of(api, lease, &self.task, self.sandbox.is_some()) => checkout?,
+            checkout = self.request_checkout(None) => checkout?,
             Ok(interruption) = &mut *interrupted => return Err(Outcome::Interrupted(interruption)),
         };
-        let is_turn = checkout.as_ref().is_some_and(|it| it.is_turn);
+        let is_turn = *self
+            .is_turn
+            .get_or_init(|| checkout.as_ref().is_some_and(|it| it.is_turn));
         if is_turn && let Some(problem) = &program.sandbox_problem {
             return Err(Outcome::Deferred(problem.clone()));
         }
-        if let Some(newer) = checkout.as_ref().and_then(Checkout::to_recheck) {
-            match self.check_goal_on_base(&newer, interrupted).await {
-                // The turn's own commit is not affected.
-                Err(Outcome::Failed(_) | Outcome::FailedPermanently(_)) => {
-                    self.log("the goal could not be checked on the base's new head")
-                        .await;
-                }
-                outcome => outcome?,
-            }
+        if let Some(checkout) = checkout.as_mut().filter(|it| it.is_turn) {
+            self.screen(checkout, interrupted).await?;
         }
-        if let Some(checkout) = checkout.as_mut().filter(|it| it.awaits_goal()) {
-            self.check_goal_on_base(checkout, interrupted).await?;
-            checkout
-                .goal
-                .iter_mut()
-                .for_each(|it| it.checks_base = false);
+        let needs_agent = |plan: &Plan| {
+            plan.agent == AgentUse::First || plan.awaits_agent && plan.has_other_agent
+        };
+        if !program.has_agent && checkout.as_ref().is_none_or(|it| needs_agent(&it.plan)) {
+            return Err(Outcome::needs_agent());
         }
         let checkout = checkout.as_ref();
         let saved = match self.options.workspace.is_enabled || is_turn {
@@ -77,7 +72,7 @@ impl Attempt<'_> {
         if resumes {
             self.resume(&directory, launcher.continues_session).await?;
         }
-        let shell = &mut self.shell(&directory.path, &launcher, interrupted);
+        let shell = &mut self.shell(&directory.path, launcher.secrets(), interrupted);
         let repository = checkout.map(|it| Repository::create(it, &directory.path));
         let outcome = match &repository.transpose()? {
             Some(repository) if is_turn => {
@@ -104,10 +99,23 @@ impl Attempt<'_> {
         })
     }
 
+    /// `inferred` reports the turn's commands.
+    pub(super) async fn request_checkout(
+        &self,
+        inferred: Option<Value>,
+    ) -> Result<Option<Checkout>> {
+        let features = ["scripts", "no_agent"];
+        let body = json!({
+            "runs_goals": self.sandbox.is_some(), "inferred": inferred,
+            "features": features[..if self.program.has_agent { 1 } else { 2 }],
+        });
+        Checkout::of(self.api, self.lease, &self.task, body).await
+    }
+
     pub(super) fn shell<'s>(
         &'s self,
         directory: &'s Path,
-        launcher: &Launcher<'_>,
+        secrets: Vec<String>,
         interrupted: &'s mut Receiver<Interruption>,
     ) -> Shell<'s> {
         Shell {
@@ -115,7 +123,7 @@ impl Attempt<'_> {
             directory,
             timeout: self.options.timeout,
             log: Log::Task(self.api.clone(), self.lease),
-            secrets: launcher.secrets(),
+            secrets,
             interrupted,
         }
     }

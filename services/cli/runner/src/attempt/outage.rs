@@ -3,32 +3,27 @@
 use devart_common::output::one_line;
 use serde_json::Value;
 
-/// The database recognizes these words, and ends the wait after a day (provider_outages.sql).
 const UNAVAILABLE: &str = "the model's provider is unavailable";
 
 /// Whether a turn's last request is more than its model or the provider's rate limit ever takes.
 /// Another attempt would continue the same session. Within a stream, only the words show it.
-pub fn is_too_large(task: &Value, last_call: &Value) -> bool {
+pub fn is_too_large(last_call: &Value) -> bool {
     let error = last_call["error"].as_str().unwrap_or_default();
-    is_turn(task) && (last_call["status_code"] == 413 || error.starts_with("Request too large"))
+    last_call["status_code"] == 413 || error.starts_with("Request too large")
 }
 
-fn is_turn(task: &Value) -> bool {
-    task["payload"]["source"] == "github" && task["payload"]["event"] == "work"
-}
-
-/// The reason to decline a task whose command failed after this model call, if it should wait.
-pub fn reason(task: &Value, last_call: &Value) -> Option<String> {
+/// The reason to decline a turn whose command failed after this model call, if it should wait.
+pub fn reason(last_call: &Value) -> Option<String> {
     let error = last_call["error"].as_str().unwrap_or_default();
     let is_temporary = match last_call["status_code"].as_u64() {
-        _ if is_too_large(task, last_call) => false,
+        _ if is_too_large(last_call) => false,
         // Without a status, the provider is unreachable or has asked the gateway to wait.
         None | Some(408 | 429 | 500 | 502..) => true,
         // An error within a stream may also be about the request, such as its length.
         Some(200) => error.to_lowercase().contains("overloaded"),
         Some(_) => false,
     };
-    (is_turn(task) && is_temporary && last_call["outcome"] == "provider_error")
+    (is_temporary && last_call["outcome"] == "provider_error")
         .then(|| format!("{UNAVAILABLE} ({})", one_line(error)))
 }
 
@@ -39,8 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_turn_waits_and_only_for_a_transient_error() {
-        let turn = json!({"payload": {"source": "github", "event": "work"}});
+    fn a_turn_waits_only_for_a_transient_error() {
         for (outcome, status, error, waits) in [
             ("provider_error", Some(529), "", true),
             ("provider_error", Some(429), "", true),
@@ -53,9 +47,8 @@ mod tests {
             ("refused", None, "", false),
         ] {
             let call = json!({"outcome": outcome, "status_code": status, "error": error});
-            assert_eq!(reason(&turn, &call).is_some(), waits, "{call}");
-            assert_eq!(reason(&json!({}), &call), None);
+            assert_eq!(reason(&call).is_some(), waits, "{call}");
         }
-        assert_eq!(reason(&turn, &Value::Null), None);
+        assert_eq!(reason(&Value::Null), None);
     }
 }

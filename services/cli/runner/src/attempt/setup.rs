@@ -57,7 +57,7 @@ impl Attempt<'_> {
     ) -> Result<(Ready, Scripts<'r>), Outcome> {
         let (checkout, file) = (repository.checkout, repository.checkout.file());
         let has_patch = checkout.patch.is_some();
-        let carries = has_patch || checkout.merge_commit.is_some();
+        let carries = has_patch || checkout.merge_commit.is_some() || checkout.plan.replaces_change;
         let start = match checkout.is_at_base() && !carries && !launcher.continues_session {
             true => Start::Clean,
             false => Start::Changed,

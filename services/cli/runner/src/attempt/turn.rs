@@ -1,22 +1,26 @@
-//! The stages of a turn: check out, set up, run, verify, repair, and propose.
+//! The stages of a turn: check out, examine the base, set up, run, verify, repair, and propose.
 
+mod base;
 mod draft;
 mod outputs;
 mod progress;
 mod proposal;
+mod script;
 mod verification;
+
+use anyhow::Context;
 
 use super::checkout::CheckedOut;
 use super::execution::Workspace;
 use super::setup::Ready;
 use super::{Attempt, Outcome};
-use crate::checkout::Repository;
+use crate::checkout::{AgentUse, Repository};
 use crate::launch::Launcher;
-use crate::scripts::Scripts;
+use crate::scripts::{Run, Scripts};
 use crate::shell::Shell;
 use crate::summary;
 use crate::workspace::Saved;
-use draft::Draft;
+use draft::{Draft, Maker};
 use verification::Repair;
 
 struct Turn<'t, 's> {
@@ -28,7 +32,13 @@ struct Turn<'t, 's> {
     workspace: Workspace,
     /// `None` until the agent's directory is set up. An attempt that only verifies never needs it.
     scripts: Option<Scripts<'t>>,
-    verifies: bool,
+    /// What the agent's next prompt must say about that setup.
+    instructions: Option<String>,
+    script_run: Option<Run>,
+    has_run_agent: bool,
+    /// The scripts' runs without the change. A later attempt repeats them, because its runner may
+    /// have a tool or a host that this one lacks.
+    base_runs: Option<Vec<Run>>,
     /// Whether verifications start with the cache.
     uses_cache: bool,
 }
@@ -42,6 +52,8 @@ pub(super) async fn run(
     saved: Option<Saved>,
 ) -> Result<Outcome, Outcome> {
     let mut turn = Turn::check_out(attempt, shell, launcher, repository, saved).await?;
+    turn.examine_base().await?;
+    turn.workspace.may_run_again = turn.verifies();
     let mut draft = match turn.load_progress().await? {
         Some(draft) => draft,
         None => turn.work().await?,
@@ -57,7 +69,9 @@ pub(super) async fn run(
             Repair::None => break,
         }
     }
-    if turn.lacks_change(&draft) {
+    if turn.lacks_change(&draft) && turn.has_failed(&runs) && !draft.repairs.has_had_agent() {
+        return Err(script::unmet_goal());
+    } else if turn.lacks_change(&draft) {
         return Ok(turn.end_without_change(draft.text.summary).await?);
     }
     Ok(turn.propose(draft, &runs).await?)
@@ -71,40 +85,38 @@ impl<'t, 's> Turn<'t, 's> {
         repository: &'t Repository<'t>,
         saved: Option<Saved>,
     ) -> Result<Self, Outcome> {
-        let checkout = repository.checkout;
-        // Without a sandbox, the agent's code could read the runner's key and report any result.
-        let verifies = attempt.sandbox.is_some()
-            && (!checkout.file().verify.is_empty() || checkout.goal.is_some());
         Ok(Self {
             checked_out: attempt.check_out(shell, &launcher, repository).await?,
             workspace: Workspace {
                 saved,
                 saver: None,
-                may_run_again: verifies,
+                may_run_again: false,
             },
             scripts: None,
             attempt,
             shell,
             launcher,
             repository,
-            verifies,
+            instructions: None,
+            script_run: None,
+            has_run_agent: false,
+            base_runs: None,
             uses_cache: true,
         })
     }
 
-    /// The agent's first run. Its patch is stored even after a failure, for the next turn.
+    /// Without a sandbox, the agent's code could read the runner's key and report any result.
+    fn verifies(&self) -> bool {
+        let checkout = self.repository.checkout;
+        self.attempt.sandbox.is_some()
+            && (!checkout.file().verify.is_empty() || checkout.goal.is_some())
+    }
+
+    /// Makes the first draft.
     async fn work(&mut self) -> Result<Draft, Outcome> {
-        let prompt = self.launcher.task_text(&self.attempt.task) + &self.checked_out.instructions;
-        let ready = self.set_up().await?;
-        let summary = match self.run_agent(ready, &prompt).await {
-            Ok(summary) => summary,
-            Err(outcome) => return Err(self.keep_unfinished(outcome).await),
-        };
-        let draft = match self.collect(summary).await {
-            Err(refusal @ Outcome::FailedPermanently(_)) => {
-                return Err(self.keep_unfinished(refusal).await);
-            }
-            draft => draft?,
+        let draft = match self.work_without_agent().await? {
+            Some(draft) => draft,
+            None => self.work_with_agent().await?,
         };
         self.store_patch(&draft.change).await?;
         if !self.repository.checkout.can_propose {
@@ -118,24 +130,74 @@ impl<'t, 's> Turn<'t, 's> {
         Ok(draft)
     }
 
-    /// Runs `setup` once in an attempt, and `services` before each run of the agent.
-    async fn set_up(&mut self) -> Result<Ready, Outcome> {
-        let Some(scripts) = &mut self.scripts else {
-            let (ready, scripts) = self
-                .attempt
-                .set_up_turn(self.shell, &self.launcher, self.repository)
-                .await?;
-            self.scripts = Some(scripts);
-            return Ok(ready);
+    /// The agent's first run. Its patch is stored even after a failure, for the next turn.
+    async fn work_with_agent(&mut self) -> Result<Draft, Outcome> {
+        let ready = self.set_up().await?;
+        let summary = match self.run_agent(ready, &self.first_prompt()).await {
+            Ok(summary) => summary,
+            Err(outcome) => return Err(self.keep_unfinished(outcome).await),
         };
-        self.launcher.continue_session();
+        let mut draft = match self.collect(summary).await {
+            Err(refusal @ Outcome::FailedPermanently(_)) => {
+                return Err(self.keep_unfinished(refusal).await);
+            }
+            draft => draft?,
+        };
+        if self.script_run.is_some() {
+            draft.repairs.maker = Maker::Both;
+        }
+        Ok(draft)
+    }
+
+    fn first_prompt(&self) -> String {
+        self.launcher.task_text(&self.attempt.task)
+            + &self.checked_out.instructions
+            + &self.about_script()
+    }
+
+    /// Runs `setup` and the script, once in an attempt. Each attempt has a new checkout, so the
+    /// script's edit is never there twice. Returns the services if the agent is to follow at once.
+    async fn prepare(&mut self) -> Result<Option<Ready>, Outcome> {
+        if self.scripts.is_some() {
+            return Ok(None);
+        }
+        let (attempt, plan) = (self.attempt, &self.repository.checkout.plan);
+        let (ready, scripts) = attempt
+            .set_up_turn(self.shell, &self.launcher, self.repository)
+            .await?;
+        self.scripts = Some(scripts);
+        if plan.script.is_none() && plan.agent == AgentUse::First {
+            return Ok(Some(ready));
+        }
+        ready.group.end().await;
+        self.instructions = Some(ready.instructions);
+        self.script_run = self.run_script().await?;
+        Ok(None)
+    }
+
+    /// Prepares each run of the agent, and starts `services` for it.
+    async fn set_up(&mut self) -> Result<Ready, Outcome> {
+        self.launcher
+            .connect_gateway(self.attempt.api, self.attempt.lease)
+            .await?;
+        self.shell.secrets = self.launcher.secrets();
+        if std::mem::replace(&mut self.has_run_agent, true) {
+            self.launcher.continue_session();
+        }
+        if let Some(ready) = self.prepare().await? {
+            return Ok(ready);
+        }
+        let scripts = self
+            .scripts
+            .as_mut()
+            .context("the checkout is not set up")?;
         scripts.rewind();
         Ok(Ready {
             group: scripts
                 .start_services(self.shell, &self.launcher.access())
                 .await?,
             variables: scripts.variables.clone(),
-            instructions: scripts.prompt(),
+            instructions: self.instructions.take().unwrap_or_else(|| scripts.prompt()),
         })
     }
 

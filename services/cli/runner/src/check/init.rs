@@ -26,7 +26,7 @@ pub fn write(clone: &Path) -> Result<Vec<String>> {
         let mut reasons = plan.notes;
         if reasons.is_empty() {
             reasons.push(
-                "git tracks no manifest of npm, pnpm, Yarn, uv, pip, Go, Cargo or Maven".into(),
+                "git tracks no manifest of npm, pnpm, Yarn, uv, pip, Poetry, Go, Cargo, Maven or Gradle".into(),
             );
         }
         bail!(

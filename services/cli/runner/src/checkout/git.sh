@@ -5,7 +5,8 @@
 #
 # $GIT_DIR is the runner's own repository, so the command's .git cannot hide or alter a change. The
 # stages leave their results there. They use three trees:
-#   carried  $COMMIT with the unpublished change of an earlier turn, and merged with $MERGE
+#   carried  $COMMIT with the unpublished change of an earlier turn, and merged with $MERGE; or the
+#            base's files, if a script replaces the branch's change
 #   before   the tracked files as the command finds them, also with the changes of setup
 #   tree     carried, with the command's own changes
 
@@ -120,22 +121,38 @@ merge_base_branch() (
 # Creates origin/$1 at the head $2 of that branch. $1 itself is where the turn's branch left it, so
 # `git diff main` shows the branch's own change, even after main has moved on.
 add_base() {
+    fork_point=${3:-$(git merge-base HEAD "$2" || echo "$2")}
+    echo "$fork_point" >"$GIT_DIR/fork-point"
     git update-ref "refs/remotes/origin/$1" "$2"
-    git update-ref "refs/heads/$1" "${3:-$(git merge-base HEAD "$2" || echo "$2")}"
+    git update-ref "refs/heads/$1" "$fork_point"
 }
 
-fetch() {
+initialize() {
     if [ "$(git config core.hooksPath)" != /dev/null ]; then
         echo "install git 2.31 or later on the runner's machine" >&2
         exit 1
     fi
     git init -q --template=
+}
+
+# For a search, which changes nothing. So the repository that it gets is the only one.
+fetch_one() {
+    GIT_DIR=$PWD/.git
+    initialize
+    git -c fetch.unpackLimit=1 fetch -q --depth 1 --no-tags --no-recurse-submodules "$REMOTE" "$COMMIT"
+    git checkout -q --detach "$COMMIT"
+}
+
+fetch() {
+    initialize
     download "$COMMIT" ${BASE_COMMIT:+"$BASE_COMMIT"} ${PULL_BASE_COMMIT:+"$PULL_BASE_COMMIT"} \
         ${MERGE:+"$MERGE"} 'refs/tags/*:refs/tags/*'
     git update-ref --no-deref HEAD "$COMMIT"
     [ -z "$BASE" ] || add_base "$BASE" "$BASE_COMMIT" "$MERGE"
     [ -z "$PULL_BASE" ] || add_base "$PULL_BASE" "$PULL_BASE_COMMIT"
     git read-tree --reset -u "$COMMIT"
+    [ -z "$LISTS_FILES" ] || git ls-files -z >"$GIT_DIR/tracked"
+    [ -z "$REPLACES_CHANGE" ] || git rev-parse "$fork_point^{tree}" >"$GIT_DIR/carried"
     if [ -n "$PATCH_PARENT" ]; then
         if ! merge_patch >"$GIT_DIR/carried"; then
             rm -f "$GIT_DIR/carried" "$GIT_DIR/conflicts"

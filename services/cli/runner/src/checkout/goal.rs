@@ -1,5 +1,6 @@
 //! An assignment's goal, as a turn's checkout has it.
 
+use devart_core::coding::goal::{CONDITION_STAGE, STAGE};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -19,20 +20,34 @@ pub struct Goal {
     pub recheck_commit: Option<String>,
     /// False once a pull request exists.
     pub is_required: bool,
+    /// Whether it is the command of `--only-if` instead.
+    #[serde(skip)]
+    pub is_condition: bool,
 }
 
 impl Goal {
+    pub(super) fn condition(command: String, variables: Map<String, Value>) -> Self {
+        Self {
+            command,
+            variables,
+            checks_base: true,
+            recheck_commit: None,
+            is_required: false,
+            is_condition: true,
+        }
+    }
+
+    pub fn stage(&self) -> &'static str {
+        if self.is_condition {
+            CONDITION_STAGE
+        } else {
+            STAGE
+        }
+    }
+
     /// The run's variables, for the environment.
     pub fn variables(&self) -> Variables {
-        let variable = |(name, value): (&String, &Value)| {
-            let name = name.replace(|it: char| !it.is_ascii_alphanumeric(), "_");
-            let text = value
-                .as_str()
-                .map_or_else(|| value.to_string(), str::to_owned);
-            (format!("{PREFIX}{}", name.to_ascii_uppercase()), text)
-        };
-        let all = self.variables.iter().map(variable);
-        all.filter(|it| it.1.len() <= MAX_VALUE_BYTES).collect()
+        environment_of(&self.variables)
     }
 
     /// A variable that the command uses without a default, and that would silently be empty.
@@ -47,6 +62,18 @@ impl Goal {
             (is_used && !variables.contains_key(name)).then_some(name)
         })
     }
+}
+
+pub(super) fn environment_of(variables: &Map<String, Value>) -> Variables {
+    let variable = |(name, value): (&String, &Value)| {
+        let name = name.replace(|it: char| !it.is_ascii_alphanumeric(), "_");
+        let text = value
+            .as_str()
+            .map_or_else(|| value.to_string(), str::to_owned);
+        (format!("{PREFIX}{}", name.to_ascii_uppercase()), text)
+    };
+    let all = variables.iter().map(variable);
+    all.filter(|it| it.1.len() <= MAX_VALUE_BYTES).collect()
 }
 
 #[cfg(test)]

@@ -57,6 +57,10 @@ const OUTAGE_SIGNS: [&str; 12] = [
 #[derive(Clone, Copy)]
 pub enum Stage<'a> {
     Fetch(&'a Remote),
+    /// Checks out the commit without its history.
+    FetchOne(&'a Remote),
+    /// Adds this commit to a repository that has been fetched.
+    Download(&'a Remote, &'a str),
     /// Checks out the submodule at this path.
     Submodule(&'a Remote, &'a str),
     HideConfiguration,
@@ -107,6 +111,8 @@ impl<'a> Repository<'a> {
     pub async fn run(&self, shell: &mut Shell<'_>, stage: Stage<'_>) -> Result<()> {
         let (arguments, remote) = match stage {
             Stage::Fetch(remote) => (vec!["fetch"], Some(remote)),
+            Stage::FetchOne(remote) => (vec!["fetch_one"], Some(remote)),
+            Stage::Download(remote, commit) => (vec!["download", commit], Some(remote)),
             Stage::Submodule(remote, path) => (vec!["submodule", path], Some(remote)),
             Stage::HideConfiguration => (vec!["hide_configuration"], None),
             Stage::Carry => (vec!["carry"], None),
@@ -134,11 +140,26 @@ impl<'a> Repository<'a> {
         };
         let name = &self.checkout.repository;
         Err(GitFailed(cause)).context(match stage {
-            Stage::Fetch(_) => format!("cannot fetch {name}"),
+            Stage::Fetch(_) | Stage::FetchOne(_) | Stage::Download(..) => {
+                format!("cannot fetch {name}")
+            }
             Stage::Submodule(_, path) => format!("cannot fetch the submodule {path:?}"),
             Stage::MergeBase => format!("cannot merge the base branch of {name}"),
             _ => format!("git cannot read the checkout of {name}"),
         })
+    }
+
+    /// The commit at which the branch left, or last merged, the base branch.
+    pub fn fork_point(&self) -> Result<String> {
+        let commit = Some(self.text("fork-point")?).filter(|it| !it.is_empty());
+        Ok(commit.unwrap_or_else(|| self.checkout.commit.clone()))
+    }
+
+    /// Whether the earlier turn's change, or the merge of the base, needs work before it is proposed.
+    pub fn has_conflicts(&self) -> Result<bool> {
+        let is_lost = self.checkout.patch.is_some() && !self.has("earlier.patch");
+        let conflicts = self.text("conflicts")? + &self.text("merge-conflicts")?;
+        Ok(is_lost || self.has("unapplied") || !conflicts.is_empty())
     }
 
     /// The tracked files that scripts have changed or deleted.
@@ -190,7 +211,14 @@ impl<'a> Repository<'a> {
             )
             .env("MERGE_LABEL", MERGE_LABEL)
             .env("OWN_FOLDER", OWN_FOLDER)
-            .envs(rules());
+            .envs(rules())
+            .envs(
+                checkout
+                    .plan
+                    .replaces_change
+                    .then_some(("REPLACES_CHANGE", "1")),
+            )
+            .envs(checkout.plan.may_infer.then_some(("LISTS_FILES", "1")));
         if let (Some(name), Some(commit)) = (&checkout.base_ref, &checkout.base_commit) {
             command.envs([("BASE", name), ("BASE_COMMIT", commit)]);
         }

@@ -94,8 +94,9 @@ fn role(script: &Script<'_>, command: &Command<'_>) -> String {
     format!("-{}", String::from_iter(letters))
 }
 
-/// Returns why the goal is broken, if it is.
-pub fn examine(exit_code: i32, trace: &str) -> Option<String> {
+/// Returns why the goal is broken, if it is. Either result of a condition has consequences, so
+/// neither may depend on an error.
+pub fn examine(exit_code: i32, trace: &str, is_condition: bool) -> Option<String> {
     let pipelines = Vec::from_iter(trace.lines().filter_map(Pipeline::read));
     let notes = |kind| trace.lines().filter_map(move |it| it.strip_prefix(kind));
     let all = || pipelines.iter().flat_map(|it| &it.statuses);
@@ -110,7 +111,12 @@ pub fn examine(exit_code: i32, trace: &str) -> Option<String> {
         }
         None => (),
     }
-    if let Some(file) = notes("missing ").next() {
+    if let Some(name) = notes("module ").next() {
+        return Some(format!(
+            "Python has no module {name:.200}. Install it in setup. If the agent is to create it, \
+             begin with `test -f FILE &&`"
+        ));
+    } else if let Some(file) = notes("missing ").next() {
         return Some(format!(
             "the script {file:.200} does not exist. If the agent is to create it, begin with \
              `test -f FILE &&`"
@@ -118,7 +124,7 @@ pub fn examine(exit_code: i32, trace: &str) -> Option<String> {
     }
     let hidden = || {
         let pipelines = pipelines.iter();
-        pipelines.filter(|it| it.result == 0 || exit_code == 0)
+        pipelines.filter(|it| it.result == 0 || exit_code == 0 || is_condition && exit_code == 1)
     };
     let is_error = |status: &&i32| **status > 1 && **status != BROKEN_PIPE;
     if let Some(status) = hidden().flat_map(|it| &it.statuses).find(is_error) {
@@ -127,6 +133,8 @@ pub fn examine(exit_code: i32, trace: &str) -> Option<String> {
              means \"no\". To search files that may be missing, use `git grep TEXT -- '*.py'`. If \
              another program may fail, write `{{ COMMAND || true; }}`"
         ));
+    } else if is_condition && notes("opening").count() > notes("opened").count() {
+        return Some("a file after `<` or `>` cannot be opened".to_owned());
     } else if exit_code != 0 {
         return None;
     }
@@ -187,7 +195,7 @@ mod tests {
         let output = bash.arg(&trace).arg(code).current_dir(&folder).output()?;
         let exit_code = output.status.code().unwrap_or(-1);
         let trace = fs::read_to_string(trace).unwrap_or_default();
-        Ok(match examine(exit_code, &trace) {
+        Ok(match examine(exit_code, &trace, false) {
             Some(_) => "broken",
             None if exit_code == 0 => "met",
             None => "failed",

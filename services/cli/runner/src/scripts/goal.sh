@@ -37,7 +37,7 @@ devart_opening() {
 
 # An interpreter that cannot find its script exits like one whose script has failed.
 devart_note_missing_script() {
-    local interpreters='^(python[0-9.]*|node|sh|bash|ruby|perl|php)$'
+    local interpreters='^(python[0-9.]*|node|sh|bash|ruby|perl|php)$' devart_first=$1
     until [[ $# == 0 || ${1##*/} =~ $interpreters ]]; do
         # These lead to another program, and leave the directory as it is.
         [[ $1 =~ ^(env|timeout|uv|poetry|run|[0-9]+[smh]?|[A-Za-z_0-9]+=.*)$ ]] || return 0
@@ -48,6 +48,13 @@ devart_note_missing_script() {
         shift
         case ${program##*/}:$1 in
             *:-W | *:-X | *sh:-*o | node:-r | node:--import | node:--require) shift ;;
+            python*:-m)
+                # After `uv run` or the like, it is another interpreter.
+                [[ $devart_first != "$program" ]] || devart_run_untraced "$program" -c \
+                    'import importlib.util as u, sys; sys.exit(not u.find_spec(sys.argv[1]))' "${2%%.*}" ||
+                    echo "module $2" >>"$devart_file"
+                return 0
+                ;;
             # These take the program from elsewhere.
             *:- | *:-c | *sh:-[a-z]*c | *sh:-s | python*:-m* | node:--eval | node:--run) return 0 ;;
             node:-[ep] | ruby:-e | perl:-*e | php:-r | *:*[*?]*) return 0 ;;

@@ -1,16 +1,24 @@
 //! The record of a script that has run, for the verification of a change.
 
+use std::sync::Arc;
+
 use devart_common::colors::without_colors;
+use devart_core::coding::test_results::{Results, Tests};
+use devart_core::coding::verification::Counts;
 use serde::{Deserialize, Serialize};
 
 use super::indented;
 use crate::directory::OWN_FOLDER;
-use crate::output;
 use crate::shell::Ended;
+use crate::{output, reports};
 
 /// The room for the outputs of all scripts, and of one.
 const ALL_OUTPUT_BYTES: usize = 160_000;
 const OUTPUT_BYTES: usize = 16_000;
+/// The same for a whole output that is stored as a file.
+const WHOLE_OUTPUT_BYTES: usize = 4 << 20;
+/// The failed tests, and the missing ones, that a verification names.
+const NAMED_TESTS: usize = 40;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Run {
@@ -25,6 +33,11 @@ pub struct Run {
     /// The task's file with the whole output.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub output_file: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tests: Option<Tests>,
+    /// Each test of its reports.
+    #[serde(skip)]
+    pub results: Option<Arc<Results>>,
     /// Set if it has failed, and `output` is cut.
     #[serde(skip)]
     pub whole_output: Option<WholeOutput>,
@@ -38,7 +51,7 @@ pub struct WholeOutput {
 }
 
 impl Run {
-    /// `key` is `setup`, `--setup`, `services`, `verify.NAME` or `goal`. `count` scripts share the
+    /// `key` is `setup`, `--setup`, `services`, `verify.NAME`, `goal`, `only_if` or `script`. `count` scripts share the
     /// record.
     pub fn new(key: &str, command: &str, ended: &Ended, count: usize) -> Self {
         let (stage, name) = key
@@ -59,28 +72,101 @@ impl Run {
             seconds: ended.duration.as_millis() as f64 / 1000.0,
             output: output::end_of(&text, OUTPUT_BYTES.min(ALL_OUTPUT_BYTES / count)),
             output_file: None,
+            tests: None,
+            results: None,
             whole_output: None,
         };
         if !run.has_passed() && run.output != text {
-            let name = String::new();
+            let (name, text) = (String::new(), output::end_of(&text, WHOLE_OUTPUT_BYTES));
             run.whole_output = Some(WholeOutput { name, text });
         }
         run
     }
 
     /// The record of a goal that cannot be started.
-    pub fn of_invalid_goal(command: &str, problem: String) -> Self {
+    pub fn of_invalid_goal(stage: &str, command: &str, problem: String) -> Self {
         Self {
-            stage: "goal".to_owned(),
-            name: "goal".to_owned(),
+            stage: stage.to_owned(),
+            name: stage.to_owned(),
             command: command.to_owned(),
             exit_code: None,
             problem: Some(problem),
             seconds: 0.0,
             output: String::new(),
             output_file: None,
+            tests: None,
+            results: None,
             whole_output: None,
         }
+    }
+
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub fn output(&self) -> &str {
+        &self.output
+    }
+
+    /// Takes the results of its reports.
+    pub fn count_tests(&mut self, mut results: Results) {
+        if self.exit_code == Some(0) {
+            results.keep_last_tries();
+        }
+        self.tests = Some(results.compare(None, 0));
+        self.results = Some(Arc::new(results));
+    }
+
+    /// Compares its tests with those of the same command on the base. If it passes here without the
+    /// report that it had there, all of them are missing. `count` commands share the record.
+    pub fn compare_tests(&mut self, base: &[Self], count: usize, secrets: &[String]) {
+        let before = base.iter().find(|it| it.is_check() && it.name == self.name);
+        let before = before
+            .and_then(|it| it.results.as_deref())
+            .filter(|_| self.is_check());
+        let none = before.filter(|_| self.has_passed()).map(|_| Arc::default());
+        let Some(results) = self.results.clone().or(none) else {
+            return;
+        };
+        let mut tests = results.compare(before, (NAMED_TESTS / count).max(1));
+        let masked = |text: &str| output::readable(text.as_bytes(), secrets);
+        for failure in &mut tests.failures {
+            failure.name = reports::short_name(&masked(&failure.name));
+            failure.message = reports::short_message(&masked(&failure.message));
+        }
+        for name in &mut tests.missing_names {
+            *name = reports::short_name(&masked(name));
+        }
+        self.tests = Some(tests);
+    }
+
+    /// Such as "208 passed, 140 skipped".
+    pub fn counts(&self) -> Option<String> {
+        let it = self.tests.as_ref()?;
+        let [passed, failed, skipped] = [it.passed, it.failed, it.skipped].map(u64::from);
+        Some(
+            Counts {
+                passed,
+                failed,
+                skipped,
+                ..Counts::default()
+            }
+            .in_words(),
+        )
+    }
+
+    /// A sentence if it has skipped a tenth of its tests or more.
+    pub fn many_skips(&self) -> Option<String> {
+        let (tests, results) = self.tests.as_ref().zip(self.results.as_ref())?;
+        let [skipped, ran] = [tests.skipped, tests.passed + tests.failed].map(u64::from);
+        let reason = results
+            .commonest_skip_reason()
+            .and_then(|it| it.lines().next());
+        let reason = reason.map(|it| format!(", most often because of {it:.200?}"));
+        (skipped > 0 && skipped * 9 >= ran).then(|| {
+            let (name, all, reason) = (&self.name, skipped + ran, reason.unwrap_or_default());
+            format!("verify.{name} skips {skipped} of {all} tests{reason}")
+        })
     }
 
     pub fn is_setup(&self) -> bool {
@@ -96,13 +182,19 @@ impl Run {
     }
 
     pub fn has_passed(&self) -> bool {
-        self.exit_code == Some(0) && self.problem.is_none()
+        self.exit_code == Some(0)
+            && self.problem.is_none()
+            && self.tests.as_ref().is_none_or(|it| it.failed == 0)
     }
 
     /// The result in one line, for the log.
     pub fn summary(&self) -> String {
         let (name, seconds) = (&self.name, self.seconds);
         let stage = if self.is_check() { "verify." } else { "" };
+        let counts = self
+            .counts()
+            .map(|it| format!(": {it}"))
+            .unwrap_or_default();
         match self.has_passed() {
             true if self.is_goal() => format!("the goal is met, after {seconds:.1} s"),
             false if self.is_goal() => {
@@ -116,16 +208,19 @@ impl Run {
                     self.cause()
                 )
             }
-            true => format!("{stage}{name} passed in {seconds:.1} s"),
+            true => format!("{stage}{name} passed in {seconds:.1} s{counts}"),
             false => format!(
-                "{stage}{name} failed after {seconds:.1} s ({})",
+                "{stage}{name} failed after {seconds:.1} s ({}){counts}",
                 self.cause()
             ),
         }
     }
 
-    fn cause(&self) -> String {
-        let code = || format!("exit code {}", self.exit_code.unwrap_or_default());
+    pub fn cause(&self) -> String {
+        let code = || match self.exit_code.unwrap_or_default() {
+            0 => "exit code 0, but its report has a failure".to_owned(),
+            code => format!("exit code {code}"),
+        };
         self.problem.clone().unwrap_or_else(code)
     }
 
@@ -136,7 +231,27 @@ impl Run {
             return format!("{name} passed.\n");
         }
         let cause = self.cause();
-        let report = format!("{name} failed ({cause}):\n\n{}\n", indented(&self.output));
+        let mut report = format!("{name} failed ({cause}):\n\n");
+        for it in self.tests.iter().flat_map(|it| &it.failures) {
+            let note = if it.is_new {
+                ""
+            } else {
+                ", which also fails without your change,"
+            };
+            report += &format!(
+                "The test {}{note} failed:\n\n{}\n",
+                it.name,
+                indented(&it.message)
+            );
+        }
+        if self
+            .tests
+            .as_ref()
+            .is_some_and(|it| !it.failures.is_empty())
+        {
+            report += "The command's output:\n\n";
+        }
+        report += &format!("{}\n", indented(&self.output));
         match &self.whole_output {
             Some(WholeOutput { name, .. }) => format!(
                 "{report}That is only the end. Search the whole output for the failure: \

@@ -29,7 +29,8 @@ pub struct Registration {
 pub struct Pending {
     pub registration: Registration,
     pub state: StoredAuthorizationState,
-    /// The tool server's URL. `None` if a gateway of 0.7.0 began the authorization.
+    /// The tool server's URL. A stored authorization may lack it, and is encrypted, so no migration
+    /// can add it.
     pub url_digest: Option<String>,
 }
 

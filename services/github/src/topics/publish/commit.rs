@@ -28,7 +28,8 @@ pub async fn create(
     to: &Destination,
     proposal: &Proposal,
 ) -> Result<String, Refusal> {
-    let tree = upload::tree(remote, &proposal.verify(remote).await?).await?;
+    let has_workflows = proposal.changes_workflows() && proposal.may_change_workflows;
+    let tree = upload::tree(remote, &proposal.verify(remote).await?, has_workflows).await?;
     if tree != proposal.tree {
         return Err(Refusal::invalid(format!(
             "GitHub built the tree {tree} instead of the approved {}, so nothing was published. \

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use crate::agent_text::Destination;
 use crate::markdown::{self, LONGEST};
-use crate::proposal::{Goal, Proposal, Verification};
+use crate::proposal::{Goal, Proposal, Triage, Verification};
 use crate::refusal::Refusal;
 use crate::remote::{Object, Remote};
 use crate::repository::encoded;
@@ -62,24 +62,29 @@ pub fn title(to: &Destination, proposal: &Proposal) -> String {
     markdown::short(&to.plain(title.unwrap_or_default()), LONGEST_TITLE)
 }
 
+fn text(to: &Destination, proposal: &Proposal, commit: &str) -> String {
+    let text = markdown::closed(proposal.body.as_deref().unwrap_or_default());
+    // A squash merge can make this text a commit message, in which even code closes issues.
+    let text = to.closing_no_other(&to.markdown(&text, commit));
+    let mut text = markdown::cut(&text, LONGEST - 2 * LONGEST_NOTE);
+    text.extend(to.issue_number.map(|it| format!("\n\nCloses #{it}")));
+    with_note(&text, proposal, commit)
+        .trim_start_matches('\n')
+        .to_owned()
+}
+
 pub async fn open(
     remote: &Remote<'_>,
     to: &Destination,
     proposal: &Proposal,
     commit: &str,
 ) -> Result<Pull, Refusal> {
-    let text = markdown::closed(proposal.body.as_deref().unwrap_or_default());
-    // A squash merge can make this text a commit message, in which even code closes issues.
-    let text = to.closing_no_other(&to.markdown(&text, commit));
-    let mut text = markdown::cut(&text, LONGEST - 2 * LONGEST_NOTE);
-    text.extend(to.issue_number.map(|it| format!("\n\nCloses #{it}")));
-    let text = with_note(&text, proposal, commit);
     let has_failed = proposal
         .verification
         .as_ref()
         .is_some_and(|it| !it.has_passed);
     let mut body = json!({
-        "title": title(to, proposal), "body": text.trim_start_matches('\n'),
+        "title": title(to, proposal), "body": text(to, proposal, commit),
         "head": proposal.branch, "base": proposal.base_ref,
         "draft": !proposal.is_ready || has_failed,
     });
@@ -96,7 +101,8 @@ pub async fn open(
     }
 }
 
-/// Sets the title and the line about verification. The rest of the text may have users' edits.
+/// Sets the title and the line about verification. The rest of the text may have users' edits, so it
+/// stays unless the work was done again.
 pub async fn update(
     remote: &Remote<'_>,
     to: &Destination,
@@ -112,7 +118,10 @@ pub async fn update(
         changes.insert("title".to_owned(), json!(title));
     }
     let old = pull.body.as_deref().unwrap_or_default().trim_end();
-    let new = with_note(old, proposal, commit);
+    let new = match proposal.replaces_text {
+        true => text(to, proposal, commit),
+        false => with_note(old, proposal, commit),
+    };
     if new != old && !proposal.is_only_title() {
         changes.insert("body".to_owned(), json!(new));
     }
@@ -133,12 +142,29 @@ pub async fn request_review(remote: &Remote<'_>, pull: &Pull, login: &str) -> Re
         return Ok(());
     }
     let path = format!("/pulls/{}/requested_reviewers", pull.number);
-    match remote
-        .post::<Value>(&path, &json!({"reviewers": [login]}))
-        .await
-    {
+    let body = match login.split_once('/') {
+        Some((_, team)) => json!({"team_reviewers": [team]}),
+        None => json!({"reviewers": [login]}),
+    };
+    try_post(remote, &path, &body).await
+}
+
+/// Each reviewer has a request of their own, because GitHub refuses all of a request for one.
+pub async fn triage(remote: &Remote<'_>, pull: &Pull, triage: &Triage) -> Result<(), Refusal> {
+    if !triage.labels.is_empty() {
+        let path = format!("/issues/{}/labels", pull.number);
+        try_post(remote, &path, &json!({"labels": triage.labels})).await?;
+    }
+    for reviewer in &triage.reviewers {
+        request_review(remote, pull, reviewer).await?;
+    }
+    Ok(())
+}
+
+async fn try_post(remote: &Remote<'_>, path: &str, body: &Value) -> Result<(), Refusal> {
+    match remote.post::<Value>(path, body).await {
         Err(refusal) if refusal.is_permanent() => {
-            tracing::warn!("could not ask {login} for a review: {refusal}");
+            tracing::warn!("{}: could not add {body}: {refusal}", remote.repository);
             Ok(())
         }
         outcome => outcome.map(drop),
@@ -166,14 +192,21 @@ fn with_note(text: &str, proposal: &Proposal, commit: &str) -> String {
 
 fn verification_note(it: &Verification, commit: &str) -> String {
     let mut note = match it.has_passed {
-        true => format!("devart verified commit {commit}."),
+        true if it.is_verified => format!("devart verified commit {commit}."),
+        true => format!("**Commit {commit} is not verified, although its commands passed.**"),
         false if it.is_flaky => format!(
             "**Commit {commit} failed devart's verification, and passed when it was run again.** \
              A test may be flaky, or the change may have added a race."
         ),
         false => format!("**Commit {commit} failed devart's verification.**"),
     };
-    if it.also_fails_without_change {
+    note.extend(it.summary.iter().map(|it| format!(" {it}")));
+    note += match it.commands_from.as_deref() {
+        Some("assignment") => " The requester chose the commands.",
+        Some("inferred") => " devart inferred the commands.",
+        _ => " The commands are the repository's own.",
+    };
+    if it.also_fails_without_change && !it.has_no_new_failures {
         note += " It also fails without this change, so devart cannot tell whether the change \
             broke more.";
     }

@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 use devart_common::output::{self, one_line};
 use serde_json::{Value, json};
 
+use super::problems::Needs;
 use super::{Assign, definition, problems};
 use crate::api;
 use crate::commands::workflow::{self, follow};
@@ -16,16 +17,19 @@ const MATCH: &str = "/api/repositories/match";
 const LIST_TIMEOUT: Duration = Duration::from_secs(30);
 const LIST_PAUSE: Duration = Duration::from_millis(300);
 
-pub async fn run(it: &Assign, prompt: &str) -> Result<()> {
+pub async fn run(it: &Assign, prompt: Option<&str>) -> Result<()> {
     let definition = definition::build(&it.new, prompt)?;
     if it.new.print {
         output::print(&definition::yaml(&definition));
         return Ok(());
     }
     let remote = Remote::to_change().await?;
-    let selection = &definition["templates"][0]["assign"]["repositories"];
-    preview(&remote, selection, it.new.dry_run).await?;
-    if it.new.goal.is_none() {
+    let assign = &definition["templates"][0]["assign"];
+    preview(&remote, &assign["repositories"], Needs::of(&it.new, assign)).await?;
+    if ["goal", "only_if", "script"]
+        .iter()
+        .all(|it| assign[it].is_null())
+    {
         warn!("note: without --goal, a model is called in each of them");
     }
     let workflow_id = apply(&remote, &definition).await?;
@@ -46,7 +50,7 @@ pub async fn run(it: &Assign, prompt: &str) -> Result<()> {
 }
 
 /// Says what matches, what is open there already and what is missing. Fails if nothing can start.
-async fn preview(remote: &Remote, selection: &Value, is_dry_run: bool) -> Result<()> {
+async fn preview(remote: &Remote, selection: &Value, needs: Needs) -> Result<()> {
     let matched = fresh_matches(remote, selection).await;
     let first = matched
         .as_ref()
@@ -59,7 +63,7 @@ async fn preview(remote: &Remote, selection: &Value, is_dry_run: bool) -> Result
     }
     let has_match = first.is_some();
     // A missing credential or rule explains why nothing is listed or matches.
-    problems::report(remote, &example, is_dry_run).await?;
+    problems::report(remote, &example, needs).await?;
     let matched = matched?;
     let listed_at = plain(&matched["listed_at"]);
     // After a typo, the campaign would change the repository that it was to leave out.
@@ -140,6 +144,13 @@ async fn apply(remote: &Remote, definition: &Value) -> Result<String> {
             "the workflow {name} has other templates, which this command would remove. Choose \
              another --name, or start it with: devart workflow run {name}"
         );
+        let work = [before, definition].map(definition::instructions);
+        ensure!(
+            work[0] == work[1] || work[1]["dry_run"] == true || !is_open(remote, &name).await?,
+            "nothing was changed, because the campaign {name} is open and has other instructions. \
+             To correct them: devart campaign revise {name}. To add repositories, repeat its \
+             instructions"
+        );
     }
     let workflow = remote.post("/api/workflows", definition).await?;
     let version = &workflow["version"];
@@ -152,6 +163,21 @@ async fn apply(remote: &Remote, definition: &Value) -> Result<String> {
         }
     }
     api::text(&workflow, "id")
+}
+
+async fn is_open(remote: &Remote, name: &str) -> Result<bool> {
+    for version in remote
+        .list("/api/workflows", &json!({"name": name}))
+        .await?
+    {
+        for status in ["RUNNING", "PAUSED"] {
+            let filter = json!({"workflow_id": version["id"], "status": status, "limit": 1});
+            if remote.get_filtered("/api/runs", &filter).await?["items"][0].is_object() {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {

@@ -31,7 +31,9 @@ pub fn warn_about_local_work(base: Option<&str>, has_environment: bool) {
     if let Some(path) = is_local.filter(|it| !it.is_empty() && !has_environment)
         && git(&["cat-file", "-e", &format!("{remote}:{FILE}")]).is_none()
     {
-        warn!("note: unless GitHub has {FILE}, no test runs. To use yours: --environment {path}");
+        warn!(
+            "note: unless GitHub has {FILE}, devart infers the commands. To use yours: --environment {path}"
+        );
     }
 }
 

@@ -1,13 +1,18 @@
 //! The workflow that `devart assign` makes for a campaign.
 
-use anyhow::{Result, anyhow, bail};
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+use anyhow::{Context, Result, anyhow, bail};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use devart_common::hash::text_sha256;
-use devart_common::text_file;
 use devart_core::argument_error::ArgumentError;
 use devart_core::workflow;
 use devart_repository_file::{PATH, RepositoryFile};
 use serde_json::{Value, json};
 
+use super::instructions::joined;
 use super::{New, clone};
 use crate::remote::without_nulls;
 use crate::table;
@@ -16,10 +21,19 @@ use crate::yaml::write::block;
 /// With the workflow's name, it identifies the work in a repository, so it must never change.
 pub const KEY: &str = "change";
 const DEFAULT_MAX_OPEN: u32 = 10;
+const MAX_FILE_BYTES: u64 = 500 << 10;
 const DRY_RUN: &str = "-dry-run";
 
 /// The end of a field's path, and the argument that gave its value.
-const ARGUMENTS: [(&str, &str); 10] = [
+const ARGUMENTS: [(&str, &str); 18] = [
+    ("only_if", "--only-if"),
+    ("script", "--script"),
+    ("dry_run", "--dry-run"),
+    ("files", "--file"),
+    ("pr_title", "--pr-title"),
+    ("pr_body", "--pr-body"),
+    ("labels", "--label"),
+    ("reviewers", "--reviewer"),
     ("name", "--name"),
     ("budget_usd", "--budget"),
     ("max_parallel", "--max-open"),
@@ -33,7 +47,7 @@ const ARGUMENTS: [(&str, &str); 10] = [
 ];
 
 /// Builds and validates the definition.
-pub fn build(it: &New, prompt: &str) -> Result<Value> {
+pub fn build(it: &New, prompt: Option<&str>) -> Result<Value> {
     refuse_unsupported(it)?;
     let patterns = match it.repositories.is_empty() {
         true => vec![clone::origin()?],
@@ -42,17 +56,21 @@ pub fn build(it: &New, prompt: &str) -> Result<Value> {
     let except = Some(&it.except).filter(|it| !it.is_empty());
     let repositories = json!({"match": patterns, "except": except, "topic": it.topic});
     let assign = json!({
-        "repositories": without_nulls(repositories), "prompt": literal(prompt), "goal": it.goal,
+        "repositories": without_nulls(repositories), "prompt": prompt.map(literal),
         "base": it.base.as_deref().map(literal), "dry_run": it.dry_run.then_some(true),
-        "environment": environment(it)?,
+        "files": files(it)?,
     });
+    let mut assign = joined(it.instructions.read()?, assign);
+    if let Some(text) = assign["environment"].as_str().filter(|it| *it != "none") {
+        assign["environment"] = environment(it, text)?;
+    }
     let template = json!({
         "key": KEY, "title_template": it.title.as_deref().map(literal),
         "max_parallel": (!it.dry_run).then(|| it.max_open.unwrap_or(DEFAULT_MAX_OPEN)),
         "assign": without_nulls(assign),
     });
     let definition = without_nulls(json!({
-        "name": name(it, prompt), "budget_usd": it.budget.map(table::number),
+        "name": name(it, prompt.unwrap_or_default()), "budget_usd": it.budget.map(table::number),
         "templates": [without_nulls(template)],
     }));
     let checked = workflow::read(&definition).and_then(workflow::check);
@@ -73,9 +91,6 @@ pub fn yaml(definition: &Value) -> String {
 }
 
 fn refuse_unsupported(it: &New) -> Result<()> {
-    if !it.files.is_empty() {
-        bail!("a campaign takes no --file. Put the text into the prompt");
-    }
     if !it.depends_on.is_empty() {
         bail!(
             "a campaign takes no --depends-on. Write its workflow with --print, and add the task \
@@ -91,7 +106,7 @@ fn refuse_unsupported(it: &New) -> Result<()> {
 /// A reworded prompt with the same goal gets the same name, and so no second pull requests. A dry
 /// run has a name of its own, so that it never replaces the version that a schedule starts.
 fn name(it: &New, prompt: &str) -> String {
-    let digest = text_sha256(it.goal.as_deref().unwrap_or(prompt).trim());
+    let digest = text_sha256(it.instructions.goal.as_deref().unwrap_or(prompt).trim());
     let name = it.name.clone();
     let name = name.unwrap_or_else(|| format!("campaign-{}", &digest[..12]));
     match it.dry_run && !name.ends_with(DRY_RUN) {
@@ -105,15 +120,48 @@ fn literal(text: &str) -> String {
     text.replace("{{", "{{ '{{' }}").replace("{%", "{{ '{%' }}")
 }
 
-fn environment(it: &New) -> Result<Option<Value>> {
-    let Some(path) = &it.environment else {
-        return Ok(None);
-    };
-    let file = RepositoryFile::parse(text_file::read(path)?.as_bytes()).map_err(|error| {
-        let name = path.display().to_string();
-        anyhow!(error.to_string().replacen(PATH, &name, 1))
+fn environment(it: &New, text: &str) -> Result<Value> {
+    let file = RepositoryFile::parse(text.as_bytes()).map_err(|error| {
+        let name = it
+            .instructions
+            .environment
+            .as_deref()
+            .unwrap_or(Path::new(PATH));
+        anyhow!(
+            error
+                .to_string()
+                .replacen(PATH, &name.display().to_string(), 1)
+        )
     })?;
-    Ok(Some(without_nulls(serde_json::to_value(file)?)))
+    Ok(without_nulls(serde_json::to_value(file)?))
+}
+
+/// A workflow keeps its files for later runs, so they are part of its definition.
+fn files(it: &New) -> Result<Option<Vec<Value>>> {
+    let (mut files, mut room) = (Vec::new(), MAX_FILE_BYTES);
+    for path in &it.files {
+        let mut bytes = Vec::new();
+        let read = File::open(path).and_then(|it| it.take(room + 1).read_to_end(&mut bytes));
+        let size = read.with_context(|| format!("cannot read {}", path.display()))?;
+        room = room
+            .checked_sub(size as u64)
+            .context("a campaign's files may have 500 KiB in all")?;
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        files.push(match str::from_utf8(&bytes) {
+            Ok(text) if !text.contains('\0') => json!({"name": name, "content": text}),
+            _ => json!({"name": name, "base64": BASE64_STANDARD.encode(&bytes)}),
+        });
+    }
+    Ok(Some(files).filter(|it| !it.is_empty()))
+}
+
+/// What a definition asks of each repository. Only `revise` adds notes, so they are left out.
+pub fn instructions(definition: &Value) -> Value {
+    let mut assign = definition["templates"][0]["assign"].clone();
+    if let Some(members) = assign.as_object_mut() {
+        members.retain(|name, _| !["repositories", "base", "notes"].contains(&name.as_str()));
+    }
+    assign
 }
 
 fn explain(mut error: ArgumentError) -> anyhow::Error {

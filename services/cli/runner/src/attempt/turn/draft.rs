@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Turn;
 use crate::attempt::Outcome;
-use crate::checkout::{Change, GitFailed, Stage};
+use crate::checkout::{AgentUse, Change, GitFailed, Stage};
 use crate::directory::OWN_FOLDER;
 use crate::scripts::Run;
 use crate::{output, secrets, summary};
@@ -45,16 +45,54 @@ pub struct Repairs {
     /// The failed verification of each tree, also from earlier attempts.
     #[serde(default)]
     pub failures: BTreeMap<String, Vec<Run>>,
-    /// The verification of the commit without the change. A later attempt repeats it, because its
-    /// runner may have a tool or a host that this one lacks.
-    #[serde(skip)]
-    pub parent_runs: Option<Vec<Run>>,
+    #[serde(default)]
+    pub maker: Maker,
+    /// Whether the agent has been given the change of a script or a merge.
+    #[serde(default)]
+    pub is_handed_over: bool,
+}
+
+/// Who has changed files in this turn.
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Maker {
+    #[default]
+    Agent,
+    Script,
+    Both,
+    /// The change is a merge, or that of an earlier turn.
+    Nobody,
+}
+
+impl Repairs {
+    pub fn has_had_agent(&self) -> bool {
+        self.is_handed_over || matches!(self.maker, Maker::Agent | Maker::Both)
+    }
 }
 
 impl Turn<'_, '_> {
     /// Completes the turn if there is nothing to propose, unless the agent only claims to have met
     /// a goal. That draft is verified and repaired like any other.
     pub(super) async fn collect(&mut self, summary: String) -> Result<Draft, Outcome> {
+        let draft = self.read_draft(summary).await?;
+        let claims_goal =
+            self.repository.checkout.requires_goal() && !summary::has_reply(&draft.text.summary);
+        if claims_goal || !self.is_empty(&draft) {
+            return Ok(draft);
+        }
+        let text = draft.text;
+        let nested = self.repository.text("nested")?;
+        if let Some((path, _)) = nested.split_once('\0')
+            && !summary::has_reply(&text.summary)
+        {
+            return Err(self.refuse(&format!(
+                "it has only the clone {path:?}, whose own .git would make it a submodule"
+            )));
+        }
+        Err(self.end_without_change(text.summary).await?)
+    }
+
+    pub(super) async fn read_draft(&mut self, summary: String) -> Result<Draft, Outcome> {
         let change = self.read_change().await?;
         let stranded = self.repository.text("stranded")?;
         if let Some(path) = self.repository.text("submodules")?.lines().next() {
@@ -69,30 +107,16 @@ impl Turn<'_, '_> {
                 "it is not in the working tree, but in a stash or on another branch ({stranded})"
             )));
         }
-        let text = self.read_text(summary)?;
-        let claims_goal =
-            self.repository.checkout.requires_goal() && !summary::has_reply(&text.summary);
-        if claims_goal || !self.is_empty(&change, &text) {
-            return Ok(Draft {
-                change,
-                text,
-                repairs: Repairs::default(),
-            });
-        }
-        let nested = self.repository.text("nested")?;
-        if let Some((path, _)) = nested.split_once('\0')
-            && !summary::has_reply(&text.summary)
-        {
-            return Err(self.refuse(&format!(
-                "it has only the clone {path:?}, whose own .git would make it a submodule"
-            )));
-        }
-        Err(self.end_without_change(text.summary).await?)
+        Ok(Draft {
+            change,
+            text: self.read_text(summary)?,
+            repairs: Repairs::default(),
+        })
     }
 
-    /// Whether it is such a claim.
+    /// Whether the draft only claims to have met the goal.
     pub(super) fn lacks_change(&self, draft: &Draft) -> bool {
-        self.repository.checkout.requires_goal() && draft.change.files.is_empty()
+        self.repository.checkout.requires_goal() && self.is_empty(draft)
     }
 
     pub(super) async fn end_without_change(&self, summary: String) -> Result<Outcome> {
@@ -135,15 +159,16 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// A merge counts only if the agent of this turn or an earlier one has worked on it.
-    fn is_empty(&self, change: &Change, text: &Text) -> bool {
+    /// A merge counts only if it is the turn's purpose, or an agent has worked on it.
+    pub(super) fn is_empty(&self, Draft { change, text, .. }: &Draft) -> bool {
         let (repository, checkout) = (self.repository, self.repository.checkout);
         let titles = (&checkout.pull_request_title, &text.pull_request_title);
         let is_retitled = matches!(titles, (Some(old), Some(new)) if old != new);
         if checkout.merge_commit.is_none() {
             return change.files.is_empty() && !is_retitled;
         }
-        let is_resolved = repository.has("earlier.patch")
+        let is_resolved = (repository.has("earlier.patch")
+            || checkout.plan.agent != AgentUse::First)
             && !repository.has("unapplied")
             && !repository.has("merge-conflicts");
         repository.has("untouched") && text.commit_message.is_none() && !is_resolved && !is_retitled
@@ -167,10 +192,16 @@ impl Turn<'_, '_> {
             commit_message: Some(format!("{message:.MESSAGE_CHARACTERS$}"))
                 .filter(|it| !it.is_empty()),
             // The current title still overrides the new one of a continued proposal.
-            pull_request_title: first_line(&masked(&title)).filter(|it| {
-                let checkout = repository.checkout;
-                checkout.patch.is_some() || Some(it) != checkout.pull_request_title.as_ref()
-            }),
+            pull_request_title: repository
+                .checkout
+                .plan
+                .title
+                .clone()
+                .or(first_line(&masked(&title)))
+                .filter(|it| {
+                    let checkout = repository.checkout;
+                    checkout.patch.is_some() || Some(it) != checkout.pull_request_title.as_ref()
+                }),
             left_out: left_out
                 .lines()
                 .take(LEFT_OUT_PATHS)

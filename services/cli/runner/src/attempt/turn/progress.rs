@@ -12,7 +12,7 @@ impl Turn<'_, '_> {
     /// The file has a line of JSON and then the patch, so that the two always belong together. It
     /// has no pass: each attempt runs the verification that it reports.
     pub(super) async fn store_progress(&self, draft: &Draft) -> Result<()> {
-        if let Some(patch) = draft.change.patch.as_ref().filter(|_| self.verifies) {
+        if let Some(patch) = draft.change.patch.as_ref().filter(|_| self.verifies()) {
             let mut content = serde_json::to_vec(&(&draft.text, &draft.repairs))?;
             content.push(b'\n');
             content.extend(patch);

@@ -38,16 +38,20 @@ impl Turn<'_, '_> {
             "pull_request_title": text.pull_request_title,
             "left_out": text.left_out,
             "merge_commit": checkout.merge_commit,
+            "made_by": repairs.maker,
         });
         // A script's output is often a log, which nobody meant to post.
-        if self.attempt.program.has_preset && !summary::has_reply(&text.summary) {
+        if self.attempt.program.has_preset
+            && repairs.has_had_agent()
+            && !summary::has_reply(&text.summary)
+        {
             request["reply"] = json!(text.summary);
         }
-        if self.verifies {
+        if self.verifies() {
             request["verification"] = json!({
                 "tree": change.tree,
                 "commands": runs,
-                "parent_commands": repairs.parent_runs,
+                "parent_commands": self.base_runs.as_ref().filter(|_| runs.iter().any(|it| !it.has_passed() && !it.is_goal())),
                 "repairs": repairs.count,
                 "repaired_paths": Vec::from_iter(repairs.paths.iter().take(REPAIRED_PATHS)),
             });

@@ -1,12 +1,15 @@
 //! Runs a repository's scripts on a fresh checkout of the change, and lets the agent repair it.
 
 use anyhow::{Result, ensure};
+use devart_core::coding::test_files::{is_manifest, is_test_file};
+use devart_core::coding::verification::{self, Finding};
 
+use super::draft::Maker;
 use super::{Draft, Turn};
 use crate::attempt::Outcome;
-use crate::checkout::{Repository, Stage};
+use crate::checkout::{Checkout, Repository, Stage};
 use crate::directory::Directory;
-use crate::scripts::{Checks, Run, Start};
+use crate::scripts::{Checks, Run, ScriptFailed, Start};
 use crate::summary;
 
 const MAX_REPAIRS: u32 = 2;
@@ -24,14 +27,15 @@ pub(super) enum Repair {
 impl Turn<'_, '_> {
     /// `draft` must be the change that was collected last. Without verification, nothing runs.
     pub(super) async fn verify(&mut self, draft: &mut Draft) -> Result<Vec<Run>> {
-        if !self.verifies {
+        if !self.verifies() {
             return Ok(Vec::new());
         }
         let (attempt, tree) = (self.attempt, &draft.change.tree);
         attempt
             .log(&format!("verifying the tree {tree} in a fresh checkout"))
             .await;
-        let runs = self.run_afresh(Some(draft)).await?;
+        let mut runs = self.run_afresh(Some(draft)).await?;
+        self.compare_with_base(draft, &mut runs).await?;
         if self.has_failed(&runs) {
             attempt.log("the verification failed").await;
             draft.repairs.failures.insert(tree.clone(), runs.clone());
@@ -44,6 +48,39 @@ impl Turn<'_, '_> {
             attempt.log("the verification passed").await;
         }
         Ok(runs)
+    }
+
+    /// The base runs once in an attempt, and only if there is something to compare.
+    async fn compare_with_base(&mut self, draft: &Draft, runs: &mut [Run]) -> Result<()> {
+        let may_stop_tests = draft
+            .change
+            .paths()
+            .any(|it| is_test_file(it) || is_manifest(it));
+        let differs = |it: &Run| {
+            !it.has_passed() && !it.is_goal()
+                || it.tests.is_some()
+                || it.is_check() && may_stop_tests
+        };
+        if self.base_runs.is_none() && runs.iter().any(differs) {
+            self.attempt
+                .log("running the same scripts without the change")
+                .await;
+            self.base_runs = Some(self.run_afresh(None).await?);
+        }
+        let (base, count) = (self.base_runs.as_deref().unwrap_or_default(), runs.len());
+        for run in runs {
+            run.compare_tests(base, count, &self.shell.secrets);
+        }
+        Ok(())
+    }
+
+    /// A repair is of no use if the only failures are those of the base.
+    fn needs_repair(&self, runs: &[Run]) -> Result<bool> {
+        let (goal, scripts): (Vec<_>, Vec<_>) = runs.iter().cloned().partition(Run::is_goal);
+        let record = serde_json::json!([scripts, self.base_runs.as_deref().unwrap_or_default()]);
+        let [scripts, base]: [Vec<verification::Run>; 2] = serde_json::from_value(record)?;
+        let is_old = verification::finding(&scripts, &base) == Finding::OldFailures;
+        Ok(self.has_failed(if is_old { &goal } else { runs }))
     }
 
     /// A test may fail only sometimes.
@@ -77,40 +114,24 @@ impl Turn<'_, '_> {
         draft: &mut Draft,
         runs: &[Run],
     ) -> Result<Repair, Outcome> {
-        if !self.has_failed(runs) {
+        if !self.needs_repair(runs)? || !self.may_repair(draft).await? {
             return Ok(Repair::None);
         }
-        let has_failed_script = runs.iter().any(|it| !it.has_passed() && !it.is_goal());
-        if draft.repairs.parent_runs.is_none() && has_failed_script {
-            self.attempt
-                .log("running the same scripts without the change")
-                .await;
-            draft.repairs.parent_runs = Some(self.run_afresh(None).await?);
-        }
-        // A repair's message would replace the answer or the question that a user has yet to read.
-        let only_replies = !draft.text.replaces_body && summary::has_reply(&draft.text.summary);
-        if draft.repairs.count >= MAX_REPAIRS || only_replies {
-            return Ok(Repair::None);
-        } else if !self.launcher.has_session() {
-            self.attempt
-                .log("the command left no session, so it cannot repair its change")
-                .await;
-            return Ok(Repair::None);
-        }
-        draft.repairs.count += 1;
-        self.attempt
-            .log(&format!(
-                "starting repair {} of {MAX_REPAIRS}",
-                draft.repairs.count
-            ))
-            .await;
         let missed_beats = self.attempt.api.missed_beats();
-        let prompt = match self.lacks_change(draft) {
+        let base = self.base_runs.clone();
+        let base = base.filter(|_| runs.iter().any(|it| !it.has_passed() && !it.is_goal()));
+        let mut prompt = match self.lacks_change(draft) {
             true => format!(include_str!("unmet_goal.txt"), report(runs)),
-            false => prompt(draft, runs),
+            false => prompt(draft, runs, base.as_deref()),
         };
-        let parent_runs = draft.repairs.parent_runs.iter().flatten();
-        let shown = Vec::from_iter(runs.iter().chain(parent_runs));
+        if !draft.repairs.has_had_agent() {
+            self.prepare().await?;
+            prompt = format!(
+                "{}\nThe change in the working tree is now yours. {prompt}",
+                self.first_prompt()
+            );
+        }
+        let shown = Vec::from_iter(runs.iter().chain(base.iter().flatten()));
         match self.run_repair(&prompt, &shown).await {
             Ok(repaired) => Ok(self.adopt(draft, repaired).await?),
             // After an outage of devart, the next attempt repeats the repair.
@@ -128,6 +149,27 @@ impl Turn<'_, '_> {
         }
     }
 
+    /// The agent's first run on the change of a script or a merge does not count as a repair.
+    async fn may_repair(&self, draft: &mut Draft) -> Result<bool, Outcome> {
+        if !draft.repairs.has_had_agent() {
+            return self.may_start_agent().await;
+        }
+        // A repair's message would replace the answer or the question that a user has yet to read.
+        let only_replies = !draft.text.replaces_body && summary::has_reply(&draft.text.summary);
+        if draft.repairs.count >= MAX_REPAIRS || only_replies || !self.may_start_agent().await? {
+            return Ok(false);
+        } else if !self.launcher.has_session() {
+            self.attempt
+                .log("the command left no session, so it cannot repair its change")
+                .await;
+            return Ok(false);
+        }
+        draft.repairs.count += 1;
+        let note = format!("starting repair {} of {MAX_REPAIRS}", draft.repairs.count);
+        self.attempt.log(&note).await;
+        Ok(true)
+    }
+
     async fn run_repair(&mut self, prompt: &str, shown: &[&Run]) -> Result<Draft, Outcome> {
         let ready = self.set_up().await?;
         self.give_outputs(shown).await;
@@ -140,10 +182,18 @@ impl Turn<'_, '_> {
     /// Even a repair without a change has a new summary, which may explain the failure.
     async fn adopt(&self, draft: &mut Draft, mut repaired: Draft) -> Result<Repair> {
         let has_changed = repaired.change.tree != draft.change.tree;
-        draft
-            .repairs
-            .paths
-            .extend(draft.change.difference(&repaired.change));
+        let repairs = &mut draft.repairs;
+        if repairs.has_had_agent() {
+            repairs
+                .paths
+                .extend(draft.change.difference(&repaired.change));
+        }
+        repairs.is_handed_over = true;
+        repairs.maker = match repairs.maker {
+            Maker::Script if has_changed => Maker::Both,
+            Maker::Nobody if has_changed => Maker::Agent,
+            maker => maker,
+        };
         if repaired.text.summary.trim().is_empty() {
             repaired.text.summary = std::mem::take(&mut draft.text.summary);
             repaired.text.replaces_body = draft.text.replaces_body;
@@ -161,17 +211,31 @@ impl Turn<'_, '_> {
         })
     }
 
-    /// Runs the scripts in a new directory, with the change or without it.
+    /// Runs the scripts in a new directory, with the change or on the base.
     async fn run_afresh(&mut self, draft: Option<&Draft>) -> Result<Vec<Run>> {
-        let parent = self.repository.checkout.without_change();
+        let own = self.repository.checkout;
+        let base = own.at(&self.repository.fork_point()?);
         let checks = match draft.is_some_and(|it| self.lacks_change(it)) {
             true => Checks::OnlyGoal,
             false => Checks::All,
         };
-        let (checkout, name) = match draft {
-            Some(_) => (self.repository.checkout, "change"),
-            None => (&parent, "parent"),
-        };
+        let (checkout, name) = draft.map_or((&base, "parent"), |_| (own, "change"));
+        let running = self.run_in_fresh(checkout, name, draft, Start::Verification, checks);
+        let mut runs = running.await?.0;
+        let id = draft.map_or(&checkout.commit, |it| &it.change.tree);
+        self.store_outputs(id, &mut runs).await?;
+        Ok(runs)
+    }
+
+    /// The checkout comes from the turn's own repository, so the history is downloaded only once.
+    pub(super) async fn run_in_fresh(
+        &mut self,
+        checkout: &Checkout,
+        name: &str,
+        draft: Option<&Draft>,
+        start: Start,
+        checks: Checks,
+    ) -> Result<(Vec<Run>, Option<ScriptFailed>)> {
         let directory =
             Directory::for_verification(self.shell.directory, name, self.attempt.options.keep)?;
         let shell = &mut self.shell.within(&directory.path);
@@ -197,18 +261,9 @@ impl Turn<'_, '_> {
             fresh.run(shell, Stage::Submodule(&source, path)).await?;
         }
         let cache = self.attempt.cache(checkout).filter(|_| self.uses_cache);
-        let running = self.attempt.run_scripts(
-            shell,
-            &self.launcher,
-            &fresh,
-            Start::Verification,
-            checks,
-            cache,
-        );
-        let mut runs = running.await?.0;
-        let id = draft.map_or(&checkout.commit, |it| &it.change.tree);
-        self.store_outputs(id, &mut runs).await?;
-        Ok(runs)
+        self.attempt
+            .run_scripts(shell, &self.launcher, &fresh, start, checks, cache)
+            .await
     }
 }
 
@@ -216,7 +271,7 @@ fn report(runs: &[Run]) -> String {
     runs.iter().map(Run::report).collect()
 }
 
-fn prompt(draft: &Draft, runs: &[Run]) -> String {
+fn prompt(draft: &Draft, runs: &[Run], base: Option<&[Run]>) -> String {
     let left_out = match draft.text.left_out.join(", ") {
         paths if paths.is_empty() => paths,
         paths => format!(
@@ -224,9 +279,7 @@ fn prompt(draft: &Draft, runs: &[Run]) -> String {
              delete the .git of a clone: {paths}\n"
         ),
     };
-    let without_change = draft.repairs.parent_runs.as_deref();
-    let without_change =
-        without_change.map(|it| format!("\nWithout your change:\n\n{}", report(it)));
+    let without_change = base.map(|it| format!("\nWithout your change:\n\n{}", report(it)));
     format!(
         include_str!("repair.txt"),
         with_change = report(runs),

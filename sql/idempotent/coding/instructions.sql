@@ -1,0 +1,109 @@
+-- What an assignment is told to do: its payload and its prompt, with its campaign's revisions.
+
+-- The revisions that apply to a run. Each is named by the version of the workflow that it stored.
+create or replace function devart_private.revisions_of_run(p_run_id uuid)
+returns table (version int, changes jsonb) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select n.version, c.changes
+    from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
+    join devart.workflows n on (n.project_id, n.name) = (w.project_id, w.name)
+    join devart_private.campaign_revisions c on c.workflow_id = n.id
+    where r.id = p_run_id and n.version > w.version
+$$;
+
+-- The instructions of a conversation's assignment up to this revision, or with all of them. They
+-- have `revised` if a revision has changed the prompt or added a note. Null for an issue.
+create or replace function devart_private.instructions_of(p_issue_id uuid, p_revision int)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task constant devart.tasks := (
+        select t from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+        where a.issue_id = p_issue_id order by a.task_id desc limit 1);
+    v_all jsonb := v_task.payload || jsonb_build_object('prompt', v_task.description);
+    v_changes jsonb;
+begin
+    for v_changes in
+        select r.changes from devart_private.revisions_of_run(v_task.workflow_run_id) r
+        where r.version <= coalesce(p_revision, r.version) order by r.version
+    loop
+        v_all := v_all || (v_changes - 'note' - 'max_open') || jsonb_strip_nulls(jsonb_build_object(
+            'notes', coalesce(v_all -> 'notes', '[]') || (v_changes -> 'note'),
+            'revised', nullif(v_changes ?| '{prompt,note}', false)));
+    end loop;
+    return (select jsonb_object_agg(e.key, e.value) from jsonb_each(v_all) e where e.value <> 'null');
+end
+$$;
+
+-- Until its commit is fixed, a turn has the newest.
+create or replace function devart_private.instructions_of_turn(p_turn devart_private.issue_turns)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.instructions_of(
+        p_turn.issue_id, case when p_turn.commit_id is not null then coalesce(p_turn.revision, 0) end)
+$$;
+
+create or replace function devart_private.prompt_with_notes(p_prompt text, p_instructions jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(concat_ws(e'\n\n', p_prompt, (
+        select string_agg(n, e'\n\n') from jsonb_array_elements_text(p_instructions -> 'notes') n)), '')
+$$;
+
+-- The last revision that changes the work itself, or 0.
+create or replace function devart_private.newest_revision(p_issue_id uuid)
+returns int language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(max(r.version), 0)
+    from devart_private.assignments a join devart.tasks t on t.id = a.task_id,
+        devart_private.revisions_of_run(t.workflow_run_id) r
+    where a.issue_id = p_issue_id and r.changes - 'max_open' <> '{}'
+$$;
+
+-- The revision with which a conversation's work was made. Null before any work. A turn that has
+-- failed or was cancelled counts only if there is no other.
+create or replace function devart_private.revision_of_work(p_issue_id uuid)
+returns int language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(u.revision, 0)
+    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    where u.issue_id = p_issue_id and u.subject is not null
+      and (u.commit_id is not null or t.status = 'FAILED')
+    order by t.status in ('FAILED', 'CANCELLED') and (
+            select p.state from devart_private.proposals p where p.task_id = t.id
+            order by p.created_at desc limit 1) is distinct from 'returned',
+        u.created_at desc
+    limit 1
+$$;
+
+create or replace function devart_private.has_earlier_instructions(p_issue_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when n = 0 then false
+        else coalesce(devart_private.revision_of_work(p_issue_id) < n, false) end
+    from devart_private.newest_revision(p_issue_id) n
+$$;
+
+-- Null unless the conversation is that of an assignment without a prompt.
+create or replace function devart_private.why_no_model(p_issue_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select 'The assignment has no prompt, so it calls no model. To change its script or to add a '
+        'prompt: devart campaign revise NAME --redo'
+    from devart_private.instructions_of(p_issue_id, null) g where not g ? 'prompt'
+$$;
+
+-- When a turn starts its coding agent: first, if_needed, or never.
+create or replace function devart_private.agent_of_turn(
+    p_turn devart_private.issue_turns, p_instructions jsonb
+)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_instructions ? 'dry_run' or p_turn.kind = 'screening'
+            or not p_instructions ? 'prompt'
+                and (p_turn.is_afresh or p_turn.kind in ('update', 'outdated')) then 'never'
+        when p_turn.kind = 'update'
+            or p_turn.runs_script and (p_turn.is_afresh or p_turn.kind = 'outdated') then 'if_needed'
+        else 'first' end
+$$;
