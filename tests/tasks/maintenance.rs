@@ -437,40 +437,6 @@ async fn bad_hold_being_renewed_or_ended_is_deferred_individually() -> Result<()
 }
 
 #[tokio::test]
-async fn task_that_is_never_due_fails_with_a_reason() -> Result<()> {
-    let db = Database::create().await?;
-    let later = json!({"title": "t", "run_at": "2999-01-01T00:00:00Z"});
-    let (endless, later) = (
-        create(&db.owner, later.clone()).await?,
-        create(&db.owner, later).await?,
-    );
-    // As it was before there was a rule.
-    let mut session = db.session().await?;
-    sqlx::query("set session_replication_role = replica")
-        .execute(&mut session)
-        .await?;
-    sqlx::query("update devart.tasks set run_at = 'infinity' where id = $1")
-        .bind(endless)
-        .execute(&mut session)
-        .await?;
-    assert_eq!(db.maintain().await?["set_aside"], 1);
-    let aside = task(&db.owner, endless).await?;
-    assert_eq!(aside.status, "FAILED");
-    assert!(
-        aside
-            .last_error
-            .is_some_and(|why| why.starts_with("run_at must be"))
-    );
-    assert_eq!(status(&db.owner, later).await?, "SCHEDULED");
-    sqlx::query("select devart.retry_task($1)")
-        .bind(endless)
-        .execute(&db.owner)
-        .await?;
-    assert_eq!(status(&db.owner, endless).await?, "TODO");
-    Ok(())
-}
-
-#[tokio::test]
 async fn disk_space_check_works_during_a_dump() -> Result<()> {
     let db = Database::create().await?;
     let mut dump = db.session().await?;

@@ -180,6 +180,12 @@ async fn keeps_each_value(version: &str) -> Result<Database> {
                      select from devart.tasks t where t.id::text = old ->> 'task_id'
                        and t.kind = 'assignment' and t.status = 'WAITING')"
             }
+            // Chains have become lists, which bodies.rs reads.
+            "devart_private.model_bodies" => {
+                "r @> (old - '{members,messages,member_parts,message_parts}'::text[])
+                 and (old ->> 'member_parts' is null or r @> (old - 'members' - 'messages'))"
+            }
+            "devart_private.model_messages" => "r @> (old - 'previous')",
             _ => "r @> old",
         };
         let lost = format!(

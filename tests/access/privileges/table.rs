@@ -120,6 +120,10 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.continue_assignment('{assignment}', 'm')",
         "--++----++-",
     ),
+    (
+        "select devart.redo_assignment('{assignment}')",
+        "--++----++-",
+    ),
     ("select devart.assignment('{assignment}')", "-+++----++-"),
     ("select devart.campaign('{campaign}')", "-+++----++-"),
     (

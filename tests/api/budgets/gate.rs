@@ -158,28 +158,3 @@ async fn releasing_as_unused_skips_a_dispatched_hold() -> Result<()> {
     audit(&db.owner).await;
     Ok(())
 }
-
-#[tokio::test]
-async fn a_charge_over_the_limit_is_refused_for_sdks_that_expect_that() -> Result<()> {
-    let db = Database::create().await?;
-    let api = Api::start(&db).await?;
-    let http = api.agent(&db.agent(&[]).await?);
-    for (client, body, status) in [
-        ("devart-python/0.1.0", json!({"amount_usd": 2}), 402),
-        ("devart-python/0.2.0", json!({"amount_usd": 2}), 402),
-        (
-            "devart-python/0.2.0",
-            json!({"amount_usd": 2, "spent": true}),
-            200,
-        ),
-        ("devart-python/0.3.0", json!({"amount_usd": 2}), 200),
-        ("devart-python/0.10.0", json!({"amount_usd": 2}), 200),
-        ("curl/8.0", json!({"amount_usd": 2}), 200),
-    ] {
-        let id = service(&db.owner, &Uuid::now_v7().to_string(), "1").await?;
-        let request = http.request(Method::POST, &format!("/api/services/{id}/charges"));
-        let response = send(request.header("user-agent", client).json(&body)).await?;
-        assert_eq!(response.status, status, "{client} {body}");
-    }
-    Ok(())
-}

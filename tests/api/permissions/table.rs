@@ -201,6 +201,12 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"message": "m"}"#,
         "--++----++-",
     ),
+    (
+        "POST",
+        "/api/assignments/{assignment}/redo",
+        "{}",
+        "--++----++-",
+    ),
     ("GET", "/api/tasks/{own}/issue/texts", "", "-+++----++-"),
     ("GET", "/api/tasks/{own}/activity", "", "-+++----++-"),
     ("GET", "/api/tasks/counts", "", "-+++----++-"),

@@ -252,7 +252,12 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
     ),
     (
         "start turns only of an assignment that nothing holds (github::issues::assignments)",
-        &["assign", "continue_assignment"],
+        &[
+            "assign",
+            "continue_assignment",
+            "redo_assignment",
+            "revise_campaign",
+        ],
     ),
     ("only reads its task", &["gateway_token"]),
     (

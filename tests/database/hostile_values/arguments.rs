@@ -58,6 +58,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("assignment_problems.repository", "<assignment.repository>"),
     ("assignment.id", "<assignment.id>"),
     ("continue_assignment.id", "<assignment.id>"),
+    ("redo_assignment.id", "<assignment.id>"),
     // proposals
     (
         "propose_change.task_id",

@@ -4,6 +4,8 @@ mod campaign;
 mod crashes;
 mod goals;
 pub mod readme;
+mod scripts;
+mod verdicts;
 
 use std::path::Path;
 use std::process::{Command, Stdio};
