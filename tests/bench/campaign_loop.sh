@@ -1,6 +1,7 @@
 #!/bin/sh
-# What a user would write instead of a dry run. Reads repositories from standard input, and prints
-# each one in which $GOAL fails. Needs $GITHUB, $SETUP and $CONCURRENCY too.
+# What a user would write instead of a campaign. Reads repositories from standard input, and prints
+# each one in which $GOAL fails. With a $SCRIPT, it then runs $SETUP, that script and $TESTS there.
+# Needs $GITHUB and $CONCURRENCY too.
 set -eu
 
 if [ $# -eq 0 ]; then
@@ -10,11 +11,8 @@ fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-confined() {
-    bwrap --unshare-all --die-with-parent --ro-bind / / --dev /dev --proc /proc --tmpfs /tmp \
-        --bind "$work" /tmp/work --chdir /tmp/work bash -ec "$1" >/dev/null
-}
-
-git clone -q "$GITHUB/$1.git" "$work"
-confined "$SETUP"
-confined "$GOAL" || echo "$1"
+git clone -q --depth 1 "$GITHUB/$1.git" "$work"
+cd "$work"
+if sh -c "$GOAL" >/dev/null; then exit; fi
+echo "$1"
+[ -z "$SCRIPT" ] || sh -ec "$SETUP; $SCRIPT; $TESTS"

@@ -13,7 +13,7 @@ use crate::support::budget::{
     standing, usd,
 };
 use crate::support::maintenance::maintain;
-use crate::support::queue::{claim, claim_batch, create, expire_lease, make_due, status, task};
+use crate::support::queue::{claim, claim_batch, create, expire_lease, make_due, status};
 use crate::support::sources;
 use crate::support::wait::eventually;
 

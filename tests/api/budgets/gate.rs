@@ -1,14 +1,12 @@
 //! Money is asked for, settled and released; a refusal says what would do.
 
 use anyhow::{Context, Result};
-use reqwest::Method;
 use serde_json::json;
 use uuid::Uuid;
 
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{audit, service, standing, usd};
-use crate::support::http::send;
 
 #[tokio::test]
 async fn money_is_reserved_settled_and_released() -> Result<()> {

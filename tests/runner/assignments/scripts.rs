@@ -1,10 +1,13 @@
 //! A script makes a campaign's change, and a model is paid only where it leaves work.
 
+use std::time::{Duration, Instant};
+
 use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{CALL_MODEL, Site, assert_has};
 use crate::support::cli::Folder;
+use crate::support::wait::TIMEOUT;
 
 /// Each line of `code` is a test, which fails if the line has `bad`.
 const FILE: &str = r#"setup: echo installing
@@ -56,14 +59,24 @@ fn start_without_agent(site: &Site) -> Result<tokio::process::Child> {
 
 /// Waits until the rows of a run have these states, and returns them.
 async fn until_states(site: &Site, run: &str, states: &[&str]) -> Result<Value> {
-    let rows = format!("devart.campaign('{}') -> 'assignments'", run.trim());
-    site.until(&format!(
-        "select jsonb_path_query_array(r, '$[*].state') = '{}' and not r @? '$[*] ? (
-             @.state == \"failed\" && @.status != \"FAILED\")' from coalesce({rows}) r",
-        json!(states)
-    ))
-    .await;
-    Ok(serde_json::from_str(&site.sql(&format!("select {rows}"))?)?)
+    let query = format!("select devart.campaign('{}') -> 'assignments'", run.trim());
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        let rows: Vec<Value> = serde_json::from_str(&site.sql(&query)?)?;
+        let is_ending = |it: &Value| it["state"] == "failed" && it["status"] != "FAILED";
+        if rows.iter().map(|it| &it["state"]).eq(states) && !rows.iter().any(is_ending) {
+            return Ok(json!(rows));
+        }
+        let logs = || site.sh("tail -n 20 ~/*.log").map(|it| it.stdout);
+        assert!(
+            Instant::now() < deadline,
+            "not {states:?}: {}\n{}",
+            json!(rows),
+            logs()?
+        );
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        site.until("select true").await;
+    }
 }
 
 fn proposal(site: &Site, row: &Value) -> Result<Value> {
@@ -91,17 +104,14 @@ async fn only_breaks_are_paid(broken: usize, plain: usize, done: usize) -> Resul
         ]
         .concat(),
     );
-    // Its first run hangs in the middle of its work, until the runner is killed.
-    let agent = format!(
-        "grep -q 'The test a failed'; echo begun; while [ -e ~/../../agent/hang ]; do sleep 0.1; done
-         {CALL_MODEL}\nsed -i 's/ bad//' code; echo Repaired."
-    );
     let site = site(&codes, SCRIPT, "").await?;
     let hang = site.home.path("agent/hang");
-    site.home.write(
-        "agent/run",
-        agent.replace("~/../../agent/hang", &hang.to_string_lossy()),
-    )?;
+    // Its first run hangs in the middle of its work, until the runner is killed.
+    let agent = format!(
+        "grep -q 'The test a failed'; echo begun; while [ -e {hang} ]; do sleep 0.1; done
+         {CALL_MODEL}\nsed -i 's/ bad//' code; echo Repaired."
+    );
+    site.home.write("agent/run", agent)?;
     site.home.write("agent/hang", "")?;
     let needing = 1 + broken + plain;
     let options = format!("--max-open {needing} --pr-title 'Say new' --pr-body 'As agreed.'");

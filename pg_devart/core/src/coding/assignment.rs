@@ -266,6 +266,7 @@ mod tests {
 
     fn step(stage: Stage, pull: Option<PullRequest>, is_open: bool, turn: Option<Turn>) -> Step {
         let facts = Facts {
+            screening: None,
             stage,
             pull_request: pull,
             has_open_turn: is_open,
@@ -383,6 +384,7 @@ mod tests {
         ] {
             let facts = Facts {
                 stage: Started,
+                screening: None,
                 pull_request: None,
                 has_open_turn: false,
                 last_turn: Some(Turn {
@@ -411,6 +413,7 @@ mod tests {
             (Started, None, Some(FAILED), TakenKey::Open, Fail),
         ] {
             let facts = Facts {
+                screening: None,
                 stage,
                 pull_request,
                 has_open_turn: false,

@@ -257,7 +257,7 @@ mod tests {
         ] {
             let turn = turn(&changes)?;
             assert!(keys.insert(turn.cache_inputs()), "{changes}");
-            assert_eq!(turn.without_change().cache_inputs(), turn.cache_inputs());
+            assert_eq!(turn.at_base().cache_inputs(), turn.cache_inputs());
         }
         for changes in [
             json!({"has_given_environment": false, "environment": more}),

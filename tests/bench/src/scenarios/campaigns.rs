@@ -1,11 +1,11 @@
-//! A dry run against a shell loop, and how a campaign grows with its repositories.
+//! A dry run and a campaign of a script against shell loops, and how a campaign grows with its repositories.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use devart_kit::http_client;
-use devart_mocks::github::StandIn;
+use devart_mocks::github::{StandIn, Trouble};
 use devart_tests::support::wait::eventually;
 use reqwest::{Client, Method};
 use serde_json::{Value, json};
@@ -20,7 +20,11 @@ use crate::compare::{Compared, turns};
 use crate::report::Report;
 
 const CONCURRENCY: &str = "4";
-const SETUP: &str = "python3 -m venv --without-pip .venv";
+const SETUP: &str = "sleep 2";
+const SCRIPT: &str = "sed -i s/utcnow/now/ app/clock.py";
+const TESTS: &str = "grep -q started app/clock.py";
+const COMMITS: u32 = 2000;
+const LATENCY: Duration = Duration::from_millis(50);
 const GOAL: &str = "! git grep -n utcnow";
 /// The goal fails in one of this many repositories.
 const RARITY: u32 = 5;
@@ -46,9 +50,10 @@ pub async fn run(cluster: &BenchCluster, count: u32, report: &mut Report) -> Res
         };
         let files = json!({
             "README.md": name, "app/clock.py": format!("started = datetime.{call}()\n"),
-            ".gitignore": ".venv\n", ".github/devart.yml": format!("setup: {SETUP}\n"),
+            ".github/devart.yml": format!("setup: {SETUP}\nverify:\n  tests: {TESTS}\n"),
         });
         github.act(json!({"action": "push", "repository": name, "files": files}))?;
+        github.git_with_input(name, &["fast-import", "--quiet"], history().as_bytes())?;
     }
     let (_bridge, api) = start_services(cluster, &github).await?;
     let (agent, runner_key) = cluster.register_agent("coder")?;
@@ -70,42 +75,71 @@ pub async fn run(cluster: &BenchCluster, count: u32, report: &mut Report) -> Res
     })
     .await;
 
-    let mut seconds = [Vec::new(), Vec::new()];
-    for turn in turns(3) {
-        let (elapsed, needed) = match turn {
-            0 => shell_loop(&github, &names).await?,
-            _ => bench.dry_run().await?,
-        };
-        let expected = count.div_ceil(RARITY) as usize;
-        ensure!(
-            needed == expected,
-            "the goal failed in {needed}, and not in {expected}"
+    for (script, what, target) in [
+        ("", "a dry run", 1.25),
+        (SCRIPT, "a script with its tests", 1.5),
+    ] {
+        let mut seconds = [Vec::new(), Vec::new()];
+        for turn in turns(3) {
+            github.recover();
+            github.plan("", (0..50 * count).map(|_| Trouble::Slow(LATENCY)));
+            let (elapsed, needed) = match turn {
+                0 => shell_loop(&github, &names, script).await?,
+                _ => bench.dry_run(script).await?,
+            };
+            let expected = count.div_ceil(RARITY) as usize;
+            ensure!(
+                needed == expected,
+                "the goal failed in {needed}, and not in {expected}"
+            );
+            seconds[turn].push(elapsed);
+        }
+        let compared = Compared::of(&seconds[0], &seconds[1]);
+        report.judge(
+            &format!("{what} over {count} repositories, {CONCURRENCY} at a time"),
+            format!(
+                "{:.1} s, {} a shell loop's {:.1} s",
+                compared.devart,
+                compared.text_as_factor(),
+                compared.bare
+            ),
+            &format!("at most {target} times"),
+            compared.ratio() <= target,
         );
-        seconds[turn].push(elapsed);
     }
-    let compared = Compared::of(&seconds[0], &seconds[1]);
-    report.judge(
-        &format!("a dry run over {count} repositories, {CONCURRENCY} at a time"),
-        format!(
-            "{:.1} s, {} a shell loop's {:.1} s",
-            compared.devart,
-            compared.text_as_factor(),
-            compared.bare
-        ),
-        "at most 2 times",
-        compared.ratio() <= 2.0,
-    );
     bench.growth([count, 10 * count], report).await
 }
 
+/// The input of `git fast-import` that adds commits to `main`.
+fn history() -> String {
+    let commit = |number: u32| {
+        let parent = if number == 0 {
+            "from refs/heads/main^0\n"
+        } else {
+            ""
+        };
+        format!(
+            "commit refs/heads/main\ncommitter a <a@example.org> {number} +0000\ndata 0\n{parent}\
+             M 100644 inline notes/{}\ndata 5\n{number:04}\n\n",
+            number % 50
+        )
+    };
+    (0..COMMITS).map(commit).collect()
+}
+
 /// Returns its seconds, and the number of repositories in which the goal failed.
-async fn shell_loop(github: &StandIn, names: &[String]) -> Result<(f64, usize)> {
+async fn shell_loop(github: &StandIn, names: &[String], script: &str) -> Result<(f64, usize)> {
     let url = github.url().replace("://", "://x-access-token:bench@");
     let started = Instant::now();
     let mut child = Command::new("sh")
         .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/campaign_loop.sh"))
         .envs([("GITHUB", &url[..]), ("CONCURRENCY", CONCURRENCY)])
-        .envs([("SETUP", SETUP), ("GOAL", GOAL)])
+        .envs([
+            ("SETUP", SETUP),
+            ("GOAL", GOAL),
+            ("SCRIPT", script),
+            ("TESTS", TESTS),
+        ])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .kill_on_drop(true)
@@ -121,12 +155,12 @@ async fn shell_loop(github: &StandIn, names: &[String]) -> Result<(f64, usize)> 
 
 impl Bench<'_> {
     /// As [`shell_loop`]. The time includes the start of a runner, whose cache is empty.
-    async fn dry_run(&self) -> Result<(f64, usize)> {
-        let workflow = self.apply("acme", true).await?;
+    async fn dry_run(&self, script: &str) -> Result<(f64, usize)> {
+        let workflow = self.apply("acme", true, script).await?;
         let (home, started) = (tempfile::tempdir()?, Instant::now());
         let _runner = Command::new(std::env::current_exe()?.with_file_name("devart"))
             .args(["agent", "run", "--capability=coding", "--allow-untrusted"])
-            .args(["--concurrency", CONCURRENCY, "--", "false"])
+            .args(["--concurrency", CONCURRENCY])
             .env("DEVART_API_URL", self.api)
             .env("DEVART_API_KEY", &self.runner_key)
             .env("XDG_CACHE_HOME", home.path())
@@ -156,7 +190,7 @@ impl Bench<'_> {
                     'id', {round}e6::bigint + n, 'name', '{owner}/service-' || n)))
                  from generate_series(1, {size}) n"
             ))?;
-            let workflow = self.apply(&owner, false).await?;
+            let workflow = self.apply(&owner, false, "").await?;
             let started = Instant::now();
             let run = self.trigger(&workflow).await?;
             let has_all = format!(
@@ -190,10 +224,10 @@ impl Bench<'_> {
     }
 
     /// Stores a campaign over an owner's repositories, as `devart assign` does.
-    async fn apply(&self, owner: &str, is_dry_run: bool) -> Result<String> {
+    async fn apply(&self, owner: &str, is_dry_run: bool, script: &str) -> Result<String> {
         let assign = json!({
             "repositories": {"match": [format!("{owner}/*")]}, "prompt": "Replace utcnow()",
-            "goal": GOAL, "dry_run": is_dry_run,
+            "goal": GOAL, "dry_run": is_dry_run, "script": Some(script).filter(|it| !it.is_empty()),
         });
         let most = (!is_dry_run).then_some(10);
         let template = json!({"key": "change", "max_parallel": most, "assign": assign});

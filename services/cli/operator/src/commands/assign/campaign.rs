@@ -172,7 +172,7 @@ async fn is_open(remote: &Remote, name: &str) -> Result<bool> {
     {
         for status in ["RUNNING", "PAUSED"] {
             let filter = json!({"workflow_id": version["id"], "status": status, "limit": 1});
-            if remote.get_filtered("/api/runs", &filter).await?["items"][0].is_object() {
+            if remote.get_filtered("/api/workflow-runs", &filter).await?["items"][0].is_object() {
                 return Ok(true);
             }
         }

@@ -189,7 +189,7 @@ mod tests {
     fn built(prompt: &str, arguments: &[&str]) -> Result<Value> {
         let line = ["assign", prompt, "--repo", "a/*"];
         let it = Program::try_parse_from(line.iter().chain(arguments))?.assign;
-        build(&it.new, prompt)
+        build(&it.new, Some(prompt))
     }
 
     #[test]
@@ -254,7 +254,8 @@ mod tests {
             ("--topic=a,b", "--topic must"),
             ("--goal= ", "--goal must"),
             ("--budget=-1", "--budget must"),
-            ("--file=a", "a campaign takes no --file"),
+            ("--file=absent", "cannot read absent"),
+            ("--only-if=node check.js", "--only-if runs `node`"),
             ("--depends-on=0123abcd", "a campaign takes no --depends-on"),
             ("--untrusted", "a campaign takes no --untrusted"),
         ] {

@@ -52,10 +52,11 @@ impl Turn<'_, '_> {
 
     /// The base runs once in an attempt, and only if there is something to compare.
     async fn compare_with_base(&mut self, draft: &Draft, runs: &mut [Run]) -> Result<()> {
-        let may_stop_tests = draft
-            .change
-            .paths()
-            .any(|it| is_test_file(it) || is_manifest(it));
+        let checks = &self.repository.checkout.file().verify;
+        let is_run = |path: &str| checks.iter().any(|it| it.command.contains(path));
+        let mut paths = draft.change.paths();
+        let may_stop_tests = paths
+            .any(|it| is_test_file(it) || is_manifest(it) || is_run(it) && it.ends_with(".sh"));
         let differs = |it: &Run| {
             !it.has_passed() && !it.is_goal()
                 || it.tests.is_some()
