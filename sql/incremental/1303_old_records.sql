@@ -33,3 +33,8 @@ where t.status = 'SCHEDULED' and t.run_at >= '3000-01-01 00:00+00';
 update devart_private.outbox o
 set payload = o.payload || jsonb_build_object('review_id', o.id::text)
 where o.topic = 'github.review' and o.payload ->> 'review_id' is null;
+
+comment on column devart.model_calls.finish_reason is
+    'length, content_filter or tool_calls. Null for any other end, or if it was not recorded.';
+comment on column devart.task_templates.strict_for_each is
+    'Whether for_each fails on a field of text that is not JSON. False only for some old versions.';

@@ -17,7 +17,8 @@ create or replace function devart_private.condition_of_turn(p_turn devart_privat
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.instructions_of_turn(p_turn) ->> 'only_if'
-    where p_turn.has_passed_condition is not true and devart_private.has_no_earlier_work(p_turn)
+    where p_turn.has_passed_condition is not true and (devart_private.has_no_earlier_work(p_turn)
+        or p_turn.kind = 'redo' and p_turn.is_on_branch is false)
 $$;
 
 -- Whether a turn has a goal, and its work could still be not needed, since none of it is on GitHub.
@@ -53,7 +54,8 @@ set search_path = pg_catalog, pg_temp as $$
         'recheck_commit', case when not c.checks_base and devart_private.may_be_unneeded(p_turn)
             and not exists (
                 select from devart_private.issue_turns u
-                where u.issue_id = i.id and u.goal_commit = p_turn.base_head)
+                where u.issue_id = i.id and u.goal_commit = p_turn.base_head
+                  and coalesce(u.revision, 0) = coalesce(p_turn.revision, 0))
             then p_turn.base_head end)
     from devart_private.issues i, devart_private.instructions_of_turn(p_turn) g, lateral (
         select g ? 'dry_run' and not g ? 'script' or p_turn.goal_on_base is distinct from 'failed'

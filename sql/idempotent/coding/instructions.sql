@@ -67,8 +67,8 @@ returns int language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(u.revision, 0)
     from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
-    where u.issue_id = p_issue_id and u.subject is not null
-      and (u.commit_id is not null or t.status = 'FAILED')
+    where u.issue_id = p_issue_id and (u.subject is not null and u.commit_id is not null
+        or t.status = 'FAILED' and (u.subject is not null or u.kind = 'screening'))
     order by t.status in ('FAILED', 'CANCELLED') and (
             select p.state from devart_private.proposals p where p.task_id = t.id
             order by p.created_at desc limit 1) is distinct from 'returned',

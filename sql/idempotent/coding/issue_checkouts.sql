@@ -136,7 +136,7 @@ create or replace function devart_private.turn_to_continue(p_turn devart_private
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.state in ('returned', 'outdated')
-        or devart_private.was_cut_short(t) and p_turn.kind <> 'checks' then t.id end
+        or devart_private.was_cut_short(t) and p_turn.kind not in ('checks', 'update') then t.id end
     from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at

@@ -124,8 +124,12 @@ set search_path = pg_catalog, pg_temp as $$
             coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
         'removed_paths', array(
             select coalesce(f.previous_path, f.path)
-            from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
-            where f.status in ('deleted', 'renamed')),
+            from devart_private.issue_turns o
+            join devart_private.proposals e on e.task_id = o.task_id,
+                jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
+            where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed') and (e.id = p.id
+                or e.state = 'published' and e.created_at < p.created_at
+                    and u.runs_script is not true)),
         'edited_manifests', jsonb_path_query_array(
             coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
         'goal', (
@@ -180,9 +184,10 @@ set search_path = pg_catalog, pg_temp as $$
         'missing_tests', jsonb_path_query_array(
             coalesce(case when p_has_output then v.record end, '{}'),
             '$.commands.tests.missing_names[*]'),
-        'not_covered', (
-            select coalesce(u.not_covered, '{}') from devart_private.issue_turns u
-            where u.task_id = p.task_id),
+        'not_covered', array(
+            select case when p_has_output then n
+                else regexp_replace(n, e'(\n|, most often because of ).*', '') end
+            from devart_private.issue_turns u, unnest(u.not_covered) n where u.task_id = p.task_id),
         'goal', devart_private.goal_in_verification(
             p.task_id, w.verdict -> 'goal', v.record, p_has_output),
         'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),

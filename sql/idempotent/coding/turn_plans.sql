@@ -32,7 +32,7 @@ begin
     v_turn.runs_script := v_instructions ? 'script' and v_turn.kind <> 'screening' and (
         v_turn.kind = 'redo' or v_turn.is_on_branch is not true and (
             v_turn.continues is null or v_turn.revision <> coalesce(v_earlier.revision, 0)
-            or v_turn.kind = 'outdated' and exists (
+            or (v_turn.kind = 'outdated' or v_turn.is_afresh is true) and exists (
                 select from devart_private.proposals p
                 where p.task_id = v_turn.continues and p.made_by = 'script')));
     update devart_private.issue_turns u
@@ -131,6 +131,9 @@ set search_path = pg_catalog, pg_temp as $$
             where a.project_id = p_task.project_id and a.status in ('IDLE', 'BUSY')
               and a.capabilities @> p_task.required_capabilities
               and (a.takes_general_tasks or p_task.required_capabilities <> '{}')
-              and a.id <> all (p_turn.agentless_runners))))
+              and a.id <> all (p_turn.agentless_runners) and not exists (
+                  select from devart_private.declined_tasks d
+                  where d.task_id = p_task.id and d.agent_id = a.id and d.attempt is not null
+                    and d.cause is null))))
     from devart_private.instructions_of_turn(p_turn) g
 $$;

@@ -29,7 +29,11 @@ begin
         select devart_private.prompt_with_notes(case
             when v_turn.kind = 'redo' then concat_ws(e'\n\n', 'The instructions were revised. The '
                 'earlier ones no longer hold, so undo any work that does not fit these:', g ->> 'prompt')
-            when g ? 'revised' then g ->> 'prompt' else p_task.description end, g)
+            -- An assignment that continues another has a user's message as its prompt.
+            when g ? 'revised' then concat_ws(e'\n\n', g ->> 'prompt', (
+                select nullif(p_task.description, g ->> 'prompt') from devart_private.assignments a
+                where a.issue_id = v_turn.issue_id and a.task_id < p_task.parent_task_id limit 1))
+            else p_task.description end, g)
         into p_task.description from devart_private.instructions_of_turn(v_turn) g;
     end if;
     p_task.result := coalesce(v_turn.withheld_result, p_task.result);

@@ -223,7 +223,7 @@ async fn only_a_clear_answer_rules_a_repository_out() -> Result<()> {
             "failed",
             "The condition is broken",
         ),
-        (change, "--only-if 'test -f code' --dry-run", "needed", ""),
+        (change, "--only-if 'grep -q old <code' --dry-run", "needed", ""),
     ]
     .into_iter()
     .enumerate()
@@ -319,9 +319,7 @@ async fn a_revised_script_replaces_the_earlier_change_within_the_same_run() -> R
 
     // A merge of the base that touches none of its files needs no new approval.
     push(&site, 0, json!({"other": ""}))?;
-    let update =
-        "select devart_private.start_update(id) from devart_private.issues where name = 'acme/r00'";
-    assert_eq!(site.sql(update)?, "");
+    site.sh("devart campaign update rename --repo acme/r00 --yes")?.ok();
     site.until(
         "select bool_or(state = 'published') from devart_private.proposals where is_plain_merge",
     )

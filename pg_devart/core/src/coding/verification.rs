@@ -28,7 +28,7 @@ pub struct Facts {
     pub edited_paths: Vec<String>,
     #[serde(default)]
     pub added_paths: Vec<String>,
-    /// Those of `edited_paths` that are deleted or renamed.
+    /// The files that it, or an earlier commit of its pull request, deletes or renames.
     #[serde(default)]
     pub removed_paths: Vec<String>,
     /// The manifests in which it changes lines about tests.

@@ -76,8 +76,15 @@ pub fn read(
     let has_own = files::read(&mut reader, directory, patterns, since)?;
     if !has_own && !output.starts_with(CUT_MARK) {
         let output = without_colors(output);
+        let filed = reader.results.compare(None, 0).passed;
         printed::read(&mut reader, &output);
-        if !reader.has_report {
+        if reader.has_report {
+            // Another suite of the same command may have left only its totals.
+            let mut all = Reader::new(directory);
+            totals::read(&mut all, &output);
+            let others = all.results.compare(None, 0).passed.saturating_sub(filed);
+            reader.results.add_unnamed(Outcome::Passed, others);
+        } else {
             totals::read(&mut reader, &output);
         }
     }

@@ -301,7 +301,7 @@ impl<'a> Scripts<'a> {
             run.problem = goal::examine(exit_code, &trace, goal.is_condition);
         }
         let has_found_changes = prepared.compares && !run.has_passed();
-        if run.problem.is_none() && prepared.may_write && !has_found_changes {
+        if run.problem.is_none() && prepared.may_write && !has_found_changes && !goal.is_condition {
             run.problem = self.changed_files(shell).await?.map(|paths| {
                 format!(
                     "it changed tracked files: {paths:.800}. A goal must only check, so leave out \

@@ -1,6 +1,8 @@
 //! What the tests' reports add to the exit codes of a verification. The agent's code writes the
 //! reports, so they never turn a failed command into a pass.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use super::{Facts, Run, Verdict};
@@ -96,10 +98,11 @@ fn test_changes(facts: &Facts, commands: &[Run]) -> Vec<String> {
         chooses_tests(path)
             || is_script(path)
             || facts.edited_manifests.contains(path)
-            || facts.removed_paths.contains(path) && is_test_file(path)
     });
     let added = facts.added_paths.iter().filter(|it| chooses_tests(it));
-    edited.chain(added).cloned().collect()
+    let removed = facts.removed_paths.iter().filter(|it| is_test_file(it));
+    let all = BTreeSet::from_iter(edited.chain(added).chain(removed));
+    all.into_iter().cloned().collect()
 }
 
 fn summary(verdict: &Verdict) -> String {

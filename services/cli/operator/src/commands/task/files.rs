@@ -39,8 +39,8 @@ pub struct Download {
     /// The workspace to save, if the task has several
     #[arg(long, value_name = "NAME", conflicts_with = "name")]
     workspace: Option<String>,
-    /// Write to this file, even if it exists, or a workspace to this new folder [default: the
-    /// file's name or task-ID, if that is free]
+    /// Write to this file, even if it exists, or with - to standard output; or a workspace to this
+    /// new folder [default: the file's name or task-ID, if that is free]
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
@@ -74,6 +74,7 @@ pub async fn list(it: &Files) -> Result<()> {
 
 pub async fn download(it: &Download) -> Result<()> {
     let Some(name) = &it.name else {
+        anyhow::ensure!(it.output.as_deref() != Some(Path::new("-")), "a workspace needs a folder as --output");
         return workspace::download(&it.id, it.workspace.as_deref(), it.output.as_deref()).await;
     };
     let remote = Remote::to_read().await?;
@@ -86,6 +87,9 @@ pub async fn download(it: &Download) -> Result<()> {
         .bytes()
         .await
         .context("the download was interrupted")?;
+    if it.output.as_deref() == Some(Path::new("-")) {
+        return Ok(std::io::stdout().write_all(&content)?);
+    }
     let own = Path::new(Path::new(name).file_name().unwrap_or_default());
     let (path, file) = match it.output.as_deref() {
         Some(path) => (path, File::create(path)),

@@ -55,7 +55,8 @@ impl Turn<'_, '_> {
         let checks = &self.repository.checkout.file().verify;
         let is_run = |path: &str| checks.iter().any(|it| it.command.contains(path));
         let mut paths = draft.change.paths();
-        let may_stop_tests = paths
+        let has_earlier_commits = self.repository.fork_point()? != self.repository.checkout.commit;
+        let may_stop_tests = has_earlier_commits || paths
             .any(|it| is_test_file(it) || is_manifest(it) || is_run(it) && it.ends_with(".sh"));
         let differs = |it: &Run| {
             !it.has_passed() && !it.is_goal()
@@ -75,9 +76,18 @@ impl Turn<'_, '_> {
         Ok(())
     }
 
-    /// A repair is of no use if the only failures are those of the base.
-    fn needs_repair(&self, runs: &[Run]) -> Result<bool> {
+    /// A repair is of no use if the only failures are those of the base. For the change of a script
+    /// or a merge, it is enough that no failure is known to be new.
+    fn needs_repair(&self, draft: &Draft, runs: &[Run]) -> Result<bool> {
         let (goal, scripts): (Vec<_>, Vec<_>) = runs.iter().cloned().partition(Run::is_goal);
+        let has_failed_before = |it: &Run| {
+            let mut base = self.base_runs.iter().flatten().filter(|old| old.name() == it.name());
+            it.tests.as_ref().is_none_or(|it| it.new_failures + it.missing == 0)
+                && base.any(|old| !old.has_passed() && old.tests.is_some() == it.tests.is_some())
+        };
+        if !draft.repairs.has_had_agent() && scripts.iter().all(|it| it.has_passed() || has_failed_before(it)) {
+            return Ok(self.has_failed(&goal));
+        }
         let record = serde_json::json!([scripts, self.base_runs.as_deref().unwrap_or_default()]);
         let [scripts, base]: [Vec<verification::Run>; 2] = serde_json::from_value(record)?;
         let is_old = verification::finding(&scripts, &base) == Finding::OldFailures;
@@ -115,7 +125,7 @@ impl Turn<'_, '_> {
         draft: &mut Draft,
         runs: &[Run],
     ) -> Result<Repair, Outcome> {
-        if !self.needs_repair(runs)? || !self.may_repair(draft).await? {
+        if !self.needs_repair(draft, runs)? || !self.may_repair(draft).await? {
             return Ok(Repair::None);
         }
         let missed_beats = self.attempt.api.missed_beats();
