@@ -61,9 +61,18 @@ impl World {
                 changed(hosted, number, "opened")
             }
             "merge" => {
-                hosted.merge(action.number())?;
+                hosted.merge(action.number(), "merge")?;
                 changed(hosted, action.number(), "closed")
             }
+            "protect" => {
+                hosted.protection = serde_json::from_value(fields.clone())?;
+                ("repository_ruleset", json!({"action": "edited"}))
+            }
+            "leave_queue" => {
+                hosted.leave_queue(action.number(), fields["merged"] == true)?;
+                changed(hosted, action.number(), "dequeued")
+            }
+            "edit_pull" => action.edit_pull(hosted)?,
             "settings" => action.settings(hosted)?,
             "rename" => {
                 let changes = json!({"repository": {"name": {"from": old.rsplit('/').next()}}});
@@ -110,8 +119,8 @@ impl World {
             "permissions" => self.accept(name, &fields["permissions"]),
             _ => bail!(
                 "action must be push, open_issue, open_pull, label, comment, close, reopen, review, \
-                 check, edit_comment, status, merge, set_base, settings, rename, install or \
-                 permissions"
+                 check, edit_comment, status, merge, set_base, edit_pull, leave_queue, protect, \
+                 settings, rename, install or permissions"
             ),
         };
         payload["repository"] = repository;
@@ -170,6 +179,25 @@ fn changed(hosted: &Hosted, number: u64, action: &str) -> Webhook {
     }
 }
 
+/// Gives a workflow run the worst state of its jobs.
+fn update_run(hosted: &mut Hosted, suite: &Value) {
+    let jobs = hosted.jobs.iter().map(|it| &it.check_run);
+    let jobs = jobs.filter(|it| it["check_suite"]["id"] == *suite);
+    let rank = |it: &&Value| match it["conclusion"].as_str() {
+        None => 0,
+        Some("failure" | "timed_out") => 1,
+        Some("success") => 3,
+        Some(_) => 2,
+    };
+    let mut runs = hosted.workflow_runs.iter_mut();
+    let run = runs.find(|it| it["check_suite_id"] == *suite);
+    if let (Some(run), Some(worst)) = (run, jobs.min_by_key(rank)) {
+        run["status"] = worst["status"].clone();
+        run["conclusion"] = worst["conclusion"].clone();
+        run["updated_at"] = json!(now());
+    }
+}
+
 impl Action<'_> {
     fn text(&self, name: &str, default: &'static str) -> &str {
         self.fields[name].as_str().unwrap_or(default)
@@ -187,6 +215,11 @@ impl Action<'_> {
         hosted.is_empty = false;
         hosted.merge_delay = self.fields["merge_delay"].as_u64().unwrap_or_default();
         let (bare, branch) = (&hosted.bare, self.text("branch", "main"));
+        let mut pulls = hosted.issues.values();
+        ensure!(
+            !pulls.any(|it| it.queued.is_some() && it.branch.as_deref() == Some(branch)),
+            "a branch in the merge queue takes no push"
+        );
         let before = bare.head(branch);
         let parent = before.clone().or_else(|| bare.head("main"));
         let mut entries = Vec::new();
@@ -236,6 +269,19 @@ impl Action<'_> {
         Ok(("repository", json!({"action": "edited"})))
     }
 
+    /// Sets `draft` or `hidden`, or requests the review of a `reviewer`.
+    fn edit_pull(&self, hosted: &mut Hosted) -> Result<Webhook> {
+        let pull = hosted.issues.get_mut(&self.number()).context(NO_ISSUE)?;
+        if pull.draft && self.fields["draft"] == false {
+            pull.ready_at = Some(now());
+        }
+        pull.draft = self.fields["draft"].as_bool().unwrap_or(pull.draft);
+        pull.is_hidden = self.fields["hidden"] == true;
+        let reviewer = self.fields["reviewer"].as_str();
+        pull.reviewers.extend(reviewer.map(str::to_owned));
+        Ok(changed(hosted, self.number(), "edited"))
+    }
+
     fn label(&self, hosted: &mut Hosted) -> Result<Webhook> {
         let label = json!({"name": self.text("label", "devart")});
         let issue = hosted.issues.get_mut(&self.number()).context(NO_ISSUE)?;
@@ -274,6 +320,7 @@ impl Action<'_> {
 
     /// Ends a job of the `workflow` with this id. Each `event` starts a run with its own suite.
     /// `annotation` is a message, such as the reason for a cancellation. `webhook` can be `check_run`.
+    /// With `running`, it starts the job instead.
     fn check(&self, hosted: &mut Hosted) -> Result<Webhook> {
         let (branch, name) = (self.text("branch", "main"), self.text("name", "test"));
         let head = hosted
@@ -285,6 +332,9 @@ impl Action<'_> {
             "conclusion": self.text("conclusion", "failure"),
             "app": {"id": 15368, "slug": "github-actions"},
         });
+        if self.fields["running"] == true {
+            (known["status"], known["conclusion"]) = (json!("in_progress"), Value::Null);
+        }
         let suite = self.check_suite(hosted, branch, &head);
         let message = self.fields.get("annotation").into_iter();
         let annotations: Vec<_> = message
@@ -302,6 +352,7 @@ impl Action<'_> {
             log,
             annotations,
         });
+        update_run(hosted, &suite);
         if self.fields["webhook"] == "check_run" {
             check_run["check_suite"]["head_branch"] = json!(branch);
             return Ok((
@@ -331,7 +382,7 @@ impl Action<'_> {
         }
         let known = json!({
             "id": self.id, "check_suite_id": self.id, "workflow_id": workflow, "event": event,
-            "head_sha": head, "head_branch": branch, "repository": hosted.json(),
+            "name": "CI", "head_sha": head, "head_branch": branch, "repository": hosted.json(),
             "head_repository": hosted.json(),
         });
         hosted

@@ -1,16 +1,22 @@
-//! The mutation `updateRefs` of GitHub's GraphQL API, for one branch.
+//! GitHub's GraphQL API, and its mutation `updateRefs` for one branch.
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
-use super::bare::Bare;
+use super::bare::{Bare, NO_OBJECT};
 use super::world::{Asked, Reply, World};
 
 impl World {
     pub fn answer_graphql(&mut self, asked: &Asked) -> Reply {
-        if !asked.text("query").contains("updateRefs(input: $input)") {
-            return failure(None, "The mock supports only updateRefs.");
+        match asked.text("query") {
+            it if it.starts_with("query Pulls(") => self.query_pulls(asked),
+            it if it.contains("markPullRequestReadyForReview(") => self.mark_ready(asked),
+            it if it.contains("updateRefs(input: $input)") => self.update_refs(asked),
+            _ => failure(None, "The mock does not support this query."),
         }
+    }
+
+    fn update_refs(&mut self, asked: &Asked) -> Reply {
         let input = &asked.body["variables"]["input"];
         let mut all = self.hosted.values();
         let Some(hosted) = all.find(|it| it.json()["node_id"] == input["repositoryId"]) else {
@@ -52,12 +58,12 @@ fn update_ref(bare: &Bare, update: &Value) -> Result<()> {
     let text = |name: &str| update[name].as_str().context("a field is missing");
     let (name, after) = (text("name")?, text("afterOid")?);
     ensure!(name.starts_with("refs/heads/"));
-    ensure!(update["force"] == true || bare.is_ancestor(name, after));
+    ensure!(update["force"] == true || after == NO_OBJECT || bare.is_ancestor(name, after));
     bare.git(&["update-ref", name, after, text("beforeOid").unwrap_or(name)])?;
     Ok(())
 }
 
-fn failure(kind: Option<&str>, message: &str) -> Reply {
+pub fn failure(kind: Option<&str>, message: &str) -> Reply {
     let errors = json!([{"type": kind, "message": message}]);
-    Reply::new(200, json!({"data": {"updateRefs": null}, "errors": errors}))
+    Reply::new(200, json!({"data": null, "errors": errors}))
 }

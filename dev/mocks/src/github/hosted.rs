@@ -11,6 +11,7 @@ use super::answers::{answer, now, user};
 use super::bare::Bare;
 use super::git_data;
 use super::grants::forbidden;
+use super::merges::{MergeRequest, Protection};
 use super::rulesets::Ruleset;
 use super::world::{Asked, Reply, World, author};
 
@@ -41,6 +42,8 @@ pub struct Hosted {
     /// Whether it has no commit.
     pub is_empty: bool,
     pub rulesets: Vec<Ruleset>,
+    pub protection: Protection,
+    pub merge_requests: Vec<MergeRequest>,
     pub issues: BTreeMap<u64, Issue>,
     pub reviews: Vec<Value>,
     /// The line comments of users' reviews.
@@ -65,6 +68,17 @@ pub struct Issue {
     pub base: String,
     pub draft: bool,
     pub merged: bool,
+    #[serde(skip)]
+    pub merge_commit: Option<String>,
+    /// The head with which a pull request is in the merge queue.
+    #[serde(skip)]
+    pub queued: Option<String>,
+    /// When a draft was last marked ready.
+    #[serde(skip)]
+    pub ready_at: Option<String>,
+    /// Whether GraphQL does not find it, as after GitHub has removed it.
+    #[serde(skip)]
+    pub is_hidden: bool,
     /// The head with which a pull request was closed.
     #[serde(skip)]
     pub last_head: Option<String>,
@@ -94,6 +108,8 @@ impl Hosted {
             has_pull_requests: true,
             is_empty: true,
             rulesets: Vec::new(),
+            protection: Protection::default(),
+            merge_requests: Vec::new(),
             issues: BTreeMap::new(),
             reviews: Vec::new(),
             line_comments: Vec::new(),
@@ -186,13 +202,26 @@ impl Hosted {
             .collect()
     }
 
+    /// A run has the id of its suite.
+    fn jobs_of_run(&self, id: u64) -> Value {
+        let runs = self.jobs.iter().map(|it| &it.check_run);
+        let job = |it: &Value| {
+            json!({
+                "id": it["id"], "run_id": id, "name": it["name"], "head_sha": it["head_sha"],
+                "status": it["status"], "conclusion": it["conclusion"],
+            })
+        };
+        let jobs = Vec::from_iter(runs.filter(|it| it["check_suite"]["id"] == id).map(job));
+        json!({"total_count": jobs.len(), "jobs": jobs})
+    }
+
     fn permission_for(&self, path: &[&str]) -> Option<&'static str> {
         let is_issue = |number: &str| {
             let issue = number.parse().ok().and_then(|it| self.issues.get(&it));
             issue.is_some_and(|it| it.branch.is_none())
         };
         Some(match path {
-            ["git" | "compare", ..] => "contents",
+            ["git" | "compare", ..] | ["pulls", _, "merge" | "merge-async", ..] => "contents",
             ["issues", number, ..] if is_issue(number) => "issues",
             ["issues" | "pulls", ..] => "pull_requests",
             ["actions", ..] => "actions",
@@ -218,6 +247,9 @@ impl Hosted {
             ("GET", []) => ok(self.json()),
             ("GET", ["issues", number]) => ok(self.describe("issue", number.parse().ok()?)?),
             ("GET", ["pulls", number]) => ok(self.read_pull(number.parse().ok()?)?),
+            (_, ["pulls", number, rest @ ..]) if matches!(rest, ["merge" | "merge-async", ..]) => {
+                self.answer_merge(number.parse().ok()?, rest, asked)?
+            }
             ("PATCH" | "POST", ["pulls", number, rest @ ..]) => {
                 self.write_pull(number.parse().ok()?, rest, asked)?
             }
@@ -267,6 +299,7 @@ impl Hosted {
                 let runs: Vec<_> = runs.filter(is_asked).collect();
                 ok(json!({"total_count": runs.len(), "workflow_runs": runs}))
             }
+            ("GET", ["actions", "runs", id, "jobs"]) => ok(self.jobs_of_run(id.parse().ok()?)),
             ("GET", ["actions", "jobs", id, "logs"]) => {
                 // Another host name, because GitHub keeps logs outside its API.
                 let storage = asked.host.replace("127.0.0.1", "localhost");

@@ -35,6 +35,10 @@ impl Hosted {
                         *field = asked.text(name);
                     }
                 }
+                if asked.body["state"] == "closed" && pull.state == "open" {
+                    (pull.state, pull.queued, pull.updated_at) = ("closed", None, now());
+                    pull.last_head = pull.branch.as_ref().and_then(|it| self.bare.head(it));
+                }
                 200
             }
             ("POST", ["requested_reviewers"]) => {
@@ -75,8 +79,9 @@ impl Hosted {
         Some(Reply::new(201, reply))
     }
 
-    /// Merges a pull request into its base, with a merge commit.
-    pub fn merge(&mut self, number: u64) -> Result<()> {
+    /// Merges a pull request into its base, with one commit. Only the method `merge` gives that the
+    /// branch as a parent.
+    pub fn merge(&mut self, number: u64, method: &str) -> Result<()> {
         let pull = self
             .issues
             .get_mut(&number)
@@ -89,20 +94,16 @@ impl Hosted {
             .bare
             .merge(&pull.base, branch)?
             .context("the pull request has conflicts")?;
-        let commit = self.bare.git(&[
-            "commit-tree",
-            &tree,
-            "-m",
-            &pull.title,
-            "-p",
-            &pull.base,
-            "-p",
-            branch,
-        ])?;
+        let mut arguments = vec!["commit-tree", &tree, "-m", &pull.title, "-p", &pull.base];
+        if method == "merge" {
+            arguments.extend(["-p", branch]);
+        }
+        let commit = self.bare.git(&arguments)?;
         self.bare
             .git(&["update-ref", &format!("refs/heads/{}", pull.base), &commit])?;
         pull.last_head = self.bare.head(branch);
-        (pull.state, pull.merged) = ("closed", true);
+        (pull.state, pull.merged, pull.updated_at) = ("closed", true, now());
+        pull.merge_commit = Some(commit);
         Ok(())
     }
 }
