@@ -85,7 +85,8 @@ create or replace function devart.set_github_rule(
     trust devart.task_trust default 'external', label text default null,
     budget_usd numeric default null, needs_approval boolean default true,
     checkout boolean default false, submodules text[] default null, ready boolean default false,
-    assignable boolean default false, base text default null, branch_prefix text default null
+    assignable boolean default false, base text default null, branch_prefix text default null,
+    mergeable boolean default false, allows_workflows boolean default false
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -131,6 +132,10 @@ begin
     elsif (assignable or num_nonnulls(base, branch_prefix) > 0) and v_event <> 'work' then
         perform devart_private.refuse_argument(
             'event', 'must be work for a rule that is assignable, or has a base or a prefix');
+    elsif mergeable and v_event <> 'work' then
+        perform devart_private.refuse_argument('mergeable', 'requires the event work');
+    elsif allows_workflows and v_event <> 'work' then
+        perform devart_private.refuse_argument('allows_workflows', 'requires the event work');
     elsif branch_prefix !~ '^[A-Za-z0-9._/-]{1,50}$'
           or not devart_private.is_branch_name(branch_prefix || 'devart') then
         perform devart_private.refuse_argument('branch_prefix',
@@ -159,7 +164,8 @@ begin
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
         repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
-        needs_approval, checkout, ready, assignable, base, branch_prefix, submodules)
+        needs_approval, checkout, ready, assignable, base, branch_prefix, mergeable,
+        allows_workflows, submodules)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
         coalesce(set_github_rule.priority,
@@ -169,6 +175,7 @@ begin
         set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
         set_github_rule.checkout is true, set_github_rule.ready is true,
         set_github_rule.assignable is true, set_github_rule.base, set_github_rule.branch_prefix,
+        set_github_rule.mergeable is true, set_github_rule.allows_workflows is true,
         array(select distinct lower(s) from unnest(set_github_rule.submodules) s order by 1))
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
@@ -177,7 +184,8 @@ begin
             needs_approval = excluded.needs_approval, checkout = excluded.checkout,
             submodules = excluded.submodules, ready = excluded.ready,
             assignable = excluded.assignable, base = excluded.base,
-            branch_prefix = excluded.branch_prefix, updated_at = now()
+            branch_prefix = excluded.branch_prefix, mergeable = excluded.mergeable,
+            allows_workflows = excluded.allows_workflows, updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then

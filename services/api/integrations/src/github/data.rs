@@ -12,7 +12,7 @@ macro_rules! rule_columns {
     () => {
         "id, repository, event, workflow, required_capabilities, priority::text as priority,
          trust::text as trust, label, budget_usd, needs_approval, checkout, submodules, ready,
-         assignable, base, branch_prefix, created_at, updated_at"
+         assignable, base, branch_prefix, mergeable, allows_workflows, created_at, updated_at"
     };
 }
 
@@ -29,7 +29,8 @@ const SET_RULE: &str = concat!(
         repository => $1, event => $2, workflow => $3, required_capabilities => $4,
         priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust,
         label => $7, budget_usd => $8, needs_approval => $9, checkout => $10, submodules => $11,
-        ready => $12, assignable => $13, base => $14, branch_prefix => $15)"
+        ready => $12, assignable => $13, base => $14, branch_prefix => $15, mergeable => $16,
+        allows_workflows => $17)"
 );
 
 const FEEDBACK: &str = r#"
@@ -104,6 +105,8 @@ pub async fn set_rule(db: &mut PgConnection, rule: &NewGithubRule) -> sqlx::Resu
         .bind(rule.assignable)
         .bind(&rule.base)
         .bind(&rule.branch_prefix)
+        .bind(rule.mergeable)
+        .bind(rule.allows_workflows)
         .fetch_one(db)
         .await
 }

@@ -269,6 +269,10 @@ pub struct GithubRule {
     pub ready: bool,
     /// For `work`: whether the project's supervisors and admins may start it with a prompt.
     pub assignable: bool,
+    /// For `work`: whether the project's supervisors and admins may merge assignments' pull requests.
+    pub mergeable: bool,
+    /// For `work`: whether an assignment without untrusted input may change `.github/workflows`.
+    pub allows_workflows: bool,
     /// For `work`: the branch that takes the place of the default branch.
     pub base: Option<String>,
     /// For `work`: the text that comes before `devart/` in the name of each new branch.
@@ -316,6 +320,10 @@ pub struct NewGithubRule {
     pub ready: Option<bool>,
     /// For `work`: whether the project's supervisors and admins may start it with a prompt.
     pub assignable: Option<bool>,
+    /// For `work`: whether the project's supervisors and admins may merge assignments' pull requests.
+    pub mergeable: Option<bool>,
+    /// For `work`: whether an assignment without untrusted input may change `.github/workflows`.
+    pub allows_workflows: Option<bool>,
     /// For `work`: the branch that takes the place of the default branch.
     pub base: Option<String>,
     /// For `work`: the text that comes before `devart/` in the name of each new branch.

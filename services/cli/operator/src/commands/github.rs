@@ -112,6 +112,12 @@ pub struct SetRule {
     /// With --event work: let the project's supervisors and admins start work with `devart assign`
     #[arg(long)]
     assignable: bool,
+    /// With --event work: let the project's supervisors and admins merge assignments' pull requests
+    #[arg(long)]
+    mergeable: bool,
+    /// With --event work: let assignments without untrusted input change .github/workflows
+    #[arg(long)]
+    allow_workflows: bool,
     /// With --event work: the branch to change, instead of the default branch
     #[arg(long, value_name = "BRANCH")]
     base: Option<String>,
@@ -159,6 +165,8 @@ struct Rule {
     needs_approval: bool,
     ready: bool,
     assignable: bool,
+    mergeable: bool,
+    allows_workflows: bool,
     base: Option<String>,
     branch_prefix: Option<String>,
     submodules: Vec<String>,
@@ -190,6 +198,8 @@ impl Rule {
         }
         line.extend(self.ready.then_some("  ready for review"));
         line.extend(self.assignable.then_some("  assignable"));
+        line.extend(self.mergeable.then_some("  mergeable"));
+        line.extend(self.allows_workflows.then_some("  allows workflows"));
         line.extend(self.base.iter().map(|it| format!("  base {it}")));
         line.extend(self.branch_prefix.iter().map(|it| format!("  prefix {it}")));
         line.extend(self.submodules.iter().map(|it| format!("  submodule {it}")));
@@ -229,6 +239,8 @@ async fn set_rule(remote: &Remote, it: &SetRule) -> Result<()> {
         "submodules": it.submodules,
         "ready": it.ready,
         "assignable": it.assignable,
+        "mergeable": it.mergeable,
+        "allows_workflows": it.allow_workflows,
         "base": it.base,
         "branch_prefix": it.branch_prefix,
     }));
