@@ -9,13 +9,21 @@ set search_path = pg_catalog, pg_temp as $$
     where p_issue.pull_number is not null
 $$;
 
--- Whether devart hears of reviews and failed checks. A webhook can exist without an App.
+-- Whether devart hears of comments and all reviews. A webhook can exist without an App.
 create or replace function devart_private.gets_webhooks(p_issue devart_private.issues)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select exists (select from devart_private.github_bridge b where b.credential = 'app')
         or exists (
             select from devart_private.pull_requests p where p.repository = p_issue.repository)
+$$;
+
+-- Whether a user has closed the conversation through devart, and has not retried it since.
+create or replace function devart_private.is_abandoned(p_issue_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (select from devart_private.abandoned_issues a where a.issue_id = p_issue_id)
+        and devart_private.has_assignment_ended(p_issue_id)
 $$;
 
 -- Tells an open pull request that its assignment was cancelled, or was retried after that.
@@ -31,7 +39,7 @@ set search_path = pg_catalog, pg_temp as $$
                 then ' A user with write access can still comment `/devart` to ask for a change.'
             end)
             else 'The assignment was cancelled, and has been resumed.' end))
-    where p_issue.pull_state = 'open'
+    where p_issue.pull_state = 'open' and not devart_private.is_abandoned(p_issue.id)
 $$;
 
 create or replace function devart_private.note_pull_state()
@@ -50,11 +58,11 @@ create or replace trigger issues_note_pull_state after update of pull_state, is_
     execute function devart_private.note_pull_state();
 
 -- For the bridge: the pull requests that it has not asked about for this many seconds. A closed one
--- can be reopened, so it is included for 30 days, and after the first day 30 times less often.
+-- can be reopened, so it is included for 30 days, and after the first day 30 times less often. A
+-- merged one is included while devart's own merge of it is watched.
 create or replace function devart_private.pulls_to_check(seconds float8, max_rows int)
 returns table (
-    id uuid, repository text, repository_key text, installation_id bigint, pull_number int,
-    etag text
+    id uuid, repository text, repository_key text, installation_id bigint, pull_number int
 )
 language sql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -63,19 +71,19 @@ set search_path = pg_catalog, pg_temp as $$
         select o.id from devart_private.issues o
         where o.number is null and o.pull_number is not null and (o.pull_state = 'open'
             or o.pull_state = 'closed' and o.pull_closed_at > now() - interval '30 days'
-                and exists (select from devart_private.assignments a where a.issue_id = o.id))
+                and exists (select from devart_private.assignments a where a.issue_id = o.id)
+            or o.pull_state = 'merged' and o.id = any (array(
+                select a.issue_id from devart_private.pull_actions a
+                where a.is_watched and a.created_at > now() - interval '30 days')))
           and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds
               * case when o.pull_closed_at < now() - interval '1 day' then 30 else 1 end)
         order by o.pull_checked_at nulls first limit max_rows for no key update skip locked))
-    returning i.id, i.name, i.repository, devart_private.installation_of_issue(i), i.pull_number,
-        i.pull_etag
+    returning i.id, i.name, i.repository, devart_private.installation_of_issue(i), i.pull_number
 $$;
 
 -- For the bridge. state is open, closed, merged, archived if it is open in an archived repository,
 -- or missing if GitHub does not show it.
-create or replace function devart_private.report_pull(
-    id uuid, state text, updated_at timestamptz, etag text
-)
+create or replace function devart_private.report_pull(id uuid, state text, updated_at timestamptz)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -92,9 +100,7 @@ begin
           and (i.pull_updated_at > updated_at) is not true);
     update devart_private.issues i
     set is_pull_missing = state is not distinct from 'missing',
-        is_archived = case when v_state is null then i.is_archived else state = 'archived' end,
-        -- After a response that was not applied, a 304 would hide the state.
-        pull_etag = case when i.pull_state = v_state then left(etag, 200) end
+        is_archived = case when v_state is null then i.is_archived else state = 'archived' end
     where i.id = id and i.number is null;
 end
 $$;

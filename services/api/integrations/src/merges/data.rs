@@ -1,0 +1,45 @@
+//! Requests merges, and closes campaigns.
+
+use sqlx::PgConnection;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use super::model::{
+    AssignmentAction, AssignmentActionResult, ClosedCampaign, MergeOrderResult, NewMergeOrder,
+};
+
+pub async fn act(
+    db: &mut PgConnection,
+    id: Uuid,
+    it: &AssignmentAction,
+) -> sqlx::Result<AssignmentActionResult> {
+    let Json(result) = sqlx::query_scalar("select devart.act_on_assignment($1, $2, $3, $4)")
+        .bind(id)
+        .bind(&it.action)
+        .bind(&it.method)
+        .bind(it.dry_run)
+        .fetch_one(db)
+        .await?;
+    Ok(result)
+}
+
+pub async fn order(
+    db: &mut PgConnection,
+    name: &str,
+    it: &NewMergeOrder,
+) -> sqlx::Result<MergeOrderResult> {
+    let Json(result) = sqlx::query_scalar("select devart.order_merges($1, $2, $3, $4)")
+        .bind(name)
+        .bind(&it.method)
+        .bind(it.stop)
+        .bind(it.dry_run)
+        .fetch_one(db)
+        .await?;
+    Ok(result)
+}
+
+pub async fn close(db: &mut PgConnection, name: &str) -> sqlx::Result<ClosedCampaign> {
+    let query = sqlx::query_scalar("select devart.close_campaign($1)");
+    let Json(closed) = query.bind(name).fetch_one(db).await?;
+    Ok(closed)
+}
