@@ -197,11 +197,21 @@ impl Access {
             .await
     }
 
-    /// Sends a request that creates or moves a ref. No other has the permission for workflows.
+    /// Sends a request that creates or moves a ref. Only it and a merge have the permission for
+    /// workflows.
     pub async fn move_ref(&self, path: &str, body: &Value) -> Result<Response, Refusal> {
         self.send_as(
             |it| &it.for_refs,
             &Request::new(Method::POST, path, Some(body)),
+        )
+        .await
+    }
+
+    /// Sends a request to merge. The caller holds the lock on writes.
+    pub async fn merge(&self, path: &str, body: &Value) -> Result<Response, Refusal> {
+        self.send_as(
+            |it| &it.for_refs,
+            &Request::new(Method::PUT, path, Some(body)),
         )
         .await
     }
@@ -265,6 +275,10 @@ impl Access {
         let is_expected = match response.status() {
             StatusCode::FOUND => request.path.ends_with("/logs"),
             StatusCode::NOT_MODIFIED => request.etag.is_some(),
+            // Their bodies have the same form as that of a success.
+            StatusCode::BAD_REQUEST | StatusCode::CONFLICT => {
+                request.path.ends_with("/merge-async")
+            }
             _ => false,
         };
         if !is_expected {

@@ -100,7 +100,7 @@ pub struct Config {
     pub github_repositories_interval: Duration,
 
     /// The time between an installation's new pull requests after a burst of ten, in milliseconds;
-    /// 0 for no pacing.
+    /// 0 for no pacing. Merges and closes take a third of it.
     #[arg(
         long,
         env = "GITHUB_NEW_PULL_INTERVAL_MS",

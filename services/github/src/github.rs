@@ -11,6 +11,7 @@ use serde_json::json;
 use tokio::sync::OnceCell;
 
 use crate::access::Access;
+use crate::commit_checks::Reader;
 use crate::downloads::Downloads;
 use crate::health::Health;
 use crate::pace::Pace;
@@ -41,6 +42,9 @@ pub struct Github {
     pub identity: Identity,
     pub downloads: Downloads,
     pub pace: Pace,
+    /// For marking pull requests ready, and for merging and closing them.
+    pub action_pace: Pace,
+    pub checks: Reader,
     /// The configured token, if there is no App.
     token: Option<SecretString>,
     read_tokens: Mutex<HashMap<Repository, (SecretString, Instant)>>,
@@ -90,7 +94,9 @@ impl Github {
         Self {
             identity,
             downloads,
+            action_pace: pace.for_actions(),
             pace,
+            checks: Reader::default(),
             token,
             read_tokens: Mutex::default(),
             own: Arc::new(Access::own(client, Arc::clone(&health))),

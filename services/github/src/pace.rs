@@ -33,6 +33,11 @@ impl Pace {
         }
     }
 
+    /// A pace of its own for merges and closes, which create less content.
+    pub fn for_actions(&self) -> Self {
+        Self::new(self.interval / 3)
+    }
+
     /// How much longer a proposal must wait before it opens its pull request, if at all.
     pub fn delay(&self, installation: Option<u64>, id: &str, now: Instant) -> Option<Duration> {
         let mut buckets = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);

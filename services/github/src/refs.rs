@@ -1,9 +1,10 @@
 //! Creates and moves a branch. The caller holds the lock on writes.
 
 use hyper::StatusCode;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::refusal::{Kind, Refusal};
+use crate::graphql;
+use crate::refusal::Refusal;
 use crate::remote::Remote;
 use crate::transport::GRAPHQL;
 
@@ -31,7 +32,8 @@ pub async fn advance(
     let input = json!({"repositoryId": repository_id, "refUpdates": [update]});
     let body = json!({"query": UPDATE_REFS, "variables": {"input": input}});
     let response = remote.access.move_ref(GRAPHQL, &body).await?;
-    outcome(&response.json()?).map_err(|it| advise(it.of(&format!("moving the branch {branch}"))))
+    graphql::outcome(&response.json()?, "updateRefs")
+        .map_err(|it| advise(it.of(&format!("moving the branch {branch}"))))
 }
 
 /// The same credentials have created the commit, so they do not lack the permission for contents.
@@ -47,24 +49,4 @@ fn advise(refusal: Refusal) -> Refusal {
          installation, and retry the task."
     );
     Refusal::permanent(StatusCode::FORBIDDEN, words)
-}
-
-/// GraphQL reports its errors with the status 200.
-fn outcome(response: &Value) -> Result<(), Refusal> {
-    let error = &response["errors"][0];
-    if error.is_null() && response["data"]["updateRefs"].is_object() {
-        return Ok(());
-    }
-    let kind = match error["type"].as_str() {
-        Some("FORBIDDEN" | "INSUFFICIENT_SCOPES") => Kind::Permanent(StatusCode::FORBIDDEN),
-        Some("NOT_FOUND") => Kind::Permanent(StatusCode::NOT_FOUND),
-        Some("UNPROCESSABLE") => Kind::Permanent(StatusCode::UNPROCESSABLE_ENTITY),
-        Some("RATE_LIMIT" | "RATE_LIMITED") => Kind::Limited(None),
-        _ => Kind::Failed,
-    };
-    let message = error["message"]
-        .as_str()
-        .unwrap_or("the response has no result");
-    let words = format!("GitHub: {message}");
-    Err(Refusal { words, kind })
 }

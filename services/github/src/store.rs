@@ -1,6 +1,7 @@
 //! The bridge's database calls, one method per SQL function.
 
 mod polling;
+mod pulls;
 mod work;
 
 use std::collections::HashMap;
@@ -14,7 +15,8 @@ use crate::files::Changes;
 use crate::pull::Place;
 use crate::refusal::Refusal;
 pub use polling::Polling;
-pub use work::{GitSource, OpenPull, TurnStart};
+pub use pulls::{Clearance, OpenPull, PullAction};
+pub use work::{GitSource, TurnStart};
 
 /// The repositories that the bridge can reach.
 pub struct RepositoryList {

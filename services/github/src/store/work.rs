@@ -8,7 +8,6 @@ use serde_json::Value;
 use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::types::Json;
 use sqlx::{Postgres, Row, query};
-use time::OffsetDateTime;
 
 use super::Store;
 use crate::base_branch::BaseBranch;
@@ -60,18 +59,6 @@ pub struct TurnStart<'a> {
     pub pull_title: Option<&'a str>,
     /// The pull request's base and its head, if that is another branch than `base`.
     pub pull_base: Option<(&'a str, String)>,
-}
-
-/// The pull request of an assignment, which is open or can be reopened.
-#[derive(sqlx::FromRow)]
-pub struct OpenPull {
-    id: String,
-    pub repository: String,
-    /// The id of the repository that has the pull request.
-    pub repository_key: String,
-    pub installation_id: Option<i64>,
-    pub pull_number: i32,
-    pub etag: Option<String>,
 }
 
 impl Store {
@@ -257,36 +244,6 @@ impl Store {
                 .bind(is_pushed)
         };
         self.call(&call).await.map(drop)
-    }
-
-    /// Takes pull requests that no bridge has looked at for this long.
-    pub async fn pulls_to_check(&self, age: Duration, most: u16) -> sqlx::Result<Vec<OpenPull>> {
-        sqlx::query_as(
-            "select id::text, repository, repository_key, installation_id, pull_number, etag
-             from devart_private.pulls_to_check($1, $2)",
-        )
-        .bind(age.as_secs_f64())
-        .bind(i32::from(most))
-        .fetch_all(OneTrip::Alone(&self.pool))
-        .await
-    }
-
-    /// `state` is open, closed, merged, archived or missing.
-    pub async fn report_pull(
-        &self,
-        pull: &OpenPull,
-        state: &str,
-        updated_at: Option<OffsetDateTime>,
-        etag: Option<&str>,
-    ) -> sqlx::Result<()> {
-        query("select devart_private.report_pull($1::uuid, $2, $3, $4)")
-            .bind(&pull.id)
-            .bind(state)
-            .bind(updated_at)
-            .bind(etag)
-            .execute(OneTrip::Alone(&self.pool))
-            .await
-            .map(drop)
     }
 
     /// Waits for the end of a stop or pause, which could outlast the message's attempts.

@@ -7,6 +7,7 @@ mod diff;
 mod inspect;
 mod permission;
 mod publish;
+mod pull_action;
 mod redelivery;
 mod repositories;
 mod review;
@@ -65,6 +66,7 @@ pub async fn deliver(bridge: &Arc<Bridge>, sidecar: &Sidecar) -> anyhow::Result<
         sidecar.deliver(work::Handler::<checkout::Checkout>::new(bridge())),
         sidecar.deliver(work::Handler::<inspect::Inspect>::new(bridge())),
         sidecar.deliver(work::Handler::<publish::Publish>::new(bridge())),
+        sidecar.deliver(work::Handler::<pull_action::Act>::new(bridge())),
     )?;
     Ok(())
 }

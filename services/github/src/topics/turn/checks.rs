@@ -1,7 +1,7 @@
 //! Describes the failed checks of a commit, and downloads their logs.
 
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{Event, MOST_PARTS, shorten};
 use crate::access::PAGE;
@@ -36,7 +36,23 @@ struct Log {
     content: String,
 }
 
-/// The failures that no turn had when the event arrived.
+/// The failed checks of a commit.
+struct Failed {
+    runs: Vec<Run>,
+    statuses: Vec<Value>,
+    /// Why there may be more.
+    unreadable: Option<Refusal>,
+}
+
+struct Run {
+    key: String,
+    /// In the form of a check run.
+    run: Value,
+    timeout: String,
+}
+
+/// The failures that no turn had when the event arrived. For an assignment, it leaves out those
+/// that the base has too.
 pub(super) async fn failures(
     remote: &Remote<'_>,
     work: &Work,
@@ -48,40 +64,34 @@ pub(super) async fn failures(
         .filter(|it| Some(it) == event.head_sha.as_ref());
     let head = current
         .ok_or_else(|| Refusal::invalid("The checks are not about the branch's current head."))?;
-    let mut runs = Vec::new();
-    for run in list(remote, &format!("/commits/{head}/check-runs"), "check_runs").await? {
-        let is_own = run["app"]["id"].as_u64().map(Identity::App) == Some(remote.github.identity);
-        let timeout = exceeded_time(remote, event, &run).await?;
-        let has_failed = matches!(text(&run["conclusion"]), "failure" | "timed_out");
-        if !is_own && (has_failed || timeout.is_some()) {
-            runs.push((run, timeout.unwrap_or_default()));
-        }
-    }
-    let mut statuses = list(remote, &format!("/commits/{head}/status"), "statuses").await?;
-    statuses.retain(|it| {
-        let is_own = text(&it["context"]).starts_with("devart/");
-        !is_own && matches!(text(&it["state"]), "failure" | "error")
-    });
+    let Failed {
+        mut runs,
+        mut statuses,
+        unreadable,
+    } = failed(remote, &head, event).await?;
     if runs.is_empty() && statuses.is_empty() {
-        return Err(Refusal::invalid(
-            "No check fails any more, or the job was cancelled within its time, or devart lacks the \
-             permission \"Checks: read\" or \"Commit statuses: read\".",
-        ));
+        return Err(unreadable.unwrap_or_else(|| {
+            Refusal::invalid("No check fails any more, or the job was cancelled within its time.")
+        }));
     }
-    let workflow_runs = match runs.iter().any(|it| is_job(&it.0)) {
-        true => {
-            list(
-                remote,
-                &format!("/actions/runs?head_sha={head}"),
-                "workflow_runs",
-            )
-            .await?
+    if let (None, Some(number)) = (work.issue_number, work.pull_number) {
+        let base = remote
+            .text(&format!("/pulls/{number}"), "/base/ref")
+            .await?;
+        if let Some(base) = remote.head(&base).await? {
+            let old = failed(remote, &base, event).await?;
+            runs.retain(|it| old.runs.iter().all(|old| !it.is_same_check(old)));
+            let old = Vec::from_iter(old.statuses.iter().map(|it| &it["context"]));
+            statuses.retain(|it| !old.contains(&&it["context"]));
         }
-        false => Vec::new(),
-    };
+        if runs.is_empty() && statuses.is_empty() {
+            return Err(Refusal::invalid(
+                "Each failed check also fails on the base branch.",
+            ));
+        }
+    }
     let mut failures: Vec<Failure> = Vec::new();
-    for (run, timeout) in runs {
-        let key = job_key(&run, &workflow_runs).unwrap_or_else(|| suite_key(&run));
+    for Run { key, run, timeout } in runs {
         // Turns from before 0.11.0 have the suite's key for a job too.
         let is_known = event.known.contains(&key) || event.known.contains(&suite_key(&run));
         if !is_known && failures.iter().all(|it| it.key != key) {
@@ -106,6 +116,94 @@ pub(super) async fn failures(
     failures.truncate(MOST_PARTS);
     shorten(failures.iter_mut().map(|it| &mut it.text).collect());
     Ok(failures)
+}
+
+async fn failed(remote: &Remote<'_>, commit: &str, event: &Event) -> Result<Failed, Refusal> {
+    let mut unreadable = None;
+    let workflow_runs = async || {
+        let path = format!("/actions/runs?head_sha={commit}");
+        list(remote, &path, "workflow_runs").await
+    };
+    let path = format!("/commits/{commit}/check-runs");
+    let (all, mut workflows) = match list(remote, &path, "check_runs").await {
+        Err(it) if it.is_forbidden() => {
+            let workflows = permitted(workflow_runs().await, &mut unreadable)?;
+            (jobs(remote, &workflows).await?, Some(workflows))
+        }
+        all => (all?, None),
+    };
+    let mut runs = Vec::new();
+    for run in all {
+        let is_own = run["app"]["id"].as_u64().map(Identity::App) == Some(remote.github.identity);
+        let timeout = exceeded_time(remote, event, &run).await?;
+        if is_own || !has_failed(&run) && timeout.is_none() {
+            continue;
+        }
+        if is_job(&run) && workflows.is_none() {
+            workflows = Some(permitted(workflow_runs().await, &mut None)?);
+        }
+        let key = job_key(&run, workflows.as_deref().unwrap_or_default());
+        runs.push(Run {
+            key: key.unwrap_or_else(|| suite_key(&run)),
+            run,
+            timeout: timeout.unwrap_or_default(),
+        });
+    }
+    let statuses = list(remote, &format!("/commits/{commit}/status"), "statuses").await;
+    let mut statuses = permitted(statuses, &mut unreadable)?;
+    statuses.retain(|it| {
+        let is_own = text(&it["context"]).starts_with("devart/");
+        !is_own && matches!(text(&it["state"]), "failure" | "error")
+    });
+    Ok(Failed {
+        runs,
+        statuses,
+        unreadable,
+    })
+}
+
+/// A repository may use only one kind of checks, so a missing permission for another is only noted.
+fn permitted(
+    outcome: Result<Vec<Value>, Refusal>,
+    unreadable: &mut Option<Refusal>,
+) -> Result<Vec<Value>, Refusal> {
+    match outcome {
+        Err(it) if it.is_forbidden() => {
+            *unreadable = Some(Refusal::invalid(format!("Checks cannot be read. {it}")));
+            Ok(Vec::new())
+        }
+        outcome => outcome,
+    }
+}
+
+/// The jobs of the failed runs, for a token that cannot read check runs. A job has the id, the name
+/// and the conclusion of its check run.
+async fn jobs(remote: &Remote<'_>, workflow_runs: &[Value]) -> Result<Vec<Value>, Refusal> {
+    let mut all = Vec::new();
+    for run in workflow_runs.iter().filter(|it| has_failed(it)) {
+        for mut job in list(remote, &format!("/actions/runs/{}/jobs", run["id"]), "jobs").await? {
+            job["app"] = json!({"slug": "github-actions"});
+            job["check_suite"] = json!({"id": run["check_suite_id"]});
+            all.push(job);
+        }
+    }
+    Ok(all)
+}
+
+impl Run {
+    /// Whether another commit's run is of the same check. A suite belongs to one commit.
+    fn is_same_check(&self, other: &Self) -> bool {
+        match is_job(&self.run) {
+            true => self.key == other.key,
+            false => ["/app/id", "/name"]
+                .iter()
+                .all(|it| self.run.pointer(it) == other.run.pointer(it)),
+        }
+    }
+}
+
+fn has_failed(run: &Value) -> bool {
+    matches!(text(&run["conclusion"]), "failure" | "timed_out")
 }
 
 fn is_job(run: &Value) -> bool {
@@ -155,18 +253,12 @@ fn failure(key: String, name: &Value, details: &str, log: Option<Log>) -> Failur
     Failure { key, text, log }
 }
 
-/// Empty without the permission, because a repository may use only one kind of checks.
 async fn list(remote: &Remote<'_>, path: &str, member: &str) -> Result<Vec<Value>, Refusal> {
     let mut all = Vec::new();
     let separator = if path.contains('?') { '&' } else { '?' };
     for page in 1..=MOST_PAGES {
-        let response: Value = match remote
-            .get(&format!("{path}{separator}per_page={PAGE}&page={page}"))
-            .await
-        {
-            Err(refusal) if refusal.is_forbidden() => break,
-            response => response?,
-        };
+        let path = format!("{path}{separator}per_page={PAGE}&page={page}");
+        let response: Value = remote.get(&path).await?;
         all.extend(response[member].as_array().into_iter().flatten().cloned());
         if all.len() < page * PAGE {
             break;
