@@ -88,9 +88,9 @@ async fn with_only_a_token_a_prompt_becomes_one_pull_request_into_its_base() -> 
         );
     }
 
-    eventually("an unchanged pull request costs no request", async || {
+    eventually("unchanged checks cost no request", async || {
         let mut requests = work.github.received().into_iter();
-        requests.find(|it| it.what.contains("/pulls/1") && it.status == Some(304))
+        requests.find(|it| it.what.contains("/actions/runs") && it.status == Some(304))
     })
     .await;
     assert_eq!(work.assignment(id).await?["outcome"], Value::Null);
@@ -111,16 +111,14 @@ async fn a_closed_pull_request_is_noticed_while_another_cannot_be_read() -> Resu
         work.assignment_with_pull().await?,
         work.assignment_with_pull().await?,
     );
-    let fail = |status| {
-        let trouble = Trouble::Answer {
-            status,
-            message: "No".to_owned(),
-        };
-        work.github.recover();
-        work.github
-            .plan("GET /repos/acme/app/pulls/1", vec![trouble; 10_000]);
+    let trouble = Trouble::Answer {
+        status: 500,
+        message: "No".to_owned(),
     };
-    fail(500);
+    work.github.plan("POST /graphql", vec![trouble.clone(); 2]);
+    let head = work.git(&["rev-parse", "refs/pull/1/head"])?;
+    work.github
+        .plan(&format!("/commits/{head}/status"), vec![trouble; 10_000]);
     work.act("close", json!({"number": 2}))?;
     let assignment = work.until_assignment(closed, "outcome", true).await;
     assert_eq!(
@@ -131,10 +129,12 @@ async fn a_closed_pull_request_is_noticed_while_another_cannot_be_read() -> Resu
         work.assignment(hidden).await?["needs_attention"],
         Value::Null
     );
-    fail(404);
+    work.act("edit_pull", json!({"number": 1, "hidden": true}))?;
     let assignment = work.until_assignment(hidden, "needs_attention", true).await;
+    work.act("reopen", json!({"number": 2}))?;
+    work.until_assignment(closed, "outcome", false).await;
     assert_eq!(assignment["outcome"], Value::Null);
-    work.github.recover();
+    work.act("edit_pull", json!({"number": 1}))?;
     work.until_assignment(hidden, "needs_attention", false)
         .await;
     Ok(())
@@ -234,9 +234,9 @@ async fn a_token_notices_a_reopening_an_archive_and_a_reused_name() -> Result<()
     work.act("push", json!({"branch": "b", "files": {"a": "b"}}))?;
     work.act("open_pull", json!({"title": "Other", "branch": "b"}))?;
     work.act("merge", one)?;
-    let other_was_read = work.requests("/pulls/1") + 2;
+    let other_was_read = work.requests("/graphql") + 2;
     eventually("the bridge looks again", async || {
-        (work.requests("/pulls/1") > other_was_read).then_some(())
+        (work.requests("/graphql") > other_was_read).then_some(())
     })
     .await;
     let assignment = work.until_assignment(id, "needs_attention", true).await;
