@@ -7,12 +7,15 @@ returns table (
     id uuid, commit_id text, parent text, state text, approval_id uuid, is_on_branch boolean,
     base_ref text, created_at timestamptz
 )
-language sql stable
+language plpgsql stable rows 5
 set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
     select p.id, p.commit_id, p.parent, p.state, p.approval_id, u.is_on_branch, u.base_ref,
         p.created_at
     from devart_private.issue_turns u join devart_private.proposals p on p.task_id = u.task_id
-    where u.issue_id = p_issue_id and p.commit_id <> p.parent and p.call_id is not null
+    where u.issue_id = p_issue_id and p.commit_id <> p.parent and p.call_id is not null;
+end
 $$;
 
 -- The proposals whose commits lead from the base to this head, newest first. Null if any commit on
