@@ -68,6 +68,20 @@ SET search_path TO pg_catalog, pg_temp
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'report_task_failure_wrapper';
 
+CREATE  FUNCTION devart_private."judge_merge"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_merge_wrapper';
+
+CREATE  FUNCTION devart_private."judge_pull"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_pull_wrapper';
+
 -- The schema's triggers still use these. sql/incremental/1300_obsolete.drops.sql drops them.
 ALTER EXTENSION pg_devart DROP FUNCTION devart_private."tasks_before_edit"();
 ALTER EXTENSION pg_devart DROP FUNCTION devart_private."tasks_before_insert"();

@@ -38,6 +38,7 @@ mod json_schema;
 mod knowledge;
 mod lease_token;
 mod marketplace;
+mod merges;
 mod money;
 mod outliers;
 mod pdf;

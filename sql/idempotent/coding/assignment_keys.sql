@@ -175,7 +175,8 @@ begin
     if new.pull_state = 'closed' then
         perform devart_private.decline_key(
             a.key, concat('Pull request', ' #' || new.pull_number, ' for this work was closed.'))
-        from devart_private.assignments a where a.issue_id = new.id;
+        from devart_private.assignments a
+        where a.issue_id = new.id and not devart_private.is_abandoned(new.id);
     else
         delete from devart_private.declined_keys d using devart_private.assignments a
         where a.issue_id = new.id and d.key = a.key;

@@ -60,7 +60,7 @@ set search_path = pg_catalog, pg_temp as $$
         format('The pull request was %s.', p_state))
     where p_state <> 'open';
     update devart_private.issues i
-    set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at), pull_etag = null,
+    set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at),
         pull_closed_at = case when p_state = 'closed' then coalesce(i.pull_closed_at, now()) end
     where i.id = p_issue_id;
 $$;

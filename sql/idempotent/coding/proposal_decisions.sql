@@ -146,7 +146,8 @@ begin
             case when devart_private.changes_workflows(p_id)
                 then ' It changes the repository''s workflows.' end,
             case when devart_private.ends_in_doubt(p_call.task_id)
-                then ' The agent did not make a tool call that it had asked about.' end),
+                then ' The agent did not make a tool call that it had asked about.' end,
+            devart_private.merge_notice_for((devart_private.issue_of_task(p_call.task_id)).id)),
         v_request.quorum, p_call.agent_id,
         v_request.detail || jsonb_build_object(
             'proposal_id', p_id, 'proposal', devart_private.proposal_in_short(p_id)),

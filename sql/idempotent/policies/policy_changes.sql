@@ -90,7 +90,8 @@ begin
             devart_private.policy_subject(k.server, k.tool) as subject
         from devart_private.known_tools(p_project_id) k
         union
-        select 'publish_change', devart_private.policy_subject(null, 'publish_change')
+        select t, devart_private.policy_subject(null, t)
+        from unnest('{publish_change,merge_change}'::text[]) t
     )
     select t as written, i.tool into v_typo
     from jsonb_array_elements_text(p_policy.definition -> 'tools') t,

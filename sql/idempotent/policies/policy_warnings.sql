@@ -56,8 +56,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select p.key as policy, p.value ? 'total' as has_total, t as written,
             devart_private.policy_pattern(t) as pattern
         from jsonb_each(p_policies) p, jsonb_array_elements_text(p.value -> 'tools') t
-        -- devart's own tool exists before its first call, and is never renamed.
-        where t <> 'publish_change'
+        -- devart's own tools exist before their first call, and are never renamed.
+        where t not in ('publish_change', 'merge_change')
     ), checked as materialized (
         select p.key, p.value ->> 'else' as action, c.reads, c.problem
         from jsonb_each(p_policies) p, devart_private.recheck_policy(p.value) c
@@ -82,7 +82,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         from known u join known o on o.last_at < u.first_at,
             devart_private.rename_score(o.last_id, u.last_id) s (score)
         where u.effect is distinct from 'pure' and s.score is not null
-          and u.name <> 'publish_change'
+          and u.name not in ('publish_change', 'merge_change')
           and not u.subject like any (array(select c.pattern from pattern c))
           and o.subject like any (array(select c.pattern from pattern c))
     ) n on n.place = 1 and n.subject like p.pattern

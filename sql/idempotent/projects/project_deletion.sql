@@ -53,7 +53,7 @@ declare
     v_deleted constant name[] := '{
         alerts, budget_windows, budgets, erasures, group_roles, lanes, past_stops, pending_members,
         policies, policy_counts, policy_tests, project_members, project_retention, rate_limits,
-        slack_channels, stops, tool_connections, tool_rules, webhook_endpoints}';
+        merge_orders, slack_channels, stops, tool_connections, tool_rules, webhook_endpoints}';
     v_id uuid;
     v_table record;
     v_has_rows boolean;

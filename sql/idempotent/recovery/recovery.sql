@@ -106,6 +106,12 @@ begin
     select r.id, now() from devart.workflow_runs r where r.status <> 'COMPLETED'
     on conflict (id) do update set restored_at = excluded.restored_at, is_released = false;
     perform devart_private.reopen_restored_approvals();
+    -- A user may have stopped or closed them after the backup.
+    update devart_private.merge_orders o set ended_at = now(), reason = 'The database was restored.'
+    where o.ended_at is null;
+    update devart_private.pull_actions a
+    set state = 'unknown', error = 'The database was restored.', finished_at = now()
+    where a.action = 'merge' and a.state in ('queued', 'sent');
     -- A run's pause covers its tasks. Every claim searches the pauses, so they should be few.
     insert into devart.stops (scope, scope_id, project_id, reason, stopped_by)
     select p.scope::devart.stop_scope, p.id, p.project_id, devart_private.restore_reason(),

@@ -591,12 +591,20 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.continue_assignment(i.assignment_id, 'm'), devart.assignment(i.assignment_id)
         from devart.list_issues('a/c', with_assignments => true) i"),
     ("devart_owner", "select devart_private.pulls_to_check(0, 1)"),
-    ("devart_owner", "select devart_private.report_pull(i.id, 'merged', null, null) from devart_private.issues i"),
+    ("devart_owner", "select devart_private.report_pull(i.id, 'merged', null), devart_private.report_pull_facts(i.id, '{}'),
+        devart_private.report_pull_checks(i.id, 'c', '{}'), devart_private.pull_action_for_bridge(i.id),
+        devart_private.begin_pull_action(i.id, '{}', '{}'), devart_private.finish_pull_action(i.id, 'done', null)
+        from devart_private.issues i"),
+    ("authenticated", "select devart.act_on_assignment(i.assignment_id, 'merge') from devart.list_issues('a/c', with_assignments => true) i"),
     ("authenticated", "select devart.cancel_task(i.assignment_id) from devart.list_issues('a/c', with_assignments => true) i"),
     ("authenticated", "select devart.set_github_rule('a/z', 'work', null, '{}', assignable => true)"),
     ("authenticated", "select devart.match_repositories('{\"match\": [\"*\"]}'), devart.trigger_workflow(
         (devart.create_workflow('{\"name\": \"c\", \"templates\": [{\"key\": \"k\",
             \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\", \"goal\": \"g\"}}]}')).id, budget_usd => 1)"),
+    ("authenticated", "select devart.order_merges('c')"),
+    ("authenticated", "select devart.create_workflow('{\"name\": \"closed\", \"templates\": [{\"key\": \"k\",
+            \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\"}}]}')"),
+    ("authenticated", "select devart.close_campaign('closed')"),
     ("devart_owner", "select devart_private.advance_changed_assignments(100)"),
     ("devart_owner", "select devart_private.set_turn_commit(t.id, 'c', 'main', false, null, false,
             repository_id => 9, repository_name => 'a/z')

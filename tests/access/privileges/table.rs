@@ -127,6 +127,12 @@ pub const MAY: &[(&str, &str)] = &[
     ("select devart.assignment('{assignment}')", "-+++----++-"),
     ("select devart.campaign('{campaign}')", "-+++----++-"),
     (
+        "select devart.act_on_assignment('{assignment}', 'merge')",
+        "--++----++-",
+    ),
+    ("select devart.order_merges('campaign')", "--++----++-"),
+    ("select devart.close_campaign('campaign')", "--++----++-"),
+    (
         r#"select devart.match_repositories('{"match": ["*"]}')"#,
         "--++----++-",
     ),

@@ -184,6 +184,19 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     ),
     ("GET", "/api/assignments/{assignment}", "", "-+++----++-"),
     (
+        "POST",
+        "/api/assignments/{assignment}/actions",
+        r#"{"action": "merge"}"#,
+        "--++----++-",
+    ),
+    (
+        "POST",
+        "/api/campaigns/campaign/merge-order",
+        "{}",
+        "--++----++-",
+    ),
+    ("POST", "/api/campaigns/campaign/close", "", "--++----++-"),
+    (
         "GET",
         "/api/workflow-runs/{campaign}/campaign",
         "",

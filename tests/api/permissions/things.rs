@@ -61,7 +61,7 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
             assign.fetch_one(&db.owner).await?.to_string(),
         ));
     }
-    if names(&["{campaign}"]) {
+    if names(&["{campaign}", "/api/campaigns/"]) {
         let start = sqlx::query_scalar::<_, Uuid>(crate::support::github::CAMPAIGN);
         things.push(("{campaign}", start.fetch_one(&db.owner).await?.to_string()));
     }

@@ -259,6 +259,10 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "revise_campaign",
         ],
     ),
+    (
+        "cancel assignments, or start turns of one with a pull request (github::bridge::work::merges)",
+        &["act_on_assignment", "close_campaign", "order_merges"],
+    ),
     ("only reads its task", &["gateway_token"]),
     (
         "only asks for a list of repositories",

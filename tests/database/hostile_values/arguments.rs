@@ -59,6 +59,12 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("assignment.id", "<assignment.id>"),
     ("continue_assignment.id", "<assignment.id>"),
     ("redo_assignment.id", "<assignment.id>"),
+    ("act_on_assignment.id", "<assignment.id>"),
+    ("act_on_assignment.action", "'merge'"),
+    ("act_on_assignment.method", "'squash'"),
+    ("order_merges.name", "'campaign'"),
+    ("order_merges.method", "'squash'"),
+    ("close_campaign.name", "'campaign'"),
     // proposals
     (
         "propose_change.task_id",
@@ -203,6 +209,8 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("set_github_rule.submodules", "null"),
     ("set_github_rule.ready", "false"),
     ("set_github_rule.assignable", "false"),
+    ("set_github_rule.mergeable", "false"),
+    ("set_github_rule.allows_workflows", "false"),
     ("set_github_rule.base", "null"),
     ("set_github_rule.branch_prefix", "null"),
     ("set_github_rule.budget_usd", "null"),

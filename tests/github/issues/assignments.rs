@@ -104,7 +104,7 @@ impl Issues {
 
     async fn report_pull(&mut self, state: &str) -> Result<()> {
         let pull = "(select id from devart_private.pulls_to_check(0, 1))";
-        let call = format!("report_pull({pull}, '{state}', now(), 'e')");
+        let call = format!("report_pull({pull}, '{state}', now())");
         Ok(self.as_bridge(call).await.map(drop)?)
     }
 

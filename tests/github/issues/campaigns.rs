@@ -138,7 +138,7 @@ impl Issues {
     async fn end_pull(&self, run: Uuid, index: usize, state: &str) -> Result<()> {
         let id = id_of(&self.row(run, index).await?["id"])?;
         let issue = format!("(devart_private.issue_of_assignment('{id}')).id");
-        let report = format!("select devart_private.report_pull({issue}, '{state}', now(), 'e')");
+        let report = format!("select devart_private.report_pull({issue}, '{state}', now())");
         Ok(self.run(&report).await?)
     }
 

@@ -3,6 +3,7 @@
 mod campaign;
 mod crashes;
 mod goals;
+mod merges;
 pub mod readme;
 mod scripts;
 mod verdicts;

@@ -3,6 +3,8 @@
 pub mod assignment;
 pub mod goal;
 pub mod instructions;
+pub mod merge;
+pub mod pull_state;
 pub mod shell;
 pub mod test_files;
 pub mod test_results;

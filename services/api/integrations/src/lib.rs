@@ -38,6 +38,11 @@ mod issues {
     pub mod routes;
     mod verification;
 }
+mod merges {
+    mod data;
+    mod model;
+    pub mod routes;
+}
 mod outbox {
     mod data;
     mod model;
@@ -90,6 +95,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         issue_reports::routes::router,
         assignments::routes::router,
         campaigns::routes::router,
+        merges::routes::router,
         broker::routes::router,
     ])
 }

@@ -101,6 +101,7 @@ pub static BRIDGES: [Bridge; 6] = [
             "github.checkout",
             "github.inspect",
             "github.publish",
+            "github.pull",
             "github.repositories",
         ],
         needs: &["GITHUB_APP_ID", "GITHUB_APP_PRIVATE_KEY"],

@@ -6,6 +6,7 @@ mod checkouts;
 mod conflicts;
 mod crashes;
 mod environments;
+mod merges;
 mod pacing;
 mod permissions;
 mod pictures;
