@@ -84,8 +84,11 @@ begin
         select jsonb_build_object(
             'id', id, 'title', v_task.title, 'prompt', coalesce(v_task.description, v_task.title),
             'repository', v_issue.name, 'base', v_issue.base, 'branch', v_issue.branch,
-            'status', v_task.status, 'state', devart_private.state_of_issue(
-                v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task),
+            'status', v_task.status, 'state', e.state,
+            'waiting', devart_private.wait_of_assignment(v_task, v_issue, c.id, e.state),
+            'why_not_needed', case when e.state = 'not_needed'
+                then devart_private.why_not_needed(v_issue.id) end,
+            'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
             'outcome', v_task.result -> 'outcome',
             'error', case when v_task.status not in ('FAILED', 'CANCELLED', 'SKIPPED') then null
                 when strpos(v_task.last_error, devart_private.withheld_mark()) > 0
@@ -94,6 +97,10 @@ begin
             'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
             'has_environment', v_task.payload ? 'environment', 'goal', v_task.payload -> 'goal',
             'dry_run', v_task.payload ? 'dry_run', 'run_id', v_task.workflow_run_id,
+            'campaign', (
+                select w.name from devart.workflow_runs r
+                join devart.workflows w on w.id = r.workflow_id
+                where r.id = v_task.workflow_run_id),
             'budget_usd', (
                 select b.budget_usd from devart.budgets b
                 where b.scope = 'task' and b.scope_id = id),
@@ -107,6 +114,9 @@ begin
             'next_id', n.id, 'turns', v_turns)
         from devart_private.step_of_assignment(v_task) s
         left join devart_private.current_turn_of_issue(v_issue.id) c on true
+        cross join devart_private.state_of_issue(
+            v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task
+        ) e (state)
         left join lateral (
             select a.task_id from devart_private.assignments a
             where a.issue_id = v_issue.id and a.task_id > id order by a.task_id limit 1) n (id)

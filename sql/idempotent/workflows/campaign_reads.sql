@@ -1,31 +1,22 @@
 -- A campaign as users see it: one row for each assignment.
 
--- Equal for two diffs with the same paths, modes and changed lines, whatever is around them.
-create or replace function devart_private.digest_of_changed_lines(p_diff jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    select encode(sha256(convert_to(jsonb_agg(jsonb_build_array(
-        f -> 'path', f -> 'previous_path', f -> 'status', f -> 'old_mode', f -> 'mode', array(
-            select l.line
-            from string_to_table(f ->> 'patch', e'\n') with ordinality l (line, place)
-            where left(l.line, 1) in ('+', '-', '\') order by l.place),
-        -- The patch does not show these exactly.
-        case when f ->> 'patch' is null or 'true' in (f -> 'is_not_utf8', f -> 'was_binary')
-            then f -> 'blob' end
-    ) order by f ->> 'path')::text, 'UTF8')), 'hex')
-    from jsonb_array_elements(p_diff) f
+-- The last proposal of a conversation. Null if it has no diff, or a later turn has taken it over.
+create or replace function devart_private.shown_proposal(p_issue_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
+        then p.id end
+    from devart_private.issue_turns u join devart_private.proposals p on p.task_id = u.task_id
+    where u.issue_id = p_issue_id and u.subject is not null
+    order by p.created_at desc limit 1
 $$;
 
--- The columns for the last proposal of a conversation. Null if a later turn has taken it over.
+-- The columns for shown_proposal.
 create or replace function devart_private.proposal_in_campaign(p_issue_id uuid)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_id constant uuid := (
-        select p.id from devart_private.issue_turns u
-        join devart_private.proposals p on p.task_id = u.task_id
-        where u.issue_id = p_issue_id and u.subject is not null
-        order by p.created_at desc limit 1);
+    v_id constant uuid := devart_private.shown_proposal(p_issue_id);
 begin
     if v_id is null then
         return null;
@@ -33,17 +24,19 @@ begin
     return (
         select jsonb_strip_nulls(jsonb_build_object(
             'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
-            'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
+            'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
+            'tests', v -> 'tests', 'is_flaky', v -> 'is_flaky', 'made_by', p.made_by,
+            'edited_tests', case when v -> 'ran_same_tests' = 'true' then 0
+                else jsonb_array_length(v -> 'edited_tests') end,
+            'changes_workflows', devart_private.changes_workflows(p.id),
             'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
             'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
+            'has_preview', p.state = 'previewed',
             'approval_id', case when p.state = 'pending' then p.approval_id end,
             'turn_id', case when p.state = 'pending' then p.task_id end,
-            'same_change', case when p.state = 'pending'
-                and v @> '{"status": "passed", "is_flaky": false}'
-                and p.merge_commit is null then devart_private.digest_of_changed_lines(p.diff) end))
-        from devart_private.proposals p, devart_private.verification_of(p.id) v
-        where p.id = v_id and p.diff is not null
-          and p.state not in ('returned', 'outdated', 'withdrawn'));
+            'same_change', case when p.state in ('pending', 'previewed')
+                then devart_private.digest_of_change(p, v) end))
+        from devart_private.proposals p, devart_private.verification_of(p.id) v where p.id = v_id);
 end
 $$;
 
@@ -70,6 +63,7 @@ declare
     v_issue devart_private.issues;
     v_turn record;
     v_step jsonb;
+    v_state text;
 begin
     select i.* into v_issue from devart_private.assignments a
     join devart_private.issues i on i.id = a.issue_id where a.task_id = p_task.id;
@@ -79,21 +73,27 @@ begin
     if p_task.status = 'WAITING' and v_turn.status = any (devart_private.finished_statuses()) then
         v_step := devart_private.step_of_assignment(p_task);
     end if;
+    v_state :=
+        devart_private.state_of_issue(v_issue.pull_state, v_turn.status, v_turn.state, p_task);
     return jsonb_build_object(
-        'id', p_task.id, 'repository', v_issue.name, 'status', p_task.status,
-        'state', devart_private.state_of_issue(
-            v_issue.pull_state, v_turn.status, v_turn.state, p_task),
+        'id', p_task.id, 'run_id', p_task.workflow_run_id, 'repository', v_issue.name,
+        'status', p_task.status, 'state', v_state,
+        'waiting', devart_private.wait_of_assignment(p_task, v_issue, v_turn.id, v_state),
+        'why_not_needed', case when v_state = 'not_needed'
+            then devart_private.why_not_needed(v_issue.id) end,
+        'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
         'outcome', p_task.result -> 'outcome',
         'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
             then devart_private.error_in_campaign(p_task.last_error, v_turn.id) end,
         'needs_attention', case when v_step ->> 'step' = 'needs_attention'
             then v_step -> 'detail' end,
         -- Retention can delete the turn of a finished assignment.
-        'goal', case p_task.result ->> 'outcome' when 'not_needed' then 'met'
-            when 'needed' then 'failed'
-            else case when p_task.payload ? 'goal' then coalesce(v_turn.goal_on_base, 'not_run') end
-            end,
-        'verification', null, 'is_flaky', false, 'edited_tests', 0,
+        'goal', coalesce(v_turn.goal_on_base, case when not p_task.payload ? 'goal' then null
+            when v_state = 'needed' then 'failed'
+            when v_state = 'not_needed' and v_turn.id is null then 'met' else 'not_run' end),
+        'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
+        'has_no_new_failures', false, 'tests', null, 'made_by', null, 'changes_workflows', false,
+        'has_preview', false,
         'files', null, 'additions', null, 'deletions', null,
         'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
         'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,
@@ -105,6 +105,97 @@ begin
 end
 $$;
 
+-- The rows of these assignments, in the order of the task templates and then of the repositories.
+create or replace function devart_private.rows_of_campaign(p_task_ids uuid[])
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_costs jsonb;
+begin
+    select jsonb_object_agg(c.task_id, c.total_usd) into v_costs
+    from (select distinct t.workflow_run_id from devart.tasks t where t.id = any (p_task_ids)) r,
+        devart.run_costs(r.workflow_run_id) c
+    where c.parent_task_id is null and c.total_usd <> 0;
+    return (
+        select coalesce(jsonb_agg(r || jsonb_build_object(
+            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0'),
+            'waits_for_budget', a.subject is not distinct from 'budget',
+            'has_voted', exists (
+                select from devart.approval_votes v
+                where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
+        ) order by k.position, lower(r ->> 'repository') collate "C", t.id), '[]')
+        from unnest(p_task_ids) g (id) join devart.tasks t on t.id = g.id
+        join devart.task_templates k on k.id = t.template_id
+        cross join lateral devart_private.row_of_campaign(t) r
+        left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid);
+end
+$$;
+
+-- p_rows are those of rows_of_campaign, and may include other runs'.
+create or replace function devart_private.advice_on_run(p_run devart.workflow_runs, p_rows jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(concat_ws(' ', devart_private.why_campaign_holds(o.project_id, o.name),
+        devart_private.advice_on_late_merge(p_run), (
+            select min(devart_private.sso_problem(p_run.project_id, k.assign -> 'repositories'))
+            from devart.task_templates k where k.workflow_id = o.id and k.assign is not null
+        ), coalesce(devart_private.advice_on_conditions(p_run.id), case when (
+            -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
+            select bool_and(r @> '{"outcome": "not_needed", "goal": "met"}')
+            from jsonb_array_elements(p_rows) r
+            where not r @> '{"status": "FAILED", "goal": "not_run"}'
+        ) and not exists (
+            select from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+            where w.project_id = o.project_id and w.name = o.name and r.id < p_run.id
+              and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal')
+                  = jsonb_path_query_array(o.definition, '$.templates[*].assign.goal'))
+            then 'The goal already passes in every repository where it ran. If you expected '
+                'changes, check that it fails in a clone that needs one.' end)), '')
+    from devart.workflows o where o.id = p_run.workflow_id
+$$;
+
+-- The table of these assignments, with the totals of these runs. p_run is the one that stands for
+-- them. Of the others, only those with a row are listed.
+create or replace function devart_private.campaign_json(
+    p_run devart.workflow_runs, p_run_ids uuid[], p_task_ids uuid[]
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_name constant text := (select w.name from devart.workflows w where w.id = p_run.workflow_id);
+    v_rows constant jsonb := devart_private.rows_of_campaign(p_task_ids);
+begin
+    return (
+        with shown as (
+            select (r ->> 'run_id')::uuid as run_id, count(*) filter (
+                where a.subject = 'budget' and a.detail ->> 'scope' = 'run') as budget_requests
+            from jsonb_array_elements(v_rows) r
+            left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid group by 1
+        ), runs as (
+            select r.id, r.status, r.started_at, b.budget_usd,
+                devart_private.cost_of_run(r) as cost_usd,
+                coalesce(s.budget_requests, 0) as budget_requests,
+                r.status in ('FAILED', 'CANCELLED') or r.status <> 'COMPLETED'
+                    and exists (select from devart_private.campaign_nodes_to_retry(r.id))
+                    as can_retry,
+                s.run_id is not null or r.id = p_run.id as is_listed
+            from devart.workflow_runs r left join shown s on s.run_id = r.id
+            left join devart.budgets b on b.scope = 'run' and b.scope_id = r.id
+            where r.id = any (p_run_ids)
+        )
+        select jsonb_build_object(
+            'run_id', p_run.id, 'workflow', v_name, 'status', p_run.status,
+            'budget_usd', case when count(r.budget_usd) = count(*) then sum(r.budget_usd) end,
+            'cost_usd', sum(r.cost_usd), 'budget_requests', sum(r.budget_requests),
+            'can_retry', bool_or(r.can_retry and r.id = p_run.id),
+            'advice', devart_private.advice_on_run(p_run, v_rows),
+            'merge_order', devart_private.merge_order_of(p_run.project_id, v_name),
+            'runs', jsonb_agg(to_jsonb(r) - 'is_listed' order by r.id) filter (where r.is_listed),
+            'assignments', v_rows)
+        from runs r);
+end
+$$;
+
 -- Null if the run's workflow has no assign. Errors: P0002.
 create or replace function devart.campaign(run_id uuid)
 returns jsonb language plpgsql stable security definer
@@ -113,10 +204,6 @@ declare
     v_run constant devart.workflow_runs := (
         select r from devart.workflow_runs r
         where r.id = campaign.run_id and devart_private.sees_project(r.project_id));
-    v_name constant text := (select w.name from devart.workflows w where w.id = v_run.workflow_id);
-    v_costs jsonb;
-    v_rows jsonb;
-    v_is_nothing_needed boolean;
 begin
     if v_run.id is null then
         perform devart_private.refuse_argument(
@@ -124,48 +211,9 @@ begin
     elsif not devart_private.is_campaign(v_run.workflow_id) then
         return null;
     end if;
-    select jsonb_object_agg(c.task_id, c.total_usd) into v_costs
-    from devart.run_costs(v_run.id) c where c.parent_task_id is null and c.total_usd <> 0;
-    select jsonb_agg(r || jsonb_build_object(
-            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0'),
-            'waits_for_budget', a.subject is not distinct from 'budget',
-            'has_voted', exists (
-                select from devart.approval_votes v
-                where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
-        ) order by k.position, t.id)
-    into v_rows
-    from devart.tasks t join devart.task_templates k on k.id = t.template_id
-    cross join lateral devart_private.row_of_campaign(t) r
-    left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
-    where t.workflow_run_id = v_run.id and k.assign is not null
-      and t.kind = 'assignment';
-    -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
-    select bool_and(r ->> 'outcome' is not distinct from 'not_needed') into v_is_nothing_needed
-    from jsonb_array_elements(v_rows) r where not r @> '{"status": "FAILED", "goal": "not_run"}';
-    return jsonb_build_object(
-        'run_id', v_run.id, 'workflow', v_name, 'status', v_run.status,
-        'budget_usd', (
-            select b.budget_usd from devart.budgets b
-            where b.scope = 'run' and b.scope_id = v_run.id),
-        'cost_usd', devart_private.cost_of_run(v_run),
-        'advice', nullif(concat_ws(' ', devart_private.advice_on_late_merge(v_run), (
-            select min(devart_private.sso_problem(v_run.project_id, k.assign -> 'repositories'))
-            from devart.task_templates k
-            where k.workflow_id = v_run.workflow_id and k.assign is not null
-        ), case when v_is_nothing_needed and not exists (
-            select from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
-            where w.project_id = v_run.project_id and w.name = v_name and r.id < v_run.id
-              and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal') = (
-                  select jsonb_path_query_array(o.definition, '$.templates[*].assign.goal')
-                  from devart.workflows o where o.id = v_run.workflow_id))
-            then 'The goal already passes in every repository where it ran. If you expected '
-                'changes, check that it fails in a clone that needs one.' end), ''),
-        'budget_requests', (
-            select count(*) from jsonb_array_elements(v_rows) r
-            join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
-            where a.subject = 'budget' and a.detail ->> 'scope' = 'run'),
-        'can_retry', v_run.status in ('FAILED', 'CANCELLED') or v_run.status <> 'COMPLETED'
-            and exists (select from devart_private.campaign_nodes_to_retry(v_run.id)),
-        'assignments', coalesce(v_rows, '[]'));
+    return devart_private.campaign_json(v_run, array[v_run.id], array(
+        select t.id from devart.tasks t
+        where t.workflow_run_id = v_run.id and t.kind = 'assignment'
+          and t.template_id is not null));
 end
 $$;

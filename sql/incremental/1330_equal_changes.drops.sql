@@ -1,0 +1,3 @@
+-- digest_of_diff replaces it.
+
+drop function if exists devart_private.digest_of_changed_lines(jsonb);
