@@ -1,15 +1,26 @@
 //! Prints a proposed change to a repository, for `devart inbox` and `devart task diff`.
 
+mod verification;
+
 use anyhow::{Context, Result};
-use devart_common::colors::without_colors;
 use devart_common::output::{self, one_line};
 use devart_kit::invisible::is_invisible;
 use serde_json::Value;
 use uuid::Uuid;
 
+pub(super) use self::verification::print_verdict;
 use crate::ids::GivenId;
 use crate::remote::{Refusal, Remote};
 use crate::table::{self, Format, decimal, plain};
+
+/// Words for a proposal's `made_by`.
+pub(super) fn maker(made_by: &str) -> &'static str {
+    match made_by {
+        "script" => "made by the script",
+        "both" => "made by the script and the agent",
+        _ => "made by the agent",
+    }
+}
 
 /// The issue that a task works on, if any.
 pub(super) async fn issue_of(remote: &Remote, task_id: Uuid) -> Result<Option<Value>> {
@@ -74,7 +85,10 @@ pub(super) fn print(proposal: &Value) {
     let [own, all] =
         [proposal, issue].map(|it| decimal(&it["cost_usd"]).unwrap_or_default().normalize());
     say!("cost: ${own} for this turn, ${all} for all turns");
-    print_verification(&proposal["verification"], &plain(&proposal["task_id"]));
+    if let Some(made_by) = proposal["made_by"].as_str().filter(|it| *it != "agent") {
+        say!("{}", maker(made_by));
+    }
+    verification::print(&proposal["verification"], &plain(&proposal["task_id"]));
     print_text("error", &proposal["error"]);
     let request = if is_assigned {
         "the prompt"
@@ -95,6 +109,18 @@ pub(super) fn print(proposal: &Value) {
         ("new files that were left out", "left_out"),
     ] {
         print_paths(label, &proposal[key]);
+    }
+    print_files(proposal);
+}
+
+pub(super) fn print_files(proposal: &Value) {
+    let is_workflow = |it: &Value| {
+        it.as_str()
+            .is_some_and(|it| it.starts_with(".github/workflows/"))
+    };
+    let mut files = proposal["files"].as_array().into_iter().flatten();
+    if files.any(|it| is_workflow(&it["path"]) || is_workflow(&it["previous_path"])) {
+        say!("\nIt CHANGES WORKFLOWS, which decide what runs in CI and with which secrets.");
     }
     match proposal["files"].as_array() {
         Some(files) if files.is_empty() => say!("\nNo file changes."),
@@ -123,90 +149,15 @@ fn print_published_texts(proposal: &Value) {
             message => print_text("the commit's message", message),
         }
     }
-    print_text("the agent's summary", &proposal["body"]);
+    let label = match proposal["made_by"] == "script" {
+        true => "the description",
+        false => "the agent's summary",
+    };
+    print_text(label, &proposal["body"]);
     if proposal["reply"] != proposal["body"] {
         print_text("the reply on GitHub", &proposal["reply"]);
     } else if !is_new {
         say!("\nThe summary is also the reply on GitHub.");
-    }
-}
-
-fn print_verification(verification: &Value, task_id: &str) {
-    let status = plain(&verification["status"]);
-    let [reason, agent, tree] =
-        ["reason", "agent", "tree"].map(|it| one_line(&plain(&verification[it])));
-    let is_flaky = verification["is_flaky"] == true;
-    match status.as_str() {
-        "not_verified" => say!("\nNot verified. {reason}"),
-        _ if is_flaky => say!("\nVerification FLAKY, run by {agent} on the tree {tree}"),
-        _ => say!("\nVerification {status}, run by {agent} on the tree {tree}"),
-    }
-    if verification["commands_from"] == "assignment" && !tree.is_empty() {
-        say!("The requester chose these commands, because the repository has no devart.yml.");
-    }
-    let print_runs = |key: &str| {
-        let runs = verification[key].as_array().into_iter().flatten();
-        runs.for_each(|it| print_run(it, task_id));
-    };
-    print_runs("commands");
-    if verification["also_fails_without_change"] == true {
-        say!(
-            "It also fails without this change, so devart cannot tell whether the change broke more."
-        );
-    }
-    print_goal(&verification["goal"], task_id);
-    if is_flaky {
-        say!(
-            "The same tree failed before. A test may be flaky, or the change may have added a race:"
-        );
-        print_runs("earlier_commands");
-    }
-    print_paths(
-        "existing tests and test settings that it changes",
-        &verification["edited_tests"],
-    );
-    if verification["repairs"] != 0 {
-        say!("repairs: {}", verification["repairs"]);
-        print_paths("changed by repairs", &verification["repaired_paths"]);
-    }
-}
-
-fn print_goal(goal: &Value, task_id: &str) {
-    match goal["status"].as_str() {
-        None => return,
-        Some("not_run") => {
-            return say!(
-                "The goal was not checked: {}",
-                one_line(&plain(&goal["command"]))
-            );
-        }
-        Some("met") => say!("The goal is met."),
-        Some(_) if goal["is_required"] == true => say!("The goal is NOT MET."),
-        Some(_) => say!("The goal is NOT MET, which is only reported once a pull request exists."),
-    }
-    let mut run = goal.clone();
-    run["name"] = "goal".into();
-    print_run(&run, task_id);
-}
-
-/// Prints the output only of a command that failed.
-fn print_run(run: &Value, task_id: &str) {
-    let [name, command] = ["name", "command"].map(|it| one_line(&plain(&run[it])));
-    let seconds = run["seconds"].as_f64().unwrap_or_default();
-    let problem = match (run["problem"].as_str(), run["exit_code"].as_i64()) {
-        (None, Some(0)) => return say!("  {name} passed in {seconds:.1} s: {command}"),
-        (None, Some(code)) => format!("exit code {code}"),
-        (problem, _) => one_line(problem.unwrap_or("no exit code")),
-    };
-    say!("  {name} FAILED in {seconds:.1} s ({problem}): {command}");
-    for line in without_colors(run["output"].as_str().unwrap_or_default()).lines() {
-        print_exactly(&format!("  > {line}"));
-    }
-    if let Some(name) = run["output_file"].as_str() {
-        say!(
-            "  The whole output: devart task download {task_id} {}",
-            one_line(name)
-        );
     }
 }
 

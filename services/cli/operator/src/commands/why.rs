@@ -1,5 +1,6 @@
 //! `devart why`: explains what a task waits for, or lists the stuck tasks.
 
+mod pull_requests;
 mod task_limit;
 
 use anyhow::Result;
@@ -16,7 +17,8 @@ use crate::table::{self, Format};
 /// The arguments of `devart why`.
 #[derive(Debug, Args)]
 pub struct Why {
-    /// Task ID or its last 8 characters; omit it to list stuck tasks and agents at their task limit
+    /// Task ID or its last 8 characters; omit it to list stuck tasks, waiting pull requests and
+    /// agents at their task limit
     task: Option<GivenId>,
     #[command(flatten)]
     format: Format,
@@ -89,16 +91,18 @@ pub async fn run(it: &Why) -> Result<()> {
     }
 }
 
-/// Lists the stuck tasks, then the agents at their task limit.
+/// Lists the stuck tasks, the pull requests that wait, and the agents at their task limit.
 async fn overview(remote: &Remote, format: Format) -> Result<()> {
     let mut stuck = remote.list("/api/inbox", &json!({"kind": "stuck"})).await?;
     let at_limit = task_limit::find(remote).await?;
+    let pulls = pull_requests::find(remote).await?;
     if format.json {
+        stuck.extend(pulls);
         stuck.extend(at_limit.iter().map(task_limit::AtLimit::json));
         table::print_json(&stuck.into());
         return Ok(());
     }
-    if stuck.is_empty() {
+    if stuck.is_empty() && pulls.is_empty() {
         say!("No task is stuck. This check skips tasks that wait for an agent or an approval.");
         say!("To see what needs your attention: devart inbox");
         say!("To see why a task has not finished: devart why TASK");
@@ -107,6 +111,7 @@ async fn overview(remote: &Remote, format: Format) -> Result<()> {
         let [id, title, problem] = ["id", "title", "why"].map(|it| table::plain(&task[it]));
         say!("{id} {title:?}: {}", output::one_line(&problem));
     }
+    pull_requests::print(&pulls)?;
     task_limit::print(at_limit);
     Ok(())
 }

@@ -1,6 +1,5 @@
 //! `devart workflow`: workflows as files, and their runs.
 
-mod campaign;
 pub mod follow;
 
 use std::cmp::Reverse;

@@ -8,6 +8,8 @@ use devart_common::output::one_line;
 use serde_json::Value;
 
 use crate::api;
+use crate::commands::campaign::selection::quoted;
+use crate::commands::campaign::waits::Wait;
 use crate::commands::proposal;
 use crate::commands::task::activity;
 use crate::remote::{Refusal, Remote};
@@ -72,7 +74,8 @@ pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
     let goal = &verification["goal"];
     let misses_goal = goal["is_required"] == true && goal["status"] != "met";
     ensure!(!misses_goal, "the diff does not meet its goal");
-    let has_failed = verification["status"] == "failed";
+    let has_failed =
+        verification["status"] == "failed" && verification["has_no_new_failures"] != true;
     ensure!(!has_failed, "the diff failed its verification");
     let is_flaky = verification["is_flaky"] == true;
     ensure!(
@@ -105,13 +108,20 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
     if let Some(goal) = it["goal"].as_str() {
         say!("goal: {}", one_line(goal));
     }
-    if let Some(run) = it["run_id"].as_str() {
-        say!("campaign: devart workflow status {run}");
+    if let Some(name) = it["campaign"].as_str() {
+        say!("campaign: devart campaign status {}", quoted(name));
     }
-    if let Some(meaning) = it["outcome"].as_str().and_then(meaning) {
-        say!("\n{meaning}");
+    if it["has_earlier_instructions"] == true {
+        say!("It was made with earlier instructions: devart campaign revise {id} --redo");
+    }
+    let outcome = it["outcome"].as_str().and_then(meaning);
+    if let Some(meaning) = it["why_not_needed"].as_str().or(outcome) {
+        say!("\n{}", one_line(meaning));
         if let Some(turn) = turns(it).last() {
             say!("Its output: devart task logs {}", plain(&turn["task_id"]));
+        }
+        if turns(it).any(|it| it["proposal_state"] == "previewed") {
+            say!("Its diff: devart campaign diff {id}");
         }
         proposal::print_text("reason", &it["error"]);
         return Ok(());
@@ -127,6 +137,7 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
             plain(&pull["state"])
         );
     }
+    print_wait(it, &id)?;
     if last["proposal_id"].is_null() {
         proposal::print_text("the agent's reply", &last["reply"]);
     }
@@ -142,13 +153,30 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
         print_reason(remote, &task_id).await?;
     } else if it["can_continue"] == true {
         if pull.is_object() && it["gets_webhooks"] == false {
-            say!("\nWithout webhooks, reviews and failed checks start no turn.");
+            say!("\nWithout webhooks, only failed checks and requests for changes start a turn.");
         }
         say!("\nTo send the agent a message: devart assign --continue {id} MESSAGE");
         if it["status"] == "FAILED" {
             say!("To try again: devart task retry {id}");
             say!("To change --repo, --base or --environment, make a new assignment.");
         }
+    }
+    Ok(())
+}
+
+/// Prints what its pull request waits for, and the command that moves it on.
+fn print_wait(it: &Value, id: &str) -> Result<()> {
+    let wait: Option<Wait> = serde_json::from_value(it["waiting"].clone())?;
+    let Some(wait) = wait.filter(|wait| it["state"] == "in_review" || wait.state == "publishing")
+    else {
+        return Ok(());
+    };
+    say!("{}", wait.sentence());
+    match wait.state.as_str() {
+        "draft" => say!("To mark it as ready: devart campaign ready {id}"),
+        "conflict" | "behind" => say!("To update it: devart campaign update {id}"),
+        "ready" => say!("To merge it: devart campaign merge {id}"),
+        _ => (),
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ use time::format_description::well_known::Rfc3339;
 use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
-use super::campaign::Campaign;
+use crate::commands::campaign::report::Campaign;
 use crate::remote::{Refusal, Remote};
 use crate::table::{decimal, plain};
 

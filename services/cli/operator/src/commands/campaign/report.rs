@@ -5,22 +5,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Result, ensure};
 use devart_common::output::one_line;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use super::row::{FINISHED, Row, size, words};
+use super::selection::quoted;
+use super::waits;
 use crate::table::{Column, Format, counted, decimal};
 
-const COLUMNS: [Column; 9] = [
+const COLUMNS: [Column; 11] = [
     ("TEMPLATE", "key"),
     ("REPOSITORY", "repository"),
     ("STATE", "state"),
     ("GOAL", "goal"),
     ("VERIFICATION", "verification"),
+    ("TESTS", "tests"),
+    ("MADE BY", "made_by"),
     ("SIZE", "size"),
     ("COST", "cost_usd"),
     ("ID", "id"),
     ("PULL REQUEST", "pull_request"),
 ];
-const FINISHED: [&str; 4] = ["DONE", "FAILED", "CANCELLED", "SKIPPED"];
+/// The columns that are left out while no row has a value in them.
+const OPTIONAL: [&str; 3] = ["goal", "tests", "made_by"];
+/// With more waiting diffs, only the command that groups them is printed.
+const MOST_LISTED_DIFFS: usize = 5;
 /// In characters. `devart assign --show` prints the whole cause.
 const LONGEST_CAUSE: usize = 400;
 
@@ -28,82 +36,21 @@ const LONGEST_CAUSE: usize = 400;
 #[derive(Clone, PartialEq, Deserialize)]
 pub struct Campaign {
     run_id: String,
+    workflow: String,
     budget_usd: Value,
     cost_usd: Value,
     advice: Option<String>,
+    #[serde(default)]
+    merge_order: Value,
+    runs: Vec<Run>,
+    pub(super) assignments: Vec<Row>,
+}
+
+#[derive(Clone, PartialEq, Deserialize)]
+struct Run {
+    id: String,
     budget_requests: usize,
     can_retry: bool,
-    assignments: Vec<Row>,
-}
-
-#[derive(Clone, Default, PartialEq, Deserialize)]
-#[serde(default)]
-struct Row {
-    id: String,
-    key: String,
-    repository: String,
-    status: String,
-    state: String,
-    error: Option<String>,
-    needs_attention: Option<String>,
-    goal: Option<String>,
-    verification: Option<String>,
-    is_flaky: bool,
-    edited_tests: usize,
-    files: Option<usize>,
-    additions: Option<usize>,
-    deletions: Option<usize>,
-    cost_usd: Value,
-    pull_request: Value,
-    turn_id: Option<String>,
-    approval_id: Option<String>,
-    has_waiting_diff: bool,
-}
-
-impl Row {
-    fn is_finished(&self) -> bool {
-        FINISHED.contains(&self.status.as_str())
-    }
-
-    fn waits_for_user(&self) -> bool {
-        !self.is_finished()
-            && (self.approval_id.is_some()
-                || self.needs_attention.is_some()
-                || self.state == "in_review")
-    }
-
-    /// A BLOCKED assignment waits for a place under `max_parallel`, which another one holds.
-    fn is_moving(&self) -> bool {
-        !self.is_finished() && !self.waits_for_user() && self.status != "BLOCKED"
-    }
-
-    /// Once a pull request exists, its goal is only reported.
-    fn has_failing_diff(&self) -> bool {
-        let misses_goal = self.goal.as_ref().is_some_and(|it| it != "met");
-        self.has_waiting_diff
-            && (self.verification.as_deref() == Some("failed")
-                || self.is_flaky
-                || misses_goal && self.pull_request.is_null())
-    }
-
-    fn verdict(&self) -> Option<String> {
-        let status = self.verification.as_deref()?;
-        let status = words(if self.is_flaky { "flaky" } else { status });
-        Some(match self.edited_tests {
-            0 => status,
-            _ => status + ", edits tests",
-        })
-    }
-
-    fn cells(&self) -> Value {
-        json!({
-            "key": self.key, "repository": self.repository, "state": words(&self.state),
-            "goal": self.goal.as_deref().map(words),
-            "verification": self.verdict(), "size": size([self]),
-            "cost_usd": decimal(&self.cost_usd).filter(|it| !it.is_zero()).map(|_| &self.cost_usd),
-            "id": self.id, "pull_request": self.pull_request["url"],
-        })
-    }
 }
 
 impl Campaign {
@@ -156,18 +103,23 @@ impl Campaign {
 
     pub fn print(&self, page: Option<&str>, waits_for_users: bool) {
         let keys = BTreeSet::from_iter(self.assignments.iter().map(|it| &it.key));
-        let columns = &COLUMNS[usize::from(keys.len() < 2)..];
+        let rows = Vec::from_iter(self.assignments.iter().map(Row::cells));
+        let is_shown = |(_, member): &Column| match *member {
+            "key" => keys.len() > 1,
+            _ => !OPTIONAL.contains(member) || rows.iter().any(|it| !it[member].is_null()),
+        };
+        let columns = Vec::from_iter(COLUMNS.into_iter().filter(is_shown));
         say!("");
-        let rows = self.assignments.iter().map(Row::cells).collect();
-        Format::default().list(rows, columns, "It has no assignments.");
-        let mut paragraphs = vec![self.totals(), self.causes()];
+        Format::default().list(rows, &columns, "It has no assignments.");
+        let mut paragraphs = vec![self.totals(), self.causes(), self.waits()];
         paragraphs.extend(self.advice.as_deref().map(one_line));
         paragraphs.extend(self.decisions(page));
-        let id = &self.run_id;
-        paragraphs.extend(self.budget_advice());
-        if self.can_retry {
+        paragraphs.push(self.next_steps());
+        paragraphs.extend(self.runs.iter().filter_map(Run::budget_advice));
+        for Run { id, .. } in self.runs.iter().filter(|it| it.can_retry) {
             paragraphs.push(format!("To retry what failed: devart workflow retry {id}"));
         }
+        let id = &self.run_id;
         if waits_for_users {
             paragraphs.push(format!(
                 "Only users can move this campaign on. Afterwards: devart workflow status {id} \
@@ -179,21 +131,64 @@ impl Campaign {
         }
     }
 
-    fn budget_advice(&self) -> Option<String> {
-        let count = counted(self.budget_requests, "assignment waits", "assignments wait");
-        (self.budget_requests > 0).then(|| {
+    /// What is stuck, on whom, and since when.
+    fn waits(&self) -> String {
+        let rows = self.assignments.iter();
+        waits::describe(rows.filter_map(|it| Some((it.repository.clone(), it.waiting.as_ref()?))))
+    }
+
+    /// The commands that would move rows on.
+    fn next_steps(&self) -> String {
+        let name = quoted(&self.workflow);
+        let count = |is_meant: &dyn Fn(&Row) -> bool| {
+            self.assignments.iter().filter(|it| is_meant(it)).count()
+        };
+        let is_in = |states: &[&str]| count(&|it| states.contains(&it.shown_state()));
+        let is_ordered = self.merge_order.is_object();
+        let by_hand = |count| if is_ordered { 0 } else { count };
+        let steps = [
+            (
+                count(&|it| it.has_preview),
+                "read",
+                "of the dry run",
+                "diff",
+                "",
+            ),
+            (
+                count(&Row::can_be_redone),
+                "redo",
+                "with earlier instructions",
+                "revise",
+                " --redo",
+            ),
+            (by_hand(is_in(&["draft"])), "mark", "as ready", "ready", ""),
+            (
+                is_in(&["conflict", "behind"]),
+                "update",
+                "from the base",
+                "update",
+                "",
+            ),
+            (by_hand(is_in(&["ready"])), "merge", "now", "merge", ""),
+        ];
+        let steps = steps.into_iter().filter(|it| it.0 > 0);
+        let mut lines = Vec::from_iter(steps.map(|(count, verb, rest, command, option)| {
+            let count = counted(count, "change", "changes");
+            format!("To {verb} {count} {rest}: devart campaign {command} {name}{option}")
+        }));
+        lines.extend(is_ordered.then(|| {
             format!(
-                "{count} because the run's budget is too low for the next model call. To raise it \
-                 for all: devart budget set run {} USD",
-                self.run_id
+                "Pull requests are merged when they are ready. To end that order: devart campaign \
+                 merge {name} --stop"
             )
-        })
+        }));
+        lines.join("\n")
     }
 
     fn states(&self) -> BTreeMap<String, usize> {
         let mut counts = BTreeMap::new();
         for row in &self.assignments {
-            *counts.entry(words(&row.state)).or_default() += 1;
+            *counts.entry(words(row.shown_state())).or_default() += 1;
         }
         counts
     }
@@ -220,7 +215,8 @@ impl Campaign {
     fn causes(&self) -> String {
         let mut causes = BTreeMap::<String, Vec<&str>>::new();
         for row in &self.assignments {
-            if let Some(cause) = row.error.as_ref().or(row.needs_attention.as_ref()) {
+            let cause = row.error.as_ref().or(row.needs_attention.as_ref());
+            if let Some(cause) = cause.or(row.why_not_needed.as_ref()) {
                 let mut short: String = cause.trim().chars().take(LONGEST_CAUSE).collect();
                 if short.len() < cause.trim().len() {
                     short += &format!("… (devart assign --show {})", row.id);
@@ -228,9 +224,9 @@ impl Campaign {
                 causes.entry(short).or_default().push(&row.repository);
             }
         }
-        let lines = causes.iter().map(|(cause, names)| {
-            format!("{}:\n    {}", one_line(&names.join(", ")), one_line(cause))
-        });
+        let lines = causes
+            .iter()
+            .map(|(cause, names)| format!("{}:\n    {}", waits::some_of(names), one_line(cause)));
         Vec::from_iter(lines).join("\n")
     }
 
@@ -248,13 +244,24 @@ impl Campaign {
                 )))
             }))
         };
-        let (diffs, others) = (commands(true), commands(false));
+        let (mut diffs, others) = (commands(true), commands(false));
         let page = page.map_or("in the console".to_owned(), |it| format!("at {it}"));
         let review = format!(
-            "{} for approval. Review {page}, or read a diff here and then use devart approve, \
-             revise or reject:",
+            "{} for approval. Review {page}, or here:",
             counted(diffs.len(), "diff waits", "diffs wait")
         );
+        if !diffs.is_empty() {
+            diffs.truncate(if diffs.len() > MOST_LISTED_DIFFS {
+                0
+            } else {
+                MOST_LISTED_DIFFS
+            });
+            let name = quoted(&self.workflow);
+            diffs.insert(
+                0,
+                format!("    devart campaign diff {name}  # each distinct change once"),
+            );
+        }
         let decide = counted(others.len(), "other request waits", "other requests wait");
         [(review, diffs), (decide + " for approval:", others)].map(
             |(head, commands)| match commands.is_empty() {
@@ -265,30 +272,29 @@ impl Campaign {
     }
 }
 
-/// The size of these assignments' changes together, if any has one.
-fn size<'a>(rows: impl IntoIterator<Item = &'a Row>) -> Option<String> {
-    let sizes = rows.into_iter().filter(|it| it.files.is_some());
-    let sizes =
-        sizes.map(|it| [it.files, it.additions, it.deletions].map(Option::unwrap_or_default));
-    let [files, added, deleted] = sizes.reduce(|a, b| [0, 1, 2].map(|at| a[at] + b[at]))?;
-    Some(format!(
-        "{}, +{added} -{deleted}",
-        counted(files, "file", "files")
-    ))
-}
-
-fn words(state: &str) -> String {
-    one_line(&state.replace('_', " "))
+impl Run {
+    fn budget_advice(&self) -> Option<String> {
+        let count = counted(self.budget_requests, "assignment waits", "assignments wait");
+        (self.budget_requests > 0).then(|| {
+            format!(
+                "{count} because the run's budget is too low for the next model call. To raise it \
+                 for all: devart budget set run {} USD",
+                self.id
+            )
+        })
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     fn campaign(rows: &[&Value]) -> Campaign {
         let whole = json!({
-            "run_id": "r", "budget_usd": 100, "cost_usd": 0.250, "can_retry": false,
-            "budget_requests": 0, "assignments": rows,
+            "run_id": "r", "budget_usd": 100, "cost_usd": 0.250, "workflow": "w",
+            "runs": [{"id": "r", "can_retry": false, "budget_requests": 0}], "assignments": rows,
         });
         serde_json::from_value(whole).expect("a campaign")
     }
@@ -360,8 +366,26 @@ mod tests {
     }
 
     #[test]
+    fn each_state_of_a_pull_request_names_its_next_command() {
+        let waiting = |state: &str| {
+            let mut it = row("WAITING", "in_review");
+            it["waiting"] = json!({"state": state});
+            it
+        };
+        let mut it = campaign(&[&waiting("conflict"), &waiting("behind"), &waiting("ready")]);
+        assert_eq!(
+            it.next_steps(),
+            "To update 2 changes from the base: devart campaign update w\n\
+             To merge 1 change now: devart campaign merge w"
+        );
+        it.merge_order = json!({"method": "squash"});
+        assert!(!it.next_steps().contains("To merge"));
+        assert!(it.next_steps().ends_with("merge w --stop"));
+    }
+
+    #[test]
     fn a_spent_budget_names_the_command_that_raises_it() {
-        let mut it = campaign(&[]);
+        let mut it = campaign(&[]).runs.remove(0);
         assert_eq!(it.budget_advice(), None);
         it.budget_requests = 2;
         let advice = it.budget_advice().expect("advice");
