@@ -141,7 +141,7 @@ test("failures are filtered and retried, and so is a declined assignment", NIGHT
   await drawer.getByText(GOAL).first().waitFor();
   assert.equal(
     await drawer.getByRole("link", { name: "Open campaign" }).getAttribute("href"),
-    campaign.path,
+    "/campaigns/round-totals",
   );
   await drawer.getByRole("button", { name: "Retry", exact: true }).click();
   await row("c-unwanted").getByText("Queued").waitFor();

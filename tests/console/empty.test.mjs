@@ -16,6 +16,7 @@ const places = {
   "/issues": ["No issues or assignments yet"],
   "/workflows": ["No workflows yet", "research"],
   "/runs": ["No runs yet"],
+  "/campaigns": ["No campaigns yet"],
   "/schedules": ["No schedules yet", "mornings"],
   "/agents": ["No agents yet", "worker"],
   "/tools?tab=servers": ["No tool servers yet", "*/delete_*"],

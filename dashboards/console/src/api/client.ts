@@ -66,12 +66,13 @@ async function send(method: Method, path: string, given: AnyRequest = {}): Promi
   if (token !== null) headers.set("authorization", `Bearer ${token}`);
   const project = given.project ?? projectName;
   if (project !== null) headers.set("x-devart-project", project);
-  if (given.body !== undefined) headers.set("content-type", "application/json");
+  const file = given.body instanceof File ? given.body : null;
+  if (given.body !== undefined) headers.set("content-type", file ? "application/octet-stream" : "application/json");
   if (method !== "get") headers.set("idempotency-key", given.key ?? newKey());
 
   const signal = given.isLasting && given.signal ? given.signal : limited(method, given.signal);
   const url = config().api_url + address(path, given);
-  const body = given.body === undefined ? null : writeJson(given.body);
+  const body = given.body === undefined ? null : (file ?? writeJson(given.body));
   try {
     const answer = await fetch(url, { method: method.toUpperCase(), headers, body, signal });
     for (const listener of listeners) listener(answer.status !== 502 && answer.status !== 504);
@@ -134,6 +135,8 @@ export const api = {
     call("patch", path, given),
   delete: <P extends PathOf<"delete">>(path: P, ...[given]: Optional<Request<P, "delete">>) =>
     call("delete", path, given),
+  /** Stores an input file for a task that is yet to be created. */
+  upload: (file: File) => call("post", "/api/files", { query: { name: file.name }, body: file }),
   /** Text as it comes, such as a log that goes on, until it ends or the signal says so. */
   follow: async <P extends PathOf<"get">>(
     path: P,

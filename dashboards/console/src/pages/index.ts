@@ -12,7 +12,7 @@ import { overview } from "./overview";
 import { tasks } from "./tasks";
 import { issues } from "./issues";
 import { workflows } from "./workflows";
-import { runs } from "./runs";
+import { campaigns, runs } from "./runs";
 import { schedules } from "./schedules";
 import { marketplace } from "./marketplace";
 import { knowledge } from "./knowledge";
@@ -35,6 +35,7 @@ export const pages: readonly PageDefinition[] = [
   issues,
   workflows,
   runs,
+  campaigns,
   schedules,
   marketplace,
   agents,

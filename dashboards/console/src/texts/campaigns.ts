@@ -4,7 +4,85 @@ const counted = (count: number, one: string, many: string) =>
   `${formatCount(count)} ${count === 1 ? one : many}`;
 const diffs = (count: number) => counted(count, "diff", "diffs");
 
+const changes = (count: number) => counted(count, "change", "changes");
+
 export const texts = {
+  title: "Campaigns",
+  name: "Name",
+  noCampaigns: "No campaigns yet",
+  noCampaignsBody: "A campaign makes one change in many repositories. Start one with a pattern and a name.",
+  examplePrompt: "Replace io/ioutil",
+  diffs: "Diffs",
+  openPulls: "Open",
+  mergedPulls: "Merged",
+  failed: "Failed",
+  started: "Started",
+  runs: "Runs",
+  previews: "Diffs of the dry run",
+  previewOf: (count: number) => (count === 1 ? "In 1 repository" : `The same change in ${formatCount(count)} repositories`),
+  waitsFor: (whom: string) => `Waits for ${whom}`,
+  since: "Since",
+  tests: "Tests",
+  testCounts: (counts: Record<"passed" | "failed" | "skipped" | "missing", number>) =>
+    (["passed", "failed", "skipped", "missing"] as const)
+      .filter((it) => it === "passed" || counts[it] > 0)
+      .map((it) => `${formatCount(counts[it])} ${it}`)
+      .join(", "),
+  madeBy: "Made by",
+  makers: { script: "Script", agent: "Agent", both: "Both" } as Record<string, string>,
+  earlier: "Earlier instructions",
+  earlierWork: (count: number) => `${counted(count, "repository has", "repositories have")} work from earlier instructions`,
+  earlierOne: "This work was made with earlier instructions",
+
+  pullRequests: "Pull requests",
+  steps: {
+    ready: { label: "Mark as ready", about: "Draft pull requests become ready for review, and GitHub notifies their reviewers." },
+    update: { label: "Update", about: "The base branch is merged in and the result is verified. A model is paid only for a conflict or a new failure." },
+    merge: { label: "Merge", about: "Each pull request is merged if GitHub's rules allow it. This cannot be undone." },
+    close: { label: "Close", about: "The work is cancelled and its pull request is closed. A branch is deleted unless a user has changed it." },
+    redo: { label: "Redo", about: "The work is done again with the current instructions, within the same budget." },
+  },
+  stepTitle: (label: string, count: number) => `${label}: ${changes(count)}`,
+  checking: "Checking what is possible…",
+  sending: (done: number, count: number) => `Sent ${formatCount(done)} of ${formatCount(count)}…`,
+  nothingPossible: "No selected change is in a state for this",
+  noneOpen: "No pull request is in a state for this",
+  results: { accepted: "Accepted", skipped: "Skipped", failed: "Failed" },
+  plan: { accepted: "Possible", skipped: "Skipped", failed: "Refused" },
+  done: "Done",
+  method: "Merge method",
+  methods: { default: "Squash, if the repository allows it", squash: "Squash", merge: "Merge commit", rebase: "Rebase" },
+  closeAll: "Close campaign",
+  closeAllTitle: (name: string) => `Close “${name}”?`,
+  closeAllBody:
+    "Its runs are cancelled, its schedules are paused, and its pull requests are closed with a comment. A branch is deleted unless a user has changed it.",
+  order: {
+    open: "Merge when ready",
+    about:
+      "From now on, devart marks each verified and approved pull request as ready, updates it and merges it when GitHub's rules allow. Approving a diff then also merges it.",
+    never: "It never merges these",
+    given: "Pull requests are merged when they are ready",
+    by: (name: string) => `Ordered by ${name},`,
+    stop: "Stop merging",
+    stopped: "The order has ended",
+    alsoMerges: "A merge order stands, so approving a verified change also merges it",
+  },
+  revise: {
+    open: "Revise",
+    title: (name: string) => `Revise “${name}”`,
+    about: "Fill in only what changes. Work that has not started uses it, and you can then redo earlier work.",
+    action: "Save revision",
+    nothing: "Fill in at least one field.",
+    note: "Note",
+    noteHint: "The agent gets it in addition to the prompt.",
+    maxOpen: "Most open at once",
+    prTitle: "Title of each pull request",
+    prBody: "Description of each pull request",
+    labels: "Labels",
+    reviewers: "Reviewers",
+    listHint: "Separated by commas.",
+  },
+
   open: "Open campaign",
   assignments: "Assignments",
   run: "Run details",

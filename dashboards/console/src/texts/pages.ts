@@ -16,6 +16,7 @@ export const texts = {
   issues: { title: "Issues", about: "GitHub issues and assignments that agents turn into pull requests" },
   workflows: { title: "Workflows", about: "Reusable graphs of task templates" },
   runs: { title: "Runs", about: "Workflow runs, with their progress and cost" },
+  campaigns: { title: "Campaigns", about: "One change in many repositories" },
   schedules: { title: "Schedules", about: "Start workflows on a cron schedule" },
   marketplace: { title: "Marketplace", about: "Shared workflows and agents" },
   knowledge: { title: "Knowledge", about: "Documents that agents can search" },

@@ -25,7 +25,10 @@ export default function AssignForm({ repository, onClose }: { repository: string
   const form = useForm({
     initial: { ...noValues, repository: repository ?? last },
     check: gapsOf,
-    submit: (values, key) => assign(bodyOf(values), key),
+    submit: async (values, key) => {
+      const files = await Promise.all(values.files.map((it, at) => upload(it, `${key}-${at}`)));
+      return assign({ ...bodyOf(values), ...(files.length > 0 && { files }) }, key);
+    },
     touches: ["issues", "tasks", "overview"],
     onDone: (assignment) => {
       onClose();
@@ -33,7 +36,7 @@ export default function AssignForm({ repository, onClose }: { repository: string
       setLast(() => assignment.repository);
     },
   });
-  const hasOptionError = (["base", "budget_usd", "environment"] as const).some((name) => form.field(name).error);
+  const hasOptionError = (["base", "budget_usd", "environment", "script", "only_if", "files"] as const).some((name) => form.field(name).error);
   return (
     <FormDialog open wide onOpenChange={onClose} form={form} title={words.open} description={words.about} action={words.action}>
       <Field form={form} name="prompt" label={words.prompt}>
@@ -55,6 +58,25 @@ export default function AssignForm({ repository, onClose }: { repository: string
               {(bind) => <MoneyInput {...bind} />}
             </Field>
           </div>
+          <Field form={form} name="script" label={words.script} hint={words.scriptHint} optional>
+            {(bind) => <Textarea {...bind} spellCheck={false} placeholder={words.scriptExample} className="font-mono" />}
+          </Field>
+          <Field form={form} name="only_if" label={words.onlyIf} hint={words.onlyIfHint} optional>
+            {(bind) => <Input {...bind} spellCheck={false} placeholder={words.onlyIfExample} className="font-mono" />}
+          </Field>
+          <Field form={form} name="files" label={words.files} hint={words.filesHint} optional>
+            {({ id, name, onChange, "aria-describedby": note }) => (
+              <input
+                id={id}
+                name={name}
+                type="file"
+                multiple
+                aria-describedby={note}
+                onChange={(event) => onChange([...(event.target.files ?? [])])}
+                className="rounded text-sm text-muted file:mr-3 file:h-8 file:rounded file:border file:bg-surface file:px-3 file:text-ink"
+              />
+            )}
+          </Field>
           <Field form={form} name="environment" label={words.environment} hint={words.environmentHint} optional>
             {(bind) => <Textarea {...bind} spellCheck={false} placeholder={words.environmentExample} className="font-mono" />}
           </Field>
@@ -67,6 +89,15 @@ export default function AssignForm({ repository, onClose }: { repository: string
       <AssignProblems repository={repositoryIn(form.values.repository)} />
     </FormDialog>
   );
+}
+
+/** A second submission of the same values must name the same ids, or its idempotency key would be refused. */
+const uploads = new Map<string, string>();
+
+async function upload(file: File, key: string): Promise<string> {
+  const id = uploads.get(key) ?? (await api.upload(file)).id;
+  uploads.set(key, id);
+  return id;
 }
 
 /** The API's error for a missing setup repeats the form's list, so the form refers to that. */

@@ -19,3 +19,9 @@ test("empty fields are left out, and a devart.yml keeps its indentation", () => 
   const options = { goal: "! git grep -n X", base: "develop", budget_usd: 0, environment: "  setup: make\n  verify: make test\n" };
   expect(bodyOf({ ...values, ...options })).toMatchObject(options);
 });
+
+test("a script needs no prompt, and is sent as it was written", () => {
+  const values = { ...noValues, repository: "acme/app", script: "#!/bin/sh\n  make fix\n", only_if: " test -f go.mod " };
+  expect(Object.values(gapsOf(values)).filter(Boolean)).toEqual([]);
+  expect(bodyOf(values)).toEqual({ repository: "acme/app", script: values.script, only_if: "test -f go.mod" });
+});

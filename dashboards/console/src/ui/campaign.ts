@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { api } from "@/api/client";
 import { ApiError } from "@/api/problem";
+import { apiQuery } from "@/api/queries";
 import type { Schemas } from "@/api/types";
 
 export type Campaign = Schemas["Campaign"];
@@ -29,7 +30,19 @@ export function useCampaign(id: string, status?: Schemas["RunStatus"]) {
     enabled: ({ state }) => state.data !== null,
     staleTime: 0,
     refetchInterval: ({ state: { data } }) =>
-      (isOpenRun(status) || isOpenRun(data?.status)) &&
-      Math.max(POLL_MS, POLL_MS_PER_ROW * (data?.assignments.length ?? 0)),
+      (isOpenRun(status) || isOpenRun(data?.status)) && pollOf(data),
   });
+}
+
+/** All runs of a campaign. A schedule can start another, so it is polled also while none is open. */
+export function useNamedCampaign(name: string) {
+  return useQuery({
+    ...apiQuery("/api/campaigns/{name}", { path: { name } }),
+    staleTime: 0,
+    refetchInterval: ({ state: { data } }) => data !== undefined && pollOf(data),
+  });
+}
+
+function pollOf(campaign: Campaign | null | undefined): number {
+  return Math.max(POLL_MS, POLL_MS_PER_ROW * (campaign?.assignments.length ?? 0));
 }

@@ -10,15 +10,20 @@ interface VerdictProps {
   /** Shorter words, below a column's heading. */
   label?: string | undefined;
   isFlaky?: boolean | undefined;
+  /** Approval requests from before 0.12.0 have neither of these. */
+  isVerified?: boolean | undefined;
+  hasNoNewFailures?: boolean | undefined;
 }
 
 /** The status of a proposal's verification. */
-export function Verdict({ status, label, isFlaky }: VerdictProps) {
-  const [tone, Icon] = looks[!isFlaky && (status === "passed" || status === "failed") ? status : "other"];
+export function Verdict({ status, label, isFlaky, isVerified, hasNoNewFailures }: VerdictProps) {
+  const isIncomplete = status === "passed" && isVerified === false;
+  const doubt = isFlaky ? texts.flaky : hasNoNewFailures ? texts.noNewFailures : isIncomplete ? texts.incomplete : null;
+  const [tone, Icon] = looks[doubt === null && (status === "passed" || status === "failed") ? status : "other"];
   return (
     <Badge tone={tone}>
       <Icon aria-hidden className="size-3" strokeWidth={3} />
-      {isFlaky ? texts.flaky : (label ?? texts.verdicts[status] ?? texts.notVerified)}
+      {doubt ?? label ?? texts.verdicts[status] ?? texts.notVerified}
     </Badge>
   );
 }
@@ -26,6 +31,11 @@ export function Verdict({ status, label, isFlaky }: VerdictProps) {
 /** Marks a change that edits or deletes existing tests. */
 export function EditsTests({ count }: { count: number | undefined }) {
   return !!count && <Badge tone="amber">{texts.editsTests}</Badge>;
+}
+
+/** Marks a change of `.github/workflows`. */
+export function EditsWorkflows() {
+  return <Badge tone="amber">{texts.editsWorkflows}</Badge>;
 }
 
 /** The status of a proposal's goal. */

@@ -11,6 +11,7 @@ import { ExactText } from "./exact-text";
 import { Mark } from "./mark";
 import { EditsTests, GoalVerdict, Verdict } from "./proposal-marks";
 import { Fold, Paths } from "./review-parts";
+import { Names, Tests } from "./review-tests";
 
 type Result = Schemas["Proposal"]["verification"];
 type Run = Result["commands"][number];
@@ -22,21 +23,36 @@ export function Verification({ verification, taskId }: { verification: Result; t
   const { status, reason, agent, tree, commands, parent_commands, earlier_commands, edited_tests, is_flaky, repairs } = verification;
   const named = commands.filter(status === "failed" ? hasFailed : (it) => it.stage === "verify");
   const isRequesters = verification.commands_from === "assignment";
+  const isInferred = verification.commands_from === "inferred";
+  const { summary, is_verified, has_no_new_failures, failed_tests, missing_tests } = verification;
+  const editedTests = verification.ran_same_tests ? [] : edited_tests;
+  const alsoFails = verification.also_fails_without_change && verification.tests === null;
   const aside = (
     <>
+      {isInferred && <Badge tone="amber">{texts.inferredCommands}</Badge>}
       {isRequesters && <Badge tone="amber">{texts.requestersCommands}</Badge>}
-      {verification.also_fails_without_change && <Badge>{texts.alsoFails}</Badge>}
-      <EditsTests count={edited_tests.length} />
+      {alsoFails && <Badge>{texts.alsoFails}</Badge>}
+      <EditsTests count={editedTests.length} />
       {repairs > 0 && <Badge>{texts.repairs(repairs)}</Badge>}
     </>
   );
   return (
-    <Fold title={<Verdict status={status} isFlaky={is_flaky} />} preview={reason ?? named.map((it) => it.name).join(", ")} aside={aside}>
+    <Fold
+      title={<Verdict status={status} isFlaky={is_flaky} isVerified={is_verified} hasNoNewFailures={has_no_new_failures} />}
+      preview={reason ?? (verification.tests && summary) ?? named.map((it) => it.name).join(", ")}
+      aside={aside}
+      startsOpen={failed_tests.some((it) => it.is_new) || missing_tests.length > 0}
+    >
+      <Tests {...verification} />
       {reason && <p>{spelledOut(reason)}</p>}
+      {has_no_new_failures && <p>{texts.noNewFailuresHint}</p>}
+      {isInferred && <p>{texts.inferredCommandsHint}</p>}
+      <Names title={texts.notCovered} names={verification.not_covered} />
       {isRequesters && <p>{texts.requestersCommandsHint}</p>}
       {is_flaky && <p>{texts.flakyHint}</p>}
-      {verification.also_fails_without_change && <p>{texts.alsoFailsHint}</p>}
-      <Paths hint={texts.editedTestsHint} paths={edited_tests} />
+      {alsoFails && <p>{texts.alsoFailsHint}</p>}
+      <Paths hint={texts.editedTestsHint} paths={editedTests} />
+      <Paths hint={texts.uncheckedHint} paths={verification.unchecked_test_changes} />
       {tree && commands.length > 0 && <p className="text-muted">{texts.ranOn(agent, tree.slice(0, 7))}</p>}
       <Runs runs={commands} taskId={taskId} opensFailed />
       {earlier_commands && <p className="font-medium">{texts.earlierRun}</p>}

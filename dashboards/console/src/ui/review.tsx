@@ -29,6 +29,10 @@ const COLUMNS_WIDTH = 900;
 
 type Proposal = Schemas["Proposal"];
 
+function isWorkflow({ path, previous_path }: NonNullable<Proposal["files"]>[number]): boolean {
+  return [path, previous_path].some((it) => it?.startsWith(".github/workflows/"));
+}
+
 interface ReviewProps {
   proposal: Proposal;
   /** The parts that the inbox adds. */
@@ -49,6 +53,11 @@ export function Review({ proposal, request }: ReviewProps) {
     <div ref={frame} className="flex min-w-0 flex-col gap-2 sm:gap-3">
       <Head proposal={proposal} request={request} />
       {request?.notices}
+      {files?.some(isWorkflow) && (
+        <Callout tone="person" title={texts.workflowsWarning}>
+          {texts.workflowsWarningBody}
+        </Callout>
+      )}
       <div className={cx("rounded border bg-surface", hasColumns && "grid grid-cols-2 divide-x")}>
         {hasColumns && summary}
         <div className="divide-y">
@@ -152,6 +161,7 @@ function Head({ proposal, request }: ReviewProps) {
           </span>
         )}
         {files && <Size files={files.length} additions={proposal.additions} deletions={proposal.deletions} />}
+        {texts.makers[proposal.made_by] && <span>{texts.makers[proposal.made_by]}</span>}
         <Cost {...proposal} />
         {request?.votes}
         {edited_by && (

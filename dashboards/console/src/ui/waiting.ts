@@ -58,6 +58,10 @@ interface ProposalFacts {
   verification: string;
   /** Since 0.11.0. */
   is_flaky?: boolean;
+  /** Since 0.12.0. */
+  is_verified?: boolean;
+  /** Since 0.12.0. */
+  has_no_new_failures?: boolean;
   /** Null without a goal. Since 0.11.0. */
   goal?: string | null;
   files: number;

@@ -4,7 +4,10 @@ import type { Schemas } from "@/api/types";
 export interface Assign {
   repository?: string;
   repositories?: { match: string[]; except?: string[]; topic?: string };
-  prompt: string;
+  prompt?: string | null;
+  script?: string | null;
+  only_if?: string | null;
+  files?: { name: string }[] | null;
   base?: string;
   goal?: string;
   dry_run?: boolean;

@@ -3,7 +3,7 @@ import { useState } from "react";
 import { type DetailsProps, Page, useCommands, useOpen, useSearch, useSetSearch } from "@/app";
 import { texts } from "@/texts/campaigns";
 import { Async, Button, Callout, EmptyState, IconButton } from "@/ui";
-import { type Campaign, useCampaign } from "@/ui/campaign";
+import { type Campaign, useCampaign, useNamedCampaign } from "@/ui/campaign";
 import { type Diff, groupOf, neighborsOf, waitingDiffs } from "./diff-queue";
 import { DiffGroup } from "./DiffGroup";
 import { PaneBar } from "./ItemPane";
@@ -15,6 +15,11 @@ const END = "end";
 /** The waiting diffs of a campaign, one after another. */
 export default function CampaignReview({ id }: DetailsProps) {
   return <Async query={useCampaign(id)}>{(it) => it && <Queue campaign={it} />}</Async>;
+}
+
+/** The same for all runs of a campaign. `id` is its name. */
+export function NamedCampaignReview({ id }: DetailsProps) {
+  return <Async query={useNamedCampaign(id)}>{(it) => <Queue campaign={it} />}</Async>;
 }
 
 function Queue({ campaign }: { campaign: Campaign }) {
@@ -95,6 +100,11 @@ function Queue({ campaign }: { campaign: Campaign }) {
             />
           </span>
         </PaneBar>
+        {campaign.merge_order && diffs.length > 0 && (
+          <div className="shrink-0 px-3 pt-2 sm:px-6">
+            <Callout tone="person" title={texts.order.alsoMerges} />
+          </div>
+        )}
         {failures.length > 0 && (
           <div className="scroll-slim max-h-40 shrink-0 overflow-y-auto px-3 pt-2 sm:px-6">
             <Callout tone="failed" title={texts.notSent(failures.length, votes.results.length)}>

@@ -66,7 +66,7 @@ export function ItemPane(props: ItemPaneProps) {
     props.answer({ ...given, onSent }, isOnePress);
   };
   const proposalId = proposalOf(item);
-  const review = useReview(item, send);
+  const review = useReview(item, send, (group?.count ?? 1) > 1);
   const answer = proposalId ? review.answer : send;
   const tool = toolOf(item);
   const call = useToolCall(proposalId ? undefined : tool?.callId);

@@ -9,5 +9,9 @@ export const inbox = definePage({
   go: "i",
   listed: "supervisor",
   load: () => import("./InboxPage"),
-  embeds: { approval: () => import("./EmbeddedApproval"), diffs: () => import("./CampaignReview") },
+  embeds: {
+    approval: () => import("./EmbeddedApproval"),
+    diffs: () => import("./CampaignReview"),
+    namedDiffs: () => import("./CampaignReview").then((it) => ({ default: it.NamedCampaignReview })),
+  },
 });

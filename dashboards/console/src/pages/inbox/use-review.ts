@@ -10,7 +10,7 @@ import { SETTLE_MS } from "./use-answers";
 export type Review = ReturnType<typeof useReview>;
 
 /** An item's proposal, if it has one, and the user's unsent comments on it. */
-export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: boolean) => void) {
+export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: boolean) => void, isForGroup = false) {
   const id = proposalOf(item);
   const query = useProposal(id, item.id);
   const [comments, update] = useLineComments(id);
@@ -43,7 +43,7 @@ export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: b
     comments,
     /** Why the user has not been shown what they would approve. */
     blocked: id && (isLoaded ? (byVersion ?? byTime) : texts.notLoaded),
-    noteWith: (text: string) => [text.trim(), noteOf?.(proposal?.files ?? [], comments)].filter(Boolean).join("\n\n"),
+    noteWith: (text: string) => [text.trim(), noteOf?.(proposal?.files ?? [], comments, isForGroup)].filter(Boolean).join("\n\n"),
     answer: (given: Answer, isOnePress?: boolean) => void answer(given, isOnePress),
   };
 }

@@ -46,7 +46,16 @@ export default function RunDetails({ id }: DetailsProps) {
       fills={isOnPage && !!campaign}
       title={(it) => it.workflow}
       mark={(it) => <Mark state={runMark(it.status)} title={runWord(it.status)} />}
-      subtitle={(it) => `${runWord(it.status)}, ${texts.version(it.version)}`}
+      subtitle={(it) => (
+        <>
+          <span>{`${runWord(it.status)}, ${texts.version(it.version)}`}</span>
+          {campaign && isOnPage && (
+            <EntityLink kind="campaign" id={it.workflow} asPage className="text-accent-ink">
+              {campaigns.open}
+            </EntityLink>
+          )}
+        </>
+      )}
       actions={(it) => <RunActions run={it} campaign={campaign} />}
     >
       {(it) => (
@@ -74,7 +83,7 @@ function CampaignBody({ run, campaign }: { run: Run; campaign: Campaign }) {
         <Tabs tabs={tabs} />
       ) : (
         <>
-          <EntityLink kind="run" id={run.id} asPage className="self-start text-sm text-accent-ink underline">
+          <EntityLink kind="campaign" id={run.workflow} asPage className="self-start text-sm text-accent-ink underline">
             {campaigns.open}
           </EntityLink>
           <RunBody run={run} />

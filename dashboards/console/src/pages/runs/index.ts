@@ -1,4 +1,4 @@
-import { Route } from "lucide-react";
+import { Layers, Route } from "lucide-react";
 import { definePage } from "@/app";
 import { texts } from "@/texts/pages";
 
@@ -11,4 +11,14 @@ export const runs = definePage({
   listed: "with-agents",
   load: () => import("./RunsPage"),
   details: { run: { path: "/runs/$id", load: () => import("./RunDetails") } },
+});
+
+export const campaigns = definePage({
+  path: "/campaigns",
+  ...texts.campaigns,
+  icon: Layers,
+  under: "/workflows",
+  listed: "with-agents",
+  load: () => import("./campaign/CampaignsPage"),
+  details: { campaign: { path: "/campaigns/$id", load: () => import("./campaign/CampaignDetails") } },
 });

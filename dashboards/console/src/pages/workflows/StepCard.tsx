@@ -53,12 +53,15 @@ export function repositoriesOf({ repository, repositories }: Assign): string {
 }
 
 function factsOf(assign: Assign): Parameters<typeof KeyValues>[0]["items"] {
-  const { repositories, prompt, goal, base, dry_run, environment, budget_usd } = assign;
+  const { repositories, prompt, script, only_if, files, goal, base, dry_run, environment, budget_usd } = assign;
   return [
     [repositories ? texts.repositories : assignments.repository, repositoriesOf(assign)],
     !!repositories?.except?.length && [texts.except, repositories.except.join(", ")],
     !!repositories?.topic && [texts.topic, repositories.topic],
-    [assignments.prompt, <span className="whitespace-pre-wrap">{prompt}</span>],
+    !!prompt && [assignments.prompt, <span className="whitespace-pre-wrap">{prompt}</span>],
+    !!script && [assignments.form.script, <span className="whitespace-pre-wrap"><Expression text={script} /></span>],
+    !!files?.length && [assignments.form.files, files.map((it) => it.name).join(", ")],
+    !!only_if && [assignments.form.onlyIf, <Expression text={only_if} />],
     !!goal && [assignments.form.goal, <Expression text={goal} />],
     !!dry_run && [assignments.dryRun, assignments.dryRunBody],
     !!base && [assignments.base, <Expression text={base} />],

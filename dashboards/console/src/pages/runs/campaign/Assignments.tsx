@@ -1,4 +1,4 @@
-import { useMemo } from "react";
+import { type ReactNode, useMemo } from "react";
 import { FilterBar, search, useFilters, useSearch, useSetSearch } from "@/app";
 import { fixedList } from "@/live";
 import { texts } from "@/texts/campaigns";
@@ -8,8 +8,14 @@ import { assignmentState, issueMark } from "@/ui/issue-state";
 import { byState } from "./campaign";
 import { columnsOf } from "./columns";
 
+interface AssignmentsProps {
+  all: readonly CampaignRow[];
+  /** The buttons for selected rows. */
+  bulk?: (rows: CampaignRow[], clear: () => void) => ReactNode;
+}
+
 /** A campaign's table, below the count of each state, which filters it. */
-export function Assignments({ all }: { all: readonly CampaignRow[] }) {
+export function Assignments({ all, bulk }: AssignmentsProps) {
   const filters = useFilters({ repository: search(texts.find) });
   const words = filters.values.repository?.trim().toLowerCase() ?? "";
   const { state } = useSearch();
@@ -41,26 +47,32 @@ export function Assignments({ all }: { all: readonly CampaignRow[] }) {
           <FilterBar filters={filters} />
         </div>
       </div>
-      <Rows key={`${state ?? ""} ${words}`} all={all} rows={rows} />
+      <Rows key={`${state ?? ""} ${words}`} all={all} rows={rows} bulk={bulk} />
     </div>
   );
 }
 
-function Rows({ all, rows }: Record<"all" | "rows", readonly CampaignRow[]>) {
+function Rows({ all, rows, bulk }: AssignmentsProps & { rows: readonly CampaignRow[] }) {
   const { rows: placed, news, show, watch } = useSteady(rows, idOf);
   // A row that has left the filter keeps its place under the pointer, with its new state.
   const latest = new Map(all.map((it) => [it.id, it]));
   const shown = placed.map(({ row }) => latest.get(row.id) ?? row);
   const hasKeys = all.some((it) => it.key !== all[0]?.key);
   const hasGoals = all.some((it) => it.goal !== null);
-  const editsTests = all.some((it) => !!it.edited_tests);
-  const columns = useMemo(() => columnsOf(hasKeys, hasGoals, editsTests), [hasKeys, hasGoals, editsTests]);
+  const hasMarks = all.some((it) => !!it.edited_tests || it.changes_workflows);
+  const hasDoubts = all.some((it) => it.has_no_new_failures || (it.verification === "passed" && !it.is_verified));
+  const hasTests = all.some((it) => it.tests !== null);
+  const columns = useMemo(
+    () => columnsOf({ hasKeys, hasGoals, hasMarks, hasDoubts, hasTests }),
+    [hasKeys, hasGoals, hasMarks, hasDoubts, hasTests],
+  );
   return (
     <div ref={watch} className="-mx-5 flex min-h-[75dvh] grow flex-col [--edge:20px] md:min-h-0">
       <DataTable
         list={{ ...fixedList(shown, all.length > 0), news, showNews: show }}
         columns={columns}
         opens="assignment"
+        bulk={bulk}
         label={texts.assignments}
         rowTone={toneOf}
         empty={<EmptyState title={texts.none}>{texts.noneBody}</EmptyState>}

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { CampaignRow } from "@/ui/campaign";
-import { byState, totalsOf, waitsFor } from "./campaign";
+import { byState, causeOf, rowsFor, totalsOf, waitsFor } from "./campaign";
+import { noRevision, revisionOf } from "./revision";
 
 const blank = { status: "WAITING", outcome: null, needs_attention: null, pull_request: null };
 const sizes = { files: null, additions: null, deletions: null };
@@ -50,4 +51,22 @@ test("a task that another budget refused does not wait for the run's", () => {
   const refused = (scope_id: string) => ({ subject: "budget", detail: { scope_id } });
   const pending = [refused("run"), refused("turn"), { subject: "publish", detail: null }];
   expect(waitsFor("run", pending)).toBe(1);
+});
+
+test("a pull request's own state orders its row, says what it waits for, and picks its step", () => {
+  const open = (state: string) =>
+    row(state, "in_review", {
+      approval_id: null,
+      pull_request: { number: 1, url: "", state: "open" },
+      waiting: { state, reason: "Why.", waits_for: "ada", since: null },
+    });
+  const rows = ["review_required", "checks_failed", "conflict", "draft"].map(open);
+  expect([...byState(rows).keys()]).toEqual(["conflict", "draft", "checks_failed", "review_required"]);
+  expect(causeOf(open("draft")).line).toBe("Waits for ada. Why.");
+  expect((["ready", "update", "redo", "close"] as const).map((it) => rowsFor(it, rows).length)).toEqual([1, 1, 0, 4]);
+});
+
+test("a revision has only the fields that were filled in", () => {
+  expect(revisionOf({ ...noRevision, note: " " })).toEqual({});
+  expect(revisionOf({ ...noRevision, script: "  x\n", labels: "a, b,", max_open: 3 })).toEqual({ script: "  x\n", labels: ["a", "b"], max_open: 3 });
 });

@@ -2,8 +2,10 @@ import type { Schemas } from "@/api";
 import { errorParts } from "@/lib/error-parts";
 import { texts } from "@/texts/campaigns";
 import type { State } from "@/ui";
+import type { Step } from "@/ui/assignment-steps";
 import type { CampaignRow } from "@/ui/campaign";
 import { assignmentState, issueMark } from "@/ui/issue-state";
+import { runMark, runWord } from "@/ui/run-mark";
 
 /** What needs a user comes first, and what needed no work last. */
 const URGENCY: readonly State[] = [
@@ -30,6 +32,25 @@ export function byState(rows: readonly CampaignRow[]): Map<string, CampaignRow[]
     else groups.set(state, [row]);
   }
   return new Map([...groups].sort(([a], [b]) => rankOf(a) - rankOf(b) || a.localeCompare(b)));
+}
+
+export function markOfRun(status: string): { state: State; label: string } {
+  return { state: runMark(status as Schemas["RunStatus"]), label: runWord(status as Schemas["RunStatus"]) };
+}
+
+export const STEPS: readonly Step[] = ["ready", "update", "merge", "redo", "close"];
+
+const IS_MEANT: Record<Step, (row: CampaignRow) => boolean> = {
+  ready: (it) => it.waiting?.state === "draft",
+  update: (it) => it.waiting?.state === "conflict" || it.waiting?.state === "behind",
+  merge: (it) => it.pull_request?.state === "open",
+  redo: (it) => it.has_earlier_instructions && it.outcome !== "declined" && it.state !== "merged",
+  close: (it) => it.pull_request?.state === "open" || !["DONE", "FAILED", "CANCELLED", "SKIPPED"].includes(it.status),
+};
+
+/** The rows that a step on the whole campaign asks about. The database decides for each whether it is possible. */
+export function rowsFor(step: Step, rows: readonly CampaignRow[]): CampaignRow[] {
+  return rows.filter(IS_MEANT[step]);
 }
 
 export function totalsOf(rows: readonly CampaignRow[]) {
@@ -59,7 +80,9 @@ const LAST_LINES = 8;
 /** Why a row has failed or waits: one line that ends with the output's last, and more for its tooltip. */
 export function causeOf(row: CampaignRow): { line: string; whole: string } {
   const asks = row.approval_id !== null && !row.has_waiting_diff && !row.waits_for_budget;
-  const note = row.has_voted ? texts.hasVoted : asks ? texts.asksOther : "";
+  const { waits_for, reason } = row.waiting ?? {};
+  const wait = row.approval_id === null ? [waits_for && `${texts.waitsFor(waits_for)}.`, reason].filter(Boolean).join(" ") : "";
+  const note = row.has_voted ? texts.hasVoted : asks ? texts.asksOther : (row.why_not_needed ?? wait);
   const { summary, detail } = errorParts(row.error ?? row.needs_attention ?? note);
   const last = detail.split(/\r?\n/).filter((it) => it.trim() !== "" && it !== summary).slice(-LAST_LINES);
   const isTraceback = detail.endsWith(summary);

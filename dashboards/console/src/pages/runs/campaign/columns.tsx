@@ -1,18 +1,29 @@
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/campaigns";
-import { type Column, Mark, Money, safeUrl } from "@/ui";
+import { Badge, type Column, Mark, Money, safeUrl, Time } from "@/ui";
 import type { CampaignRow } from "@/ui/campaign";
 import { assignmentState, issueMark } from "@/ui/issue-state";
-import { EditsTests, GoalVerdict, Size, Verdict } from "@/ui/proposal-marks";
+import { EditsTests, EditsWorkflows, GoalVerdict, Size, Verdict } from "@/ui/proposal-marks";
 import { causeOf } from "./campaign";
 
-/** `hasKeys`: a repository can have an assignment of each of several templates. */
-export function columnsOf(hasKeys: boolean, hasGoals: boolean, editsTests: boolean): Column<CampaignRow>[] {
+/** What some row of the table has. */
+interface Contents {
+  /** A repository can have an assignment of each of several templates. */
+  hasKeys: boolean;
+  hasGoals: boolean;
+  hasTests: boolean;
+  /** A change edits tests or workflows. */
+  hasMarks: boolean;
+  /** A verdict has more than one word. */
+  hasDoubts: boolean;
+}
+
+export function columnsOf({ hasKeys, hasGoals, hasTests, hasMarks, hasDoubts }: Contents): Column<CampaignRow>[] {
   const columns: Column<CampaignRow>[] = [
     {
       id: "repository",
       header: texts.repository,
-      width: "minmax(140px, 3fr)",
+      width: "minmax(120px, 1fr)",
       phone: "title",
       sort: (it) => it.repository.toLowerCase(),
       cell: ({ repository, key }) => (
@@ -24,36 +35,66 @@ export function columnsOf(hasKeys: boolean, hasGoals: boolean, editsTests: boole
     {
       id: "state",
       header: texts.state,
-      width: "minmax(140px, 4fr)",
+      width: "minmax(160px, 3fr)",
       phone: "detail",
       cell: (it) => <State row={it} />,
     },
     {
+      id: "since",
+      header: texts.since,
+      width: "72px",
+      from: 900,
+      sort: (it) => it.waiting?.since,
+      cell: ({ waiting }) => waiting?.since && <Time at={waiting.since} />,
+    },
+    {
       id: "goal",
       header: texts.goal,
-      width: "84px",
+      width: "76px",
       sort: (it) => it.goal,
       cell: (it) => <Goal row={it} />,
     },
     {
       id: "verification",
       header: texts.verification,
-      width: editsTests ? "188px" : "104px",
+      width: `${(hasDoubts ? 148 : 104) + (hasMarks ? 64 : 0)}px`,
       phone: "detail",
       sort: (it) => (it.is_flaky ? "flaky" : it.verification),
-      cell: ({ verification: status, is_flaky, edited_tests }) =>
+      cell: ({ verification: status, is_flaky, is_verified, has_no_new_failures, edited_tests, changes_workflows }) =>
         status && (
           <span className="flex gap-1">
-            <Verdict status={status} label={texts.verdicts[status]} isFlaky={is_flaky} />
+            <Verdict status={status} label={texts.verdicts[status]} isFlaky={is_flaky} isVerified={is_verified} hasNoNewFailures={has_no_new_failures} />
+            {changes_workflows && <EditsWorkflows />}
             <EditsTests count={edited_tests} />
           </span>
         ),
     },
     {
+      id: "tests",
+      header: texts.tests,
+      width: "minmax(88px, 1fr)",
+      from: 1040,
+      sort: (it) => it.tests?.passed,
+      cell: ({ tests }) =>
+        tests && (
+          <span className="truncate" title={texts.testCounts(tests)}>
+            {texts.testCounts(tests)}
+          </span>
+        ),
+    },
+    {
+      id: "maker",
+      header: texts.madeBy,
+      width: "60px",
+      from: 820,
+      sort: (it) => it.made_by,
+      cell: ({ made_by }) => made_by && texts.makers[made_by],
+    },
+    {
       id: "size",
       header: texts.size,
-      width: "128px",
-      from: 920,
+      width: "112px",
+      from: hasTests ? 1400 : 1040,
       sort: (it) => it.files && (it.additions ?? 0) + (it.deletions ?? 0),
       cell: ({ files, additions, deletions }) =>
         files !== null && (
@@ -91,7 +132,7 @@ export function columnsOf(hasKeys: boolean, hasGoals: boolean, editsTests: boole
         ),
     },
   ];
-  return columns.filter(({ id }) => hasGoals || id !== "goal");
+  return columns.filter(({ id }) => (hasGoals || id !== "goal") && (hasTests || id !== "tests"));
 }
 
 /** The state, and the cause of a failure or of a skipped assignment. */
@@ -100,6 +141,11 @@ function State({ row }: { row: CampaignRow }) {
   return (
     <>
       <Mark {...issueMark(assignmentState(row))} className="shrink-0" />
+      {row.has_earlier_instructions && (
+        <span className="ml-2 shrink-0">
+          <Badge tone="amber">{texts.earlier}</Badge>
+        </span>
+      )}
       {line && (
         <span title={spelledOut(whole)} className="ml-2 truncate text-muted">
           {spelledOut(line)}

@@ -16,6 +16,7 @@ import { useReadsCode } from "../use-issue";
 import { useTaskActions } from "../use-task-actions";
 import { type Assignment, canRetry, currentTurn, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
 import { MessageBox } from "./MessageBox";
+import { PullActions, Wait } from "./PullActions";
 import { Turns } from "./Turns";
 import { useWaitsForBudget } from "./use-waits-for-budget";
 
@@ -43,8 +44,8 @@ export default function AssignmentDetails({ id }: DetailsProps) {
           <EntityLink kind="task" id={it.id} className="text-accent-ink">
             {texts.openTask}
           </EntityLink>
-          {it.run_id && (
-            <EntityLink kind="run" id={it.run_id} asPage className="text-accent-ink">
+          {it.campaign && (
+            <EntityLink kind="campaign" id={it.campaign} asPage className="text-accent-ink">
               {campaigns.open}
             </EntityLink>
           )}
@@ -100,6 +101,7 @@ function Actions({ assignment, review }: { assignment: Assignment; review: () =>
           {texts.review}
         </Button>
       )}
+      <PullActions assignment={assignment} />
       {canRetry(assignment) && (
         <Button size="sm" icon={RotateCcw} needs="supervisor" isBusy={actions.isBusy} onClick={retry}>
           {tasks.retry}
@@ -116,7 +118,7 @@ function Actions({ assignment, review }: { assignment: Assignment; review: () =>
 
 function Notices({ assignment }: { assignment: Assignment }) {
   const { status, error, needs_attention, next_id, repository, turns } = assignment;
-  const outcome = texts.outcomes[assignment.outcome ?? ""];
+  const outcome = assignment.why_not_needed ?? texts.outcomes[assignment.outcome ?? ""];
   const actions = useTaskActions();
   const mayAssign = useCan()("supervisor");
   const last = turns.at(-1);
@@ -134,6 +136,8 @@ function Notices({ assignment }: { assignment: Assignment }) {
       )}
       {(status === "CANCELLED" || status === "SKIPPED") && error && <Callout tone="info" title={spelledOut(error)} />}
       {outcome && <Callout tone="info" title={outcome} />}
+      <Wait assignment={assignment} />
+      {assignment.has_earlier_instructions && <Callout tone="person" title={campaigns.earlierOne} />}
       {needs_attention && (
         <Callout tone="person" title={texts.attention} action={retry}>
           {needs_attention}

@@ -1,6 +1,7 @@
 import type { Schemas } from "@/api";
 import type { texts } from "@/texts/assignments";
 import type { State } from "@/ui";
+import type { Step } from "@/ui/assignment-steps";
 import { assignmentState, issueMark } from "@/ui/issue-state";
 import { isFinished, obstacles } from "../task";
 
@@ -14,6 +15,19 @@ export function markOf(assignment: Assignment, waitsForBudget = false): { state:
 /** Whether a retry would start it again. A run skips a declined assignment instead of cancelling it. */
 export function canRetry(assignment: Assignment): boolean {
   return obstacles(assignment).retry === null || assignment.outcome === "declined";
+}
+
+/** The steps to offer. The database decides whether one is possible, and its dialog says why not. */
+export function stepsOf({ pull_request, waiting, has_earlier_instructions, state }: Assignment): Step[] {
+  const isOpen = pull_request?.state === "open";
+  const offered: [Step, boolean][] = [
+    ["redo", has_earlier_instructions && state !== "merged"],
+    ["ready", waiting?.state === "draft"],
+    ["update", waiting?.state === "conflict" || waiting?.state === "behind"],
+    ["merge", isOpen && state === "in_review"],
+    ["close", isOpen],
+  ];
+  return offered.filter(([, isOffered]) => isOffered).map(([step]) => step);
 }
 
 /** The turn that runs or waits. Later ones are queued behind it. */

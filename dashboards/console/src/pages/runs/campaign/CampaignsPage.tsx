@@ -1,0 +1,69 @@
+import { apiQuery, type Schemas, useQuery } from "@/api";
+import { Page } from "@/app";
+import { fixedList } from "@/live";
+import { texts } from "@/texts/campaigns";
+import { Async, type Column, Count, DataTable, devartCommand, EmptyState, Mark, Money, Time } from "@/ui";
+import { markOfRun } from "./campaign";
+
+type Listed = Schemas["ListedCampaign"] & { id: string };
+
+/** Charges and pull requests change no published table. */
+const POLL_MS = 10_000;
+
+export default function CampaignsPage() {
+  const query = useQuery({ ...apiQuery("/api/campaigns", {}), refetchInterval: POLL_MS });
+  const command = devartCommand("assign", texts.examplePrompt, "--repo", "acme/*", "--name", "ioutil");
+  return (
+    <Page title={texts.title}>
+      <Async query={query}>
+        {({ items }) => (
+          <DataTable
+            list={fixedList(items.map((it) => ({ ...it, id: it.name })))}
+            columns={columns}
+            opens="campaign"
+            label={texts.title}
+            rowTone={(it) => (it.waiting_diffs > 0 ? "person" : undefined)}
+            empty={
+              <EmptyState title={texts.noCampaigns} command={command}>
+                {texts.noCampaignsBody}
+              </EmptyState>
+            }
+          />
+        )}
+      </Async>
+    </Page>
+  );
+}
+
+function count(id: "assignments" | "waiting_diffs" | "open_pull_requests" | "merged" | "failed", header: string): Column<Listed> {
+  return {
+    id,
+    header,
+    width: "96px",
+    align: "right",
+    sort: (it) => it[id],
+    cell: (it) => (
+      <span className={it[id] === 0 ? "text-faint" : ""}>
+        <Count value={it[id]} />
+      </span>
+    ),
+  };
+}
+
+const columns: Column<Listed>[] = [
+  {
+    id: "name",
+    header: texts.name,
+    width: "minmax(160px, 1fr)",
+    phone: "title",
+    sort: (it) => it.name,
+    cell: ({ name, status }) => <Mark state={markOfRun(status).state} label={name} title={markOfRun(status).label} />,
+  },
+  count("assignments", texts.assignments),
+  count("waiting_diffs", texts.diffs),
+  count("open_pull_requests", texts.openPulls),
+  count("merged", texts.mergedPulls),
+  { ...count("failed", texts.failed), from: 860 },
+  { id: "cost", header: texts.cost, width: "88px", align: "right", phone: "detail", sort: (it) => it.cost_usd, cell: (it) => <Money usd={it.cost_usd} /> },
+  { id: "started", header: texts.started, width: "110px", align: "right", from: 960, phone: "detail", cell: (it) => <Time at={it.started_at} /> },
+];

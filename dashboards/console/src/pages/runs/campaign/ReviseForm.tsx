@@ -1,0 +1,60 @@
+import { api } from "@/api";
+import { texts as assignments } from "@/texts/assignments";
+import { texts } from "@/texts/campaigns";
+import { Field, FormDialog, Input, NumberInput, Textarea, toast, useForm } from "@/ui";
+import { noRevision, revisionOf } from "./revision";
+
+const { revise: words } = texts;
+const { form: fields } = assignments;
+
+/** Changes a campaign's instructions. */
+export function ReviseForm({ name, onClose }: { name: string; onClose: () => void }) {
+  const form = useForm({
+    initial: noRevision,
+    check: (values) => ({ prompt: Object.keys(revisionOf(values)).length > 0 ? undefined : words.nothing }),
+    submit: (values, key) => api.post("/api/campaigns/{name}/revisions", { path: { name }, body: revisionOf(values), key }),
+    touches: ["campaigns", "assignments", "workflows"],
+    onDone: ({ message }) => {
+      toast({ title: message, kind: "done" });
+      onClose();
+    },
+  });
+  const line = (field: "goal" | "only_if" | "pr_title" | "labels" | "reviewers", label: string, hint?: string) => (
+    <Field form={form} name={field} label={label} hint={hint}>
+      {(bind) => <Input {...bind} spellCheck={field === "pr_title"} className={field === "goal" || field === "only_if" ? "font-mono" : ""} />}
+    </Field>
+  );
+  const lines = (field: "prompt" | "note" | "script" | "environment" | "pr_body", label: string, hint?: string) => {
+    const isCode = field === "script" || field === "environment";
+    return (
+      <Field form={form} name={field} label={label} hint={hint}>
+        {(bind) => <Textarea {...bind} spellCheck={!isCode} className={isCode ? "font-mono" : ""} />}
+      </Field>
+    );
+  };
+  return (
+    <FormDialog open wide="columns" onOpenChange={onClose} form={form} title={words.title(name)} description={words.about} action={words.action}>
+      <div className="grid items-start gap-4 md:grid-cols-2">
+        {lines("prompt", fields.prompt)}
+        {lines("note", words.note, words.noteHint)}
+        {lines("script", fields.script)}
+        {lines("environment", fields.environment)}
+        {line("goal", fields.goal)}
+        {line("only_if", fields.onlyIf)}
+        <div className="flex flex-col gap-4">
+          {line("pr_title", words.prTitle)}
+          {lines("pr_body", words.prBody)}
+        </div>
+        <div className="flex flex-col gap-4">
+          <div className="grid grid-cols-2 gap-4">
+            {line("labels", words.labels, words.listHint)}
+            {line("reviewers", words.reviewers, words.listHint)}
+          </div>
+          <Field form={form} name="max_open" label={words.maxOpen}>
+            {(bind) => <NumberInput {...bind} />}
+          </Field>
+        </div>
+      </div>
+    </FormDialog>
+  );
+}

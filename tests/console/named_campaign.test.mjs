@@ -1,0 +1,125 @@
+// A campaign's own page, with every state of a pull request, from the review to the merge.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { json } from "./assigned.mjs";
+import { inspect } from "./inspection.mjs";
+import { isLoaded, ROOT, signedIn, sql, sqlFile, until } from "./surroundings.mjs";
+
+/** By repository: its state, and the facts of its pull request and its checks. */
+const PULLS = {
+  api: ["Ready to merge"],
+  auth: ["Draft", { is_draft: true }],
+  billing: ["Checks running", {}, { running: ["build"] }],
+  cart: ["Checks failed", {}, { failed: ["lint", "e2e"] }],
+  docs: ["Checks unreadable", {}, { problem: "The token cannot read Actions." }],
+  email: ["Conflict", { merge_state: "DIRTY" }],
+  feeds: ["Behind", { merge_state: "BEHIND" }],
+  gateway: ["Review required", { review_decision: "REVIEW_REQUIRED", reviewers: ["ada", "acme/platform"] }],
+  hooks: ["Changes requested", { objectors: ["grace"] }],
+  images: ["Changed by a user", { head: "e".repeat(40), commits: 2 }],
+  jobs: ["Blocked", { merge_state: "BLOCKED" }],
+  keys: ["In the merge queue", { is_queued: true }],
+};
+const APPROVED = [...Object.keys(PULLS), "ledger"];
+const ALL = [...APPROVED, "mobile", "notes", "orders", "payments"];
+const each = (names, call) => sql(`select stage.${call} from unnest('{${names.join(",")}}'::text[]) n`);
+const actions = (action) =>
+  sql(`select string_agg(i.name, ' ' order by i.name) from devart_private.pull_actions a
+    join devart_private.issues i on i.id = a.issue_id where a.action = '${action}'`);
+
+sqlFile(`${ROOT}/tests/support/staged_campaign.sql`);
+sql(`select stage.allow('{${ALL.join(",")}}'); select stage.start('ioutil', ${ALL.length - 1})`);
+await until("each repository with a place has a turn", () => Number(sql("select count(*) from devart_private.issue_turns")) === ALL.length - 1);
+each(APPROVED, "propose(n)");
+
+const page = await signedIn("admin", "/campaigns");
+const main = page.getByRole("main");
+const dialog = page.getByRole("dialog");
+const row = (name) => main.getByRole("row", { name: `acme/${name} ` });
+
+async function look(name) {
+  for (const [colorScheme, width, height] of [
+    ["dark", 390, 844],
+    ["light", 1440, 900],
+  ]) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height });
+    await isLoaded(page);
+    await inspect(page, `named-campaign-${name}-${width}`);
+    assert.ok(await main.evaluate((it) => it.scrollWidth <= it.clientWidth), `${name} fits`);
+  }
+}
+
+async function choose(label) {
+  await main.getByRole("button", { name: "Pull requests" }).click();
+  await page.getByRole("menuitem", { name: label }).click();
+}
+
+async function confirm(label) {
+  await dialog.getByRole("button", { name: label, exact: true, disabled: false }).click();
+  await dialog.getByRole("button", { name: "Done" }).click();
+}
+
+test("equal diffs are approved at once, and each row then says what it waits for", async () => {
+  await main.getByRole("link", { name: "ioutil" }).waitFor();
+  await look("list");
+  await main.getByRole("link", { name: "ioutil" }).click();
+  await page.getByRole("link", { name: "Open campaign" }).click();
+  await main.getByRole("button", { name: `Review ${APPROVED.length} diffs` }).click();
+  await main.getByRole("button", { name: `Approve and publish (${APPROVED.length})`, disabled: false }).click();
+  await main.getByText("No more diffs wait for you").waitFor();
+  await page.keyboard.press("Escape");
+
+  each(Object.keys(PULLS), "publish(n)");
+  for (const [name, [, pull = {}, checks = {}]] of Object.entries(PULLS)) sql(`select stage.read_pull('${name}', ${json(pull)}, ${json(checks)})`);
+  sql("select stage.propose('mobile', p_exit_code => 1), stage.propose('notes', p_exit_code => null)");
+  await page.setViewportSize({ width: 1440, height: 1200 });
+  for (const [name, [state]] of Object.entries(PULLS)) await row(name).getByText(state, { exact: true }).waitFor();
+  await row("ledger").getByText("Waiting to be published").waitFor();
+  await row("payments").getByText("a place under").waitFor();
+  assert.match(await row("gateway").innerText(), /Waits for ada, acme\/platform/);
+  await look("states");
+});
+
+test("a step lists what it will do, and acts only where it is possible", async () => {
+  await choose(/^Merge \(/);
+  await dialog.getByText("devart will merge #8.").waitFor();
+  await dialog.getByText("It conflicts with main.").waitFor();
+  assert.equal(actions("merge"), "");
+  await look("merge");
+  await confirm("Merge (1)");
+  assert.equal(actions("merge"), "acme/api");
+  await row("api").getByText("Merging").waitFor();
+  await choose(/^Mark as ready/);
+  await confirm("Mark as ready (1)");
+  assert.equal(actions("ready"), "acme/auth");
+});
+
+test("one assignment says what it waits for, and is closed", async () => {
+  await page.goto(`/assignments/${sql("select (devart_private.assignment_of_issue((stage.issue('email')).id)).id")}`);
+  await main.getByText("It conflicts with main.").waitFor();
+  await look("assignment");
+  await main.getByRole("button", { name: "Close pull request" }).click();
+  await confirm("Close (1)");
+  assert.equal(actions("close"), "acme/email");
+  await main.getByRole("link", { name: "Open campaign" }).click();
+});
+
+test("an order to merge stands until it is stopped", async () => {
+  await main.getByRole("button", { name: "Merge when ready" }).click();
+  await dialog.getByRole("button", { name: "Merge when ready", disabled: false }).waitFor();
+  await look("order");
+  await dialog.getByRole("button", { name: "Merge when ready" }).click();
+  await main.getByText("Pull requests are merged when they are ready").waitFor();
+  await look("ordered");
+  await main.getByRole("button", { name: "Stop merging" }).click();
+  await main.getByRole("button", { name: "Merge when ready" }).waitFor();
+});
+
+test("a campaign is closed with its pull requests", async () => {
+  await choose("Close campaign");
+  await confirm("Close campaign");
+  for (const name of Object.keys(PULLS)) assert.match(actions("close"), new RegExp(`acme/${name}`));
+  assert.equal(sql("select status from devart.workflow_runs"), "CANCELLED");
+});
