@@ -47,7 +47,7 @@ async function look(name) {
     await page.setViewportSize({ width, height });
     await isLoaded(page);
     await inspect(page, `named-campaign-${name}-${width}`);
-    assert.ok(await main.evaluate((it) => it.scrollWidth <= it.clientWidth), `${name} fits`);
+    assert.ok(await page.locator("main").evaluate((it) => it.scrollWidth <= it.clientWidth), `${name} fits`);
   }
 }
 

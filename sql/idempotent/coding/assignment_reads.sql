@@ -74,6 +74,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task constant devart.tasks := devart_private.visible_task(id);
     v_issue constant devart_private.issues := devart_private.issue_of_assignment(id);
+    v_told constant jsonb := devart_private.instructions_of(v_issue.id, null);
     v_turns jsonb;
 begin
     if v_issue.id is null then
@@ -82,7 +83,9 @@ begin
     v_turns := devart_private.turns_of_assignment(id, v_issue.id);
     return (
         select jsonb_build_object(
-            'id', id, 'title', v_task.title, 'prompt', coalesce(v_task.description, v_task.title),
+            'id', id, 'title', v_task.title, 'prompt', coalesce(
+                case when v_told ? 'revised' then v_told ->> 'prompt' end, v_task.description,
+                v_task.title),
             'repository', v_issue.name, 'base', v_issue.base, 'branch', v_issue.branch,
             'status', v_task.status, 'state', e.state,
             'waiting', devart_private.wait_of_assignment(v_task, v_issue, c.id, e.state),
@@ -95,7 +98,7 @@ begin
                     then coalesce(v_turns #>> '{-1,error}', v_task.last_error)
                 else v_task.last_error end,
             'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
-            'has_environment', v_task.payload ? 'environment', 'goal', v_task.payload -> 'goal',
+            'has_environment', v_told ? 'environment', 'goal', v_told -> 'goal',
             'dry_run', v_task.payload ? 'dry_run', 'run_id', v_task.workflow_run_id,
             'campaign', (
                 select w.name from devart.workflow_runs r

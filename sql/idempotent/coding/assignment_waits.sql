@@ -29,13 +29,20 @@ declare
     v_status jsonb;
 begin
     if p_task.status = 'BLOCKED' and p_task.template_id is not null then
-        return devart_private.wait_json('waiting',
+        return coalesce((
+            select devart_private.wait_json(
+                'screening', 'It checks whether the change is needed.', 'a runner', t.created_at)
+            from devart_private.assignments a join devart.tasks t on t.id = a.screening_id
+            where a.task_id = p_task.id and t.status <> all (devart_private.finished_statuses())
+        ), devart_private.wait_json('waiting',
             case when devart_private.is_known_needed(p_issue.id) then 'The change is needed.' end,
-            'a place under --max-open', p_task.created_at);
+            'a place under --max-open', p_task.created_at));
     elsif p_state = 'in_review' then
         v_status := devart_private.pull_status(p_issue);
-        return case when v_status ->> 'state' = 'unread'
-            then v_status || '{"state": "in_review"}' else v_status end;
+        return v_status || jsonb_strip_nulls(jsonb_build_object(
+            'state', case v_status ->> 'state' when 'unread' then 'in_review' end,
+            'waits_for', case v_status ->> 'waits_for' when 'update' then 'an update'
+                when 'merge' then 'a merge' end));
     elsif p_state = 'needs_approval' then
         return (
             select devart_private.wait_json(

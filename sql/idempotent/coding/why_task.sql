@@ -23,7 +23,8 @@ set search_path = pg_catalog, pg_temp as $$
                 and o.status <> all (devart_private.finished_statuses())
               order by o.id limit 10) t) c (turns)
     cross join devart_private.issue_of_assignment(p_task.id) i
-    left join devart_private.pull_status(i) s on c.turns is null and s ->> 'state' <> 'unread'
+    left join devart_private.wait_of_assignment(p_task, i, null, 'in_review') s
+        on c.turns is null and s ->> 'state' <> 'in_review'
 $$;
 
 -- Explains why a task is not done, to any caller who can see it. The result has these fields:

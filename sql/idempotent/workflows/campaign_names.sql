@@ -38,7 +38,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select t.id, a.key, i.pull_state is not distinct from 'open' as has_open_pull,
             t.status <> all (devart_private.finished_statuses()) as is_open, a.is_started,
             t.status = 'SKIPPED' and not exists (
-                select from devart_private.issue_turns u where u.issue_id = i.id) as is_skipped,
+                select from devart_private.issue_turns u
+                where u.issue_id = i.id and u.subject is not null) as is_skipped,
             lead(t.id) over (
                 partition by k.key, lower(i.name), i.base, t.payload ? 'dry_run',
                     case when k.assign -> 'has_variable_prompt' = 'true' then t.description end

@@ -84,13 +84,19 @@ begin
         'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
         'outcome', p_task.result -> 'outcome',
         'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
-            then devart_private.error_in_campaign(p_task.last_error, v_turn.id) end,
+            then devart_private.error_in_campaign(p_task.last_error, coalesce(v_turn.id, (
+                select a.screening_id from devart_private.assignments a
+                where a.task_id = p_task.id))) end,
         'needs_attention', case when v_step ->> 'step' = 'needs_attention'
             then v_step -> 'detail' end,
-        -- Retention can delete the turn of a finished assignment.
-        'goal', coalesce(v_turn.goal_on_base, case when not p_task.payload ? 'goal' then null
+        'goal', case when not devart_private.instructions_of(v_issue.id, null) ? 'goal' then null
             when v_state = 'needed' then 'failed'
-            when v_state = 'not_needed' and v_turn.id is null then 'met' else 'not_run' end),
+            when v_state <> 'not_needed' then coalesce(v_turn.goal_on_base, 'not_run')
+            -- Retention can delete the turn of a finished assignment.
+            when not exists (
+                select from devart_private.issue_turns u
+                where u.issue_id = v_issue.id and u.ruled_out_by = 'only_if') then 'met'
+            else 'not_run' end,
         'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
         'has_no_new_failures', false, 'tests', null, 'made_by', null, 'changes_workflows', false,
         'has_preview', false,

@@ -4,8 +4,6 @@ const counted = (count: number, one: string, many: string) =>
   `${formatCount(count)} ${count === 1 ? one : many}`;
 const diffs = (count: number) => counted(count, "diff", "diffs");
 
-const changes = (count: number) => counted(count, "change", "changes");
-
 export const texts = {
   title: "Campaigns",
   name: "Name",
@@ -42,10 +40,10 @@ export const texts = {
     close: { label: "Close", about: "The work is cancelled and its pull request is closed. A branch is deleted unless a user has changed it." },
     redo: { label: "Redo", about: "The work is done again with the current instructions, within the same budget." },
   },
-  stepTitle: (label: string, count: number) => `${label}: ${changes(count)}`,
+  stepTitle: (label: string, count: number) => `${label}: ${counted(count, "assignment", "assignments")}`,
   checking: "Checking what is possible…",
   sending: (done: number, count: number) => `Sent ${formatCount(done)} of ${formatCount(count)}…`,
-  nothingPossible: "No selected change is in a state for this",
+  nothingPossible: "No selected assignment is in a state for this",
   noneOpen: "No pull request is in a state for this",
   results: { accepted: "Accepted", skipped: "Skipped", failed: "Failed" },
   plan: { accepted: "Possible", skipped: "Skipped", failed: "Refused" },
@@ -70,9 +68,8 @@ export const texts = {
   revise: {
     open: "Revise",
     title: (name: string) => `Revise “${name}”`,
-    about: "Fill in only what changes. Work that has not started uses it, and you can then redo earlier work.",
+    about: "Fill in only what changes. Work that has not started uses it, and you can then redo earlier work. Saving also continues a campaign that has stopped after failures.",
     action: "Save revision",
-    nothing: "Fill in at least one field.",
     note: "Note",
     noteHint: "The agent gets it in addition to the prompt.",
     maxOpen: "Most open at once",

@@ -24,6 +24,7 @@ export const texts = {
     replied: "Replied",
     needs_attention: "Needs attention",
     waiting: "Waiting",
+    screening: "Screening",
     publishing: "Waiting to be published",
     draft: "Draft",
     checks_running: "Checks running",

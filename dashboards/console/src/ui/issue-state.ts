@@ -15,6 +15,7 @@ const MARKS: Record<string, State> = {
   replied: "done",
   needs_attention: "person",
   waiting: "waiting",
+  screening: "working",
   publishing: "queued",
   draft: "person",
   checks_running: "working",
@@ -45,6 +46,6 @@ export function assignmentState({ status, state, outcome, needs_attention, waiti
   if (["DONE", "SKIPPED", "CANCELLED"].includes(status)) return "cancelled";
   if (needs_attention) return "needs_attention";
   if (waits_for_budget) return "needs_budget";
-  if (status === "BLOCKED") return "waiting";
+  if (status === "BLOCKED") return waiting?.state ?? "waiting";
   return status === "AWAITING_APPROVAL" ? "needs_approval" : (waiting?.state ?? state);
 }

@@ -60,7 +60,7 @@ pub struct Assignment {
 /// What an open assignment waits for. It has none while an agent works.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AssignmentWait {
-    /// Before a pull request: `waiting` for a place, `queued`, `needs_approval`, `needs_budget` or
+    /// Before a pull request: `screening`, `waiting` for a place, `queued`, `needs_approval`, `needs_budget` or
     /// `publishing`. With one: `draft`, `checks_running`, `checks_failed`, `checks_unreadable`,
     /// `conflict`, `behind`, `review_required`, `changes_requested`, `changed_by_user`, `blocked`,
     /// `ready`, `in_merge_queue`, `merging`, or `in_review` until the bridge has read it.

@@ -46,6 +46,8 @@ pub enum Command {
     /// Reject a group of equal changes that `diff` printed
     Reject(review::Reject),
     /// Change the instructions, redo earlier work, or request changes to a group
+    ///
+    /// Without an option, it lets a campaign continue that has stopped after five failures.
     Revise(Box<revise::Revise>),
     /// Mark draft pull requests as ready for review
     Ready(Action),

@@ -29,7 +29,7 @@ export function Assignments({ all, bulk }: AssignmentsProps) {
   return (
     <div className="flex grow flex-col gap-3">
       <div className="flex flex-wrap items-start gap-x-4 gap-y-2">
-        <div role="group" aria-label={texts.byState} className="flex grow basis-96 flex-wrap gap-1">
+        <div role="group" aria-label={texts.byState} className="scroll-slim flex min-w-0 grow basis-96 gap-1 max-sm:overflow-x-auto sm:flex-wrap">
           {[undefined, ...states].map((it) => (
             <Button
               key={it ?? ""}

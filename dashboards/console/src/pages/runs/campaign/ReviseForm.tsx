@@ -11,7 +11,6 @@ const { form: fields } = assignments;
 export function ReviseForm({ name, onClose }: { name: string; onClose: () => void }) {
   const form = useForm({
     initial: noRevision,
-    check: (values) => ({ prompt: Object.keys(revisionOf(values)).length > 0 ? undefined : words.nothing }),
     submit: (values, key) => api.post("/api/campaigns/{name}/revisions", { path: { name }, body: revisionOf(values), key }),
     touches: ["campaigns", "assignments", "workflows"],
     onDone: ({ message }) => {

@@ -1,6 +1,6 @@
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/campaigns";
-import { Badge, type Column, Mark, Money, safeUrl, Time } from "@/ui";
+import { Badge, type Column, cx, Mark, Money, safeUrl, Time } from "@/ui";
 import type { CampaignRow } from "@/ui/campaign";
 import { assignmentState, issueMark } from "@/ui/issue-state";
 import { EditsTests, EditsWorkflows, GoalVerdict, Size, Verdict } from "@/ui/proposal-marks";
@@ -142,12 +142,12 @@ function State({ row }: { row: CampaignRow }) {
     <>
       <Mark {...issueMark(assignmentState(row))} className="shrink-0" />
       {row.has_earlier_instructions && (
-        <span className="ml-2 shrink-0">
+        <span className="ml-2 shrink-0 max-sm:hidden">
           <Badge tone="amber">{texts.earlier}</Badge>
         </span>
       )}
       {line && (
-        <span title={spelledOut(whole)} className="ml-2 truncate text-muted">
+        <span title={spelledOut(whole)} className={cx("ml-2 truncate text-muted", row.verification && "max-sm:hidden")}>
           {spelledOut(line)}
         </span>
       )}

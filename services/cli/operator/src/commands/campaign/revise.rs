@@ -39,7 +39,7 @@ pub struct Revise {
     voter: Voter,
 }
 
-/// What a revision changes. Everything else stays as it is.
+/// What a revision changes. Everything else stays as it is, and an empty text removes its setting.
 #[derive(Debug, Args)]
 struct Instructions {
     /// The new prompt
@@ -105,17 +105,14 @@ pub async fn run(it: &Revise) -> Result<()> {
     let (selection, body) = (&it.action.selection, it.instructions.body()?);
     let name = selection.shown_name();
     ensure!(
-        body.is_some() || it.redo,
-        "nothing to revise. Give new instructions such as --prompt or --script, or --redo"
-    );
-    ensure!(
         it.redo || !selection.is_filtered(),
         "new instructions apply to the whole campaign. --repo and --state select rows for --redo"
     );
     let remote = &Remote::to_change().await?;
     let mut found = selection.load(remote).await?;
     let mut revision = json!({});
-    if let Some(body) = body {
+    // A revision without a change lets a campaign continue after its failures.
+    if let Some(body) = body.or((!it.redo).then(|| json!({}))) {
         ensure!(
             !found.is_assignment,
             "only a campaign takes new instructions. To send this assignment a message: devart \

@@ -85,7 +85,8 @@ impl Row {
 
     /// A BLOCKED assignment waits for a place under `max_parallel`, which another one holds.
     pub fn is_moving(&self) -> bool {
-        !self.is_finished() && !self.waits_for_user() && self.status != "BLOCKED"
+        let is_held = self.status == "BLOCKED" && self.shown_state() != "screening";
+        !self.is_finished() && !self.waits_for_user() && !is_held
     }
 
     /// Once a pull request exists, its goal is only reported.

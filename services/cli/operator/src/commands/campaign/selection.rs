@@ -13,7 +13,8 @@ use crate::names;
 use crate::remote::{Refusal, Remote};
 use crate::table::Format;
 
-const STATES: [&str; 31] = [
+const STATES: [&str; 32] = [
+    "screening",
     "waiting",
     "queued",
     "working",

@@ -27,7 +27,7 @@ impl Wait {
         OffsetDateTime::parse(self.since.as_deref()?, &Rfc3339).ok()
     }
 
-    /// Such as "conflict: waits for update (3 hours so far).", and then the reason.
+    /// Such as "conflict: waits for an update (3 hours so far).", and then the reason.
     pub fn sentence(&self) -> String {
         let mut text = words(&self.state);
         if let Some(whom) = &self.waits_for {
