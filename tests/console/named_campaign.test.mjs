@@ -117,6 +117,19 @@ test("an order to merge stands until it is stopped", async () => {
   await main.getByRole("button", { name: "Merge when ready" }).waitFor();
 });
 
+test("a revision marks earlier work, which is then redone", async () => {
+  await main.getByRole("button", { name: "Revise" }).click();
+  await dialog.getByLabel("Note").fill("Keep the imports sorted.");
+  await look("revise");
+  await dialog.getByRole("button", { name: "Save revision" }).click();
+  await main.getByText(/have work from earlier instructions/).waitFor();
+  await look("earlier");
+  await main.getByRole("button", { name: "Redo" }).click();
+  await dialog.getByText("A user has changed its branch.").waitFor();
+  await confirm(/^Redo \(/);
+  assert.equal(sql("select count(*) from devart_private.issue_turns where kind = 'redo' and issue_id = (stage.issue('mobile')).id"), "1");
+});
+
 test("a campaign is closed with its pull requests", async () => {
   await choose("Close campaign");
   await confirm("Close campaign");

@@ -160,6 +160,17 @@ async fn a_vote_on_a_group_covers_exactly_the_diffs_that_were_printed() -> Resul
     assert_eq!(own[0]["id"], it.group("late")?);
     it.devart("campaign status ioutil --repo acme/z")?
         .refused("matches --repo acme/z");
+    let revised = it.json("campaign revise ioutil --note Careful.")?;
+    assert_eq!(column(&revised["results"], "repository"), "");
+    let marked = it
+        .devart("campaign status ioutil --repo acme/late")?
+        .ok()
+        .stdout;
+    assert_has(&marked, &["(earlier instructions)", "revise ioutil --redo"]);
+    let redone = it.json("campaign revise ioutil --redo --repo acme/late --repo */re*")?;
+    assert_eq!(column(&redone["results"], "result"), "accepted skipped");
+    let declined = it.json("campaign revise ioutil --redo --repo acme/red")?;
+    assert_eq!(column(&declined["results"], "result"), "accepted");
     it.devart("campaign status iotuil")?
         .refused("No campaign has the name");
     Ok(())

@@ -10,7 +10,7 @@ set search_path = pg_catalog, pg_temp as $$
     select t.place, t.kind, t.text
     from coalesce(p_verification) v, unnest(
         '{tests,failed_tests,missing_tests,commands,not_covered,left_out,pull_request_title,'
-            'commit_message,summary,reply}'::text[],
+            'labels,reviewers,commit_message,summary,reply}'::text[],
         array[
             coalesce(v ->> 'summary', v ->> 'reason'),
             (select string_agg(concat_ws(': ', f ->> 'name', nullif(f ->> 'message', '')), e'\n')
@@ -20,7 +20,11 @@ set search_path = pg_catalog, pg_temp as $$
              from jsonb_path_query(v, '$.commands[*] ? (@.stage == "verify")') c),
             (select string_agg(n #>> '{}', e'\n') from jsonb_path_query(v, '$.not_covered[*]') n),
             array_to_string(p_it.left_out, e'\n'),
-            coalesce(p_it.pull_request_title, case when p_it.opens_pull_request then p_it.title end),
+            coalesce(
+                p_it.pull_request_title, case when p_it.opens_pull_request then p_it.title end),
+            (select string_agg(l, ', ') from jsonb_array_elements_text(p_it.triage -> 'labels') l),
+            (select string_agg(r, ', ')
+             from jsonb_array_elements_text(p_it.triage -> 'reviewers') r),
             coalesce(p_it.commit_message, p_it.title), p_it.body, nullif(p_it.reply, p_it.body)]
     ) with ordinality t (kind, text, place)
     where t.text <> ''

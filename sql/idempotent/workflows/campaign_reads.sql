@@ -146,7 +146,7 @@ set search_path = pg_catalog, pg_temp as $$
             select min(devart_private.sso_problem(p_run.project_id, k.assign -> 'repositories'))
             from devart.task_templates k where k.workflow_id = o.id and k.assign is not null
         ), coalesce(devart_private.advice_on_conditions(p_run.id), case when (
-            -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
+            -- One that failed before its goal ran, as in an empty repository, says nothing.
             select bool_and(r @> '{"outcome": "not_needed", "goal": "met"}')
             from jsonb_array_elements(p_rows) r
             where not r @> '{"status": "FAILED", "goal": "not_run"}'

@@ -20,6 +20,7 @@ import { Money } from "./money";
 import { IssueFacts, IssueLink } from "./proposal";
 import { Size } from "./proposal-marks";
 import { Fold, Paths, Prose } from "./review-parts";
+import { Names } from "./review-tests";
 import { Goal, Verification } from "./review-verification";
 import { useWidth } from "./use-width";
 
@@ -28,10 +29,6 @@ export { noteOf } from "./review-note";
 const COLUMNS_WIDTH = 900;
 
 type Proposal = Schemas["Proposal"];
-
-function isWorkflow({ path, previous_path }: NonNullable<Proposal["files"]>[number]): boolean {
-  return [path, previous_path].some((it) => it?.startsWith(".github/workflows/"));
-}
 
 interface ReviewProps {
   proposal: Proposal;
@@ -53,7 +50,7 @@ export function Review({ proposal, request }: ReviewProps) {
     <div ref={frame} className="flex min-w-0 flex-col gap-2 sm:gap-3">
       <Head proposal={proposal} request={request} />
       {request?.notices}
-      {files?.some(isWorkflow) && (
+      {proposal.changes_workflows && (
         <Callout tone="person" title={texts.workflowsWarning}>
           {texts.workflowsWarningBody}
         </Callout>
@@ -185,7 +182,7 @@ function Head({ proposal, request }: ReviewProps) {
 }
 
 /** The published texts besides the title and the summary. */
-function Texts({ title, body, reply, commit_message, pull_request_title, files, merge_commit, startsOpen }: Proposal & { startsOpen?: boolean }) {
+function Texts({ title, body, reply, commit_message, pull_request_title, files, merge_commit, labels, reviewers, startsOpen }: Proposal & { startsOpen?: boolean }) {
   const hasCommit = files?.length !== 0 || merge_commit !== null;
   const message = commit_message ?? (pull_request_title && title);
   return (
@@ -194,6 +191,12 @@ function Texts({ title, body, reply, commit_message, pull_request_title, files, 
         <Fold title={texts.reply} preview={reply} startsOpen={startsOpen}>
           <p className="text-muted">{texts.replyHint}</p>
           <Prose text={reply} />
+        </Fold>
+      )}
+      {labels.length + reviewers.length > 0 && (
+        <Fold title={texts.triage} preview={[...labels, ...reviewers].join(", ")} startsOpen={startsOpen}>
+          <Names title={texts.labels} names={labels} />
+          <Names title={texts.reviewers} names={reviewers} />
         </Fold>
       )}
       {hasCommit && message && (

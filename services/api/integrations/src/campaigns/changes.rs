@@ -52,7 +52,7 @@ pub struct ChangeMember {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ChangeText {
     /// `tests`, `failed_tests`, `missing_tests`, `commands`, `not_covered`, `left_out`,
-    /// `pull_request_title`, `commit_message`, `summary` or `reply`.
+    /// `pull_request_title`, `labels`, `reviewers`, `commit_message`, `summary` or `reply`.
     pub kind: String,
     pub text: String,
     pub repositories: Vec<String>,

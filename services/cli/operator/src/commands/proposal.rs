@@ -114,12 +114,7 @@ pub(super) fn print(proposal: &Value) {
 }
 
 pub(super) fn print_files(proposal: &Value) {
-    let is_workflow = |it: &Value| {
-        it.as_str()
-            .is_some_and(|it| it.starts_with(".github/workflows/"))
-    };
-    let mut files = proposal["files"].as_array().into_iter().flatten();
-    if files.any(|it| is_workflow(&it["path"]) || is_workflow(&it["previous_path"])) {
+    if proposal["changes_workflows"] == true {
         say!("\nIt CHANGES WORKFLOWS, which decide what runs in CI and with which secrets.");
     }
     match proposal["files"].as_array() {
@@ -142,6 +137,9 @@ fn print_published_texts(proposal: &Value) {
         title => title,
     };
     print_text("the pull request's title", title);
+    for key in ["labels", "reviewers"] {
+        print_paths(&format!("the pull request's {key}"), &proposal[key]);
+    }
     let has_files = proposal["files"].as_array().is_none_or(|it| !it.is_empty());
     if has_files || proposal["merge_commit"].is_string() {
         match &proposal["commit_message"] {
