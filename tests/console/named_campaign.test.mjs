@@ -22,7 +22,7 @@ const PULLS = {
   keys: ["In the merge queue", { is_queued: true }],
 };
 const APPROVED = [...Object.keys(PULLS), "ledger"];
-const ALL = [...APPROVED, "mobile", "notes", "orders", "payments"];
+const ALL = [...APPROVED, "mobile", "notes", "old", "omitted", "orders", "payments"];
 const each = (names, call) => sql(`select stage.${call} from unnest('{${names.join(",")}}'::text[]) n`);
 const actions = (action) =>
   sql(`select string_agg(i.name, ' ' order by i.name) from devart_private.pull_actions a
@@ -31,7 +31,9 @@ const actions = (action) =>
 sqlFile(`${ROOT}/tests/support/staged_campaign.sql`);
 sql(`select stage.allow('{${ALL.join(",")}}'); select stage.start('ioutil', ${ALL.length - 1})`);
 await until("each repository with a place has a turn", () => Number(sql("select count(*) from devart_private.issue_turns")) === ALL.length - 1);
-each(APPROVED, "propose(n)");
+const counted = (tests) => `p_tests => ${json({ passed: 208, is_compared: true, ...tests })}`;
+const failure = (is_new) => ({ failed: 1, new_failures: Number(is_new), failures: [{ name: "TestRead", message: "got <nil>, want EOF", is_new }] });
+each(APPROVED, `propose(n, ${counted({ skipped: 140 })})`);
 
 const page = await signedIn("admin", "/campaigns");
 const main = page.getByRole("main");
@@ -73,13 +75,27 @@ test("equal diffs are approved at once, and each row then says what it waits for
 
   each(Object.keys(PULLS), "publish(n)");
   for (const [name, [, pull = {}, checks = {}]] of Object.entries(PULLS)) sql(`select stage.read_pull('${name}', ${json(pull)}, ${json(checks)})`);
-  sql("select stage.propose('mobile', p_exit_code => 1), stage.propose('notes', p_exit_code => null)");
+  sql(`select stage.propose('mobile', p_exit_code => 1, ${counted(failure(true))}), stage.propose('notes', p_exit_code => null),
+    stage.propose('old', p_exit_code => 1, ${counted(failure(false))}),
+    stage.propose('omitted', ${counted({ missing: 1, missing_names: ["TestWrite"] })})`);
   await page.setViewportSize({ width: 1440, height: 1200 });
   for (const [name, [state]] of Object.entries(PULLS)) await row(name).getByText(state, { exact: true }).waitFor();
   await row("ledger").getByText("Waiting to be published").waitFor();
   await row("payments").getByText("a place under").waitFor();
   assert.match(await row("gateway").innerText(), /Waits for ada, acme\/platform/);
+  assert.match(await row("api").innerText(), /Passed\s+208 passed, 140 skipped\s+Agent/);
+  await row("old").getByText("No new failures").waitFor();
+  await row("omitted").getByText("Passed, not verified").waitFor();
   await look("states");
+});
+
+test("a diff shows its broken test first", async () => {
+  await main.getByRole("button", { name: "Review 4 diffs" }).click();
+  await main.getByRole("region", { name: "Tests that fail with this change" }).getByText("got <nil>, want EOF").waitFor();
+  await look("broken");
+  await page.keyboard.press("k");
+  await main.getByRole("region", { name: /missing or skipped/ }).getByText("TestWrite").waitFor();
+  await page.keyboard.press("Escape");
 });
 
 test("a step lists what it will do, and acts only where it is possible", async () => {
@@ -135,4 +151,32 @@ test("a campaign is closed with its pull requests", async () => {
   await confirm("Close campaign");
   for (const name of Object.keys(PULLS)) assert.match(actions("close"), new RegExp(`acme/${name}`));
   assert.equal(sql("select status from devart.workflow_runs"), "CANCELLED");
+});
+
+test("a dry run's equal diffs are shown once", async () => {
+  const assign = { repositories: { match: ["acme/api", "acme/auth"] }, script: "#!/bin/sh\ntrue\n", dry_run: true };
+  const run = sql(`select stage.start('trial', null, ${json(assign)})`);
+  const turns = `select count(*) from devart.tasks where parent_task_id in (select id from devart.tasks where workflow_run_id = '${run}')`;
+  await until("both have a turn", () => sql(turns) === "2");
+  each(["api", "auth"], "propose(n)");
+  await page.goto("/campaigns/trial?tab=previews");
+  await main.getByText("The same change in 2 repositories").waitFor();
+  await main.getByRole("region", { name: "Diff", exact: true }).waitFor();
+  await look("previews");
+});
+
+test("the form assigns a script with a condition and a file, without a prompt", async () => {
+  await page.goto("/issues");
+  await main.getByRole("button", { name: "New assignment" }).first().click();
+  await dialog.getByLabel("Repository").fill("acme/api");
+  await dialog.getByRole("button", { name: "More options" }).click();
+  await dialog.getByLabel(/^Script/).fill("#!/bin/sh\nmake fix\n");
+  await dialog.getByLabel("Only if").fill("test -f go.mod");
+  await dialog.getByLabel("Input files").setInputFiles({ name: "rules.txt", mimeType: "text/plain", buffer: Buffer.from("a -> b") });
+  await look("form");
+  await dialog.getByRole("button", { name: "Assign" }).click();
+  await page.waitForURL(/\/assignments\//);
+  const id = new URL(page.url()).pathname.split("/").at(-1);
+  assert.equal(sql(`select payload ->> 'only_if', payload ->> 'script' like '%make fix%' from devart.tasks where id = '${id}'`), "test -f go.mod|t");
+  assert.equal(sql(`select name from devart.task_files where task_id = '${id}'`), "rules.txt");
 });

@@ -18,20 +18,22 @@ begin
 end
 $$;
 
-create function stage.start(p_name text, p_max_parallel int default null) returns uuid
-language sql as $$
+-- p_assign adds to the template's assign.
+create function stage.start(p_name text, p_max_parallel int default null, p_assign jsonb default '{}')
+returns uuid language sql as $$
     select devart.trigger_workflow((devart.create_workflow(jsonb_build_object(
         'name', p_name, 'budget_usd', 20, 'templates', jsonb_build_array(jsonb_build_object(
             'key', 'change', 'max_parallel', p_max_parallel, 'assign', jsonb '{
                 "repositories": {"match": ["acme/*"]}, "prompt": "Replace io/ioutil",
-                "environment": {"verify": [{"name": "tests", "command": "go test ./..."}]}}'))
+                "environment": {"verify": [{"name": "tests", "command": "go test ./..."}]}}'
+                || p_assign))
     ))).id)
 $$;
 
--- The first conversation in a repository that has a turn.
+-- The last conversation in a repository that has a turn.
 create function stage.issue(p_name text) returns devart_private.issues language sql as $$
     select i.* from devart_private.issues i join devart_private.issue_turns u on u.issue_id = i.id
-    where i.name = 'acme/' || p_name order by i.id limit 1
+    where i.name = 'acme/' || p_name order by i.id desc limit 1
 $$;
 
 -- A patch that replaces one line, below the line p_context.
@@ -43,7 +45,7 @@ $$;
 -- Runs the repository's open turn. With a null p_exit_code, nothing verifies the change.
 create function stage.propose(
     p_name text, p_patch text default stage.patch('"os"'), p_body text default 'It uses os now.',
-    p_exit_code int default 0
+    p_exit_code int default 0, p_tests jsonb default null
 ) returns void language plpgsql as $$
 declare
     v_issue constant devart_private.issues := stage.issue(p_name);
@@ -63,7 +65,8 @@ begin
         case when p_exit_code is not null then jsonb_build_object(
             'tree', repeat('b', 40), 'commands', jsonb_build_array(jsonb_build_object(
                 'stage', 'verify', 'name', 'tests', 'command', 'go test ./...',
-                'exit_code', p_exit_code, 'seconds', 2, 'output', ''))) end) ->> 'id';
+                'exit_code', p_exit_code, 'seconds', 2, 'output', '', 'tests', p_tests))) end
+    ) ->> 'id';
     perform devart_private.store_proposal_diff(v_id, jsonb_build_array(v_file || jsonb_build_object(
         'old_mode', '100644', 'status', 'modified', 'additions', 1, 'deletions', 1,
         'patch', p_patch)));

@@ -12,6 +12,7 @@ use super::actions::{self, Action, Step};
 use super::results;
 use super::review::{self, Voter};
 use super::row::Row;
+use crate::commands::assign::instructions::{Instructions, joined};
 use crate::remote::{Remote, without_nulls};
 use crate::table::{counted, plain};
 
@@ -21,13 +22,13 @@ pub struct Revise {
     #[command(flatten)]
     action: Action,
     #[command(flatten)]
-    instructions: Instructions,
+    changes: Changes,
     /// Do earlier work again: waiting diffs, open pull requests and failures; declined work only
     /// with its --repo
     #[arg(long)]
     redo: bool,
     /// Request changes to this group of `devart campaign diff`
-    #[arg(long, requires = "comment", conflicts_with_all = ["Instructions", "redo"])]
+    #[arg(long, requires = "comment", conflicts_with = "redo")]
     group: Option<String>,
     /// What the agent should change in the group
     #[arg(long, requires = "group", value_parser = review::comment)]
@@ -41,7 +42,7 @@ pub struct Revise {
 
 /// What a revision changes. Everything else stays as it is, and an empty text removes its setting.
 #[derive(Debug, Args)]
-struct Instructions {
+struct Changes {
     /// The new prompt
     #[arg(long)]
     prompt: Option<String>,
@@ -51,58 +52,38 @@ struct Instructions {
     /// A note that the agent gets in addition to the prompt
     #[arg(long)]
     note: Option<String>,
-    /// The new command that passes when the work is done
-    #[arg(long, value_name = "COMMAND")]
-    goal: Option<String>,
-    /// The new command that rules a repository out with exit code 1
-    #[arg(long, value_name = "COMMAND")]
-    only_if: Option<String>,
-    /// The new codemod
-    #[arg(long, value_name = "FILE")]
-    script: Option<PathBuf>,
-    /// The new devart.yml for repositories without one, or `none`
-    #[arg(long, value_name = "FILE")]
-    environment: Option<PathBuf>,
-    /// The new title of each pull request and its commit
-    #[arg(long, value_name = "TEXT")]
-    pr_title: Option<String>,
-    /// The new description of each pull request
-    #[arg(long, value_name = "TEXT")]
-    pr_body: Option<String>,
-    /// A label for each pull request, instead of the earlier ones; may be repeated
-    #[arg(long = "label", value_name = "NAME")]
-    labels: Option<Vec<String>>,
-    /// A reviewer for each pull request, instead of the earlier ones; may be repeated
-    #[arg(long = "reviewer", value_name = "LOGIN")]
-    reviewers: Option<Vec<String>>,
+    #[command(flatten)]
+    instructions: Instructions,
     /// The most assignments that work or have a diff or pull request open
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     max_open: Option<u32>,
 }
 
-impl Instructions {
+impl Changes {
     /// None if no option was given.
     fn body(&self) -> Result<Option<Value>> {
-        let read = |path: &Option<PathBuf>| path.as_deref().map(text_file::read).transpose();
-        let environment = match &self.environment {
-            Some(it) if it.as_os_str() == "none" => Some("none".to_owned()),
-            path => read(path)?,
-        };
-        let body = without_nulls(json!({
-            "prompt": read(&self.prompt_file)?.or(self.prompt.clone()), "note": self.note,
-            "goal": self.goal, "only_if": self.only_if, "script": read(&self.script)?,
-            "environment": environment, "pr_title": self.pr_title, "pr_body": self.pr_body,
-            "labels": self.labels, "reviewers": self.reviewers, "max_open": self.max_open,
+        let prompt = self
+            .prompt_file
+            .as_deref()
+            .map(text_file::read)
+            .transpose()?;
+        let own = without_nulls(json!({
+            "prompt": prompt.or(self.prompt.clone()), "note": self.note, "max_open": self.max_open,
         }));
+        let body = joined(own, self.instructions.read()?);
         Ok(Some(body).filter(|it| *it != json!({})))
     }
 }
 
 pub async fn run(it: &Revise) -> Result<()> {
+    let (selection, body) = (&it.action.selection, it.changes.body()?);
     if let Some((group, comment)) = it.group.as_ref().zip(it.comment.as_ref()) {
+        ensure!(
+            body.is_none(),
+            "--group takes only a comment, and no new instructions"
+        );
         return request_changes(it, group, comment).await;
     }
-    let (selection, body) = (&it.action.selection, it.instructions.body()?);
     let name = selection.shown_name();
     ensure!(
         it.redo || !selection.is_filtered(),
