@@ -65,6 +65,7 @@ files! {
     viewers_have_read_only_access: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     an_issues_turns_are_followed_and_listed: "issues.test.mjs"
+    a_campaign_is_followed_to_its_merges: "named_campaign.test.mjs"
     all_work_is_stopped_and_resumed: "stop.test.mjs"
     every_page_is_reached_by_keyboard: "keyboard.test.mjs"
     half_of_the_pages_is_accessible_in_both_themes: "pages.test.mjs" "1/2"

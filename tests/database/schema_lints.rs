@@ -70,7 +70,9 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.find_runs devart.find_sandboxes devart.find_tasks devart.inbox devart.name_of_budget devart.next_starts
          devart.preview_starts devart.run_cost devart.schedule_problem devart.search_marketplace
          devart.service_account_keys devart.stuck_tasks devart.task_messages
-         devart.webhook_deliveries devart.list_issues devart.issue_totals devart.campaign",
+         devart.webhook_deliveries devart.list_issues devart.issue_totals devart.campaign
+         devart.list_campaigns devart.campaign_status devart.campaign_changes
+         devart.waiting_pull_requests",
         "gives only what the caller may see, by an index that policies would keep it from",
     ),
     (

@@ -10,6 +10,7 @@ mod files;
 mod http;
 mod limits;
 mod model;
+mod named_campaigns;
 pub(crate) mod people;
 mod portions;
 mod progress;

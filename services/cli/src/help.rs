@@ -48,6 +48,7 @@ const JOBS: &[(&str, &[&str])] = &[
         "Monitor and control work",
         &[
             "why 5f3a9c1e",
+            "campaign status ioutil",
             "call list --outcome refused",
             "costs --days 30",
             "stop 'The provider is billing twice'",

@@ -14,10 +14,10 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, assign, audit, backup, budget, call, config, costs, erase, github, group, key,
-    knowledge, limit, login, marketplace, migrate, model, outbox, policy, project, recovery,
-    restore, retention, sandbox, schedule, service, service_account, settings, slack, stop, task,
-    telegram, token, tool, user, webhook, whoami, why, workflow,
+    agent, approval, assign, audit, backup, budget, call, campaign, config, costs, erase, github,
+    group, key, knowledge, limit, login, marketplace, migrate, model, outbox, policy, project,
+    recovery, restore, retention, sandbox, schedule, service, service_account, settings, slack,
+    stop, task, telegram, token, tool, user, webhook, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -74,6 +74,9 @@ enum Command {
     Completion { shell: clap_complete::Shell },
     /// Ask a coding agent for a pull request
     Assign(Box<assign::Assign>),
+    /// Review, correct, merge and close one change in many repositories
+    #[command(subcommand)]
+    Campaign(Box<campaign::Command>),
     /// Create, list, inspect, cancel and retry tasks
     #[command(subcommand)]
     Task(task::Task),
@@ -249,6 +252,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Whoami(format) => whoami::run(format).await,
         Command::Completion { shell } => print_completion(shell),
         Command::Assign(it) => assign::run(&it).await,
+        Command::Campaign(it) => campaign::run(&it).await,
         Command::Task(command) => task::run(command).await,
         Command::Service(command) => service::run(command).await,
         Command::Budget(command) => budget::run(command).await,

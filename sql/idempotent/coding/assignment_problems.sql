@@ -30,6 +30,8 @@ set search_path = pg_catalog, pg_temp as $$
         ' --label ' || devart_private.shell_word(nullif(p_rule.label, 'devart')),
         case when not p_rule.needs_approval then ' --no-approval' end,
         case when p_rule.ready then ' --ready' end,
+        case when p_rule.mergeable then ' --mergeable' end,
+        case when p_rule.allows_workflows then ' --allow-workflows' end,
         (select string_agg(' --submodule ' || s, '') from unnest(p_rule.submodules) s),
         ' --base ' || devart_private.shell_word(p_rule.base),
         ' --branch-prefix ' || p_rule.branch_prefix, ' --assignable')

@@ -164,6 +164,8 @@ grant execute on function
     devart.run_cost(uuid), devart.run_costs(uuid), devart.run_templates(uuid),
     devart.find_runs(devart.run_status, uuid, uuid, int),
     devart.create_schedule, devart.campaign, devart.match_repositories,
+    devart.list_campaigns, devart.campaign_status, devart.campaign_changes,
+    devart.waiting_pull_requests,
     devart.update_schedule(uuid, jsonb), devart.delete_schedule(uuid),
     devart.schedule_problem(uuid),
     devart.next_starts(uuid, int), devart.preview_starts(text, text, int),

@@ -613,6 +613,8 @@ pub const CALLS: &[(&str, &str)] = &[
             '{"stage": "goal", "name": "goal", "command": "g", "exit_code": 1, "seconds": 1}')
         from devart.tasks t, devart.start_task(t.id, '{agent}') s
         where t.repository operator(pg_catalog.=) 'a/z'"#),
+    ("authenticated", "select devart.campaign_status(c.name), devart.campaign_changes(c.name),
+        (select count(*) from devart.waiting_pull_requests()) from devart.list_campaigns() c"),
     ("authenticated", "select devart.campaign(r.id), devart.cancel_run(r.id) from devart.workflow_runs r
         where r.initial_budget_usd = 1"),
     ("authenticated", "select devart.delete_task(t.id) from devart.tasks t where t.title = 'a/z: p'

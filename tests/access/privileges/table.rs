@@ -126,6 +126,10 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("select devart.assignment('{assignment}')", "-+++----++-"),
     ("select devart.campaign('{campaign}')", "-+++----++-"),
+    ("select devart.campaign_status('campaign')", "-+++----++-"),
+    ("select devart.campaign_changes('campaign')", "-+++----++-"),
+    ("read: select from devart.list_campaigns()", "-+++----++-"),
+    ("select devart.waiting_pull_requests()", "-+++----++-"),
     (
         "select devart.act_on_assignment('{assignment}', 'merge')",
         "--++----++-",

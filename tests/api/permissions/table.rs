@@ -168,6 +168,10 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     ("GET", "/api/health", "", "-+++----++-"),
     ("GET", "/api/alerts", "", "-+++----++-"),
     ("GET", "/api/webhooks/deliveries", "", "-+++----++-"),
+    ("GET", "/api/campaigns", "", "-+++----++-"),
+    ("GET", "/api/campaigns/campaign", "", "-+++----++-"),
+    ("GET", "/api/campaigns/campaign/changes", "", "-+++----++-"),
+    ("GET", "/api/assignments/waiting", "", "-+++----++-"),
     ("GET", "/api/issues", "", "-+++----++-"),
     ("GET", "/api/issues/totals", "", "-+++----++-"),
     (

@@ -523,8 +523,8 @@ async fn patterns_leave_out_what_cannot_be_assigned_and_names_do_not() -> Result
         .act(r#"devart.match_repositories('{"match": ["acme"]}')"#)
         .await;
     assert_refused(wrong, "repositories.match has \"acme\"");
-    let digests = r#"select count(distinct devart_private.digest_of_changed_lines(
-            jsonb_build_array(jsonb_build_object('path', 'a', 'patch', p))))
+    let digests = r#"select count(distinct devart_private.digest_of_diff(
+            jsonb_build_array(jsonb_build_object('path', 'a', 'patch', p)), false))
         from unnest(array[e'@@ -1 +1 @@\n x\n-a\n+b', e'@@ -9 +9 @@\n-a\n+b\n y', e'-a\n+b ']) p
         where $1 is not null"#;
     assert_eq!(it.read(digests, Uuid::nil()).await?, 2);

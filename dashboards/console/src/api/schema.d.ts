@@ -1256,6 +1256,30 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/campaigns": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; post?: never; put?: never; delete?: never; patch?: never;
+        get: { parameters: { query?: { max_rows?: number }; header?: never; path?: never; cookie?: never }; requestBody?: never;
+        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { items: components["schemas"]["ListedCampaign"][] } } } } } };
+    "/api/campaigns/{name}": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; post?: never; put?: never; delete?: never; patch?: never;
+        get: { parameters: { query?: never; header?: never; path: { name: string }; cookie?: never }; requestBody?: never;
+        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": components["schemas"]["Campaign"] } } } } };
+    "/api/campaigns/{name}/changes": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; post?: never; put?: never; delete?: never; patch?: never;
+        get: { parameters: { query?: { repositories?: string; group_id?: string }; header?: never; path: { name: string }; cookie?: never }; requestBody?: never;
+        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { items: components["schemas"]["ChangeGroup"][] } } } } } };
+    "/api/campaigns/{name}/close": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
+        post: { parameters: { query?: never; header?: never; path: { name: string }; cookie?: never }; requestBody?: never;
+        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { message: string } } } } } };
+    "/api/campaigns/{name}/merge-order": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
+        post: { parameters: { query?: never; header?: never; path: { name: string }; cookie?: never }; requestBody: { content: { "application/json": { method?: "squash" | "merge" | "rebase" | null; stop?: boolean; dry_run?: boolean } } };
+        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { order: components["schemas"]["CampaignMergeOrder"] | null; never: { repository: string; reason: string }[] } } } } } };
+    "/api/campaigns/{name}/revisions": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
+        post: { parameters: { query?: never; header?: never; path: { name: string }; cookie?: never }; requestBody: { content: { "application/json": { prompt?: string; goal?: string; only_if?: string; script?: string; environment?: string; pr_title?: string; pr_body?: string; labels?: string[]; reviewers?: string[]; max_open?: number; note?: string } } };
+        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { revision: number; message: string } } } } } };
+    "/api/assignments/{id}/actions": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
+        post: { parameters: { query?: never; header?: never; path: { id: string }; cookie?: never }; requestBody: { content: { "application/json": { action: "ready" | "update" | "merge" | "close"; method?: "squash" | "merge" | "rebase" | null; dry_run?: boolean } } };
+        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { accepted: boolean; message: string } } } } } };
+    "/api/assignments/{id}/redo": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
+        post: { parameters: { query?: never; header?: never; path: { id: string }; cookie?: never }; requestBody: { content: { "application/json": { declined?: boolean; dry_run?: boolean } } };
+        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { accepted: boolean; message: string } } } } } };
     "/api/assignments/{id}/messages": {
         parameters: {
             query?: never;
@@ -12941,6 +12965,7 @@ export interface components {
         };
         /** @description A task that asks a coding agent for one pull request. */
         Assignment: {
+            waiting: components["schemas"]["AssignmentWait"] | null; why_not_needed: string | null; has_earlier_instructions: boolean; campaign: string | null;
             /** @description Null for the default branch. */
             base: string | null;
             branch: string;
@@ -13245,7 +13270,12 @@ export interface components {
             unrecorded?: string[] | null;
         };
         /** @description A run with assignments. */
+        AssignmentWait: { state: string; reason: string | null; waits_for: string | null; since: string | null };
+        CampaignMergeOrder: { method: string | null; ordered_by: string; since: string };
+        ListedCampaign: { name: string; status: string; runs: number; assignments: number; waiting_diffs: number; open_pull_requests: number; merged: number; failed: number; cost_usd: number; started_at: string };
+        ChangeGroup: { id: string; state: string; changes_workflows: boolean; members: { assignment_id: string; repository: string; proposal_id: string; turn_id: string; approval_id: string | null; made_by: string | null }[]; texts: { kind: string; text: string; repositories: string[] }[] };
         Campaign: {
+            merge_order: components["schemas"]["CampaignMergeOrder"] | null; runs: { id: string; status: string; started_at: string; budget_usd: number | null; cost_usd: number; budget_requests: number; can_retry: boolean }[];
             /**
              * @description A warning, such as that the first run with this goal needed no change anywhere, or that a
              *     merge came too late for the dependents.
@@ -13270,6 +13300,7 @@ export interface components {
         };
         /** @description A row of a campaign's table. */
         CampaignAssignment: {
+            waiting: components["schemas"]["AssignmentWait"] | null; why_not_needed: string | null; has_earlier_instructions: boolean; run_id: string; is_verified: boolean; has_no_new_failures: boolean; tests: { passed: number; failed: number; skipped: number; missing: number; new_failures: number } | null; made_by: string | null; changes_workflows: boolean; has_preview: boolean;
             /** Format: int64 */
             additions: number | null;
             /**
@@ -15173,6 +15204,7 @@ export interface components {
         };
         /** @description A prompt for a coding agent. */
         NewAssignment: {
+            script?: string | null; only_if?: string | null; pr_title?: string | null; pr_body?: string | null; labels?: string[] | null; reviewers?: string[] | null;
             /** @description The branch to change. Defaults to the rule's base, or else to the default branch. */
             base?: string | null;
             budget_usd?: components["schemas"]["Usd"] | null;
@@ -15193,7 +15225,7 @@ export interface components {
             needs_approval?: boolean | null;
             priority?: components["schemas"]["TaskPriority"] | null;
             /** @description At most 100,000 bytes. It is never posted on GitHub. */
-            prompt: string;
+            prompt?: string | null;
             /** @description As `owner/name`. It needs an assignable work rule. */
             repository: string;
             /** @description Defaults to the prompt's first line. */
@@ -18089,6 +18121,7 @@ export interface components {
         };
         /** @description A stored change to a repository. */
         Proposal: {
+            made_by: string;
             /** Format: int64 */
             additions: number;
             /** Format: uuid */
@@ -18170,7 +18203,7 @@ export interface components {
          * @description The first three states are open. A later turn continues a returned or outdated proposal.
          * @enum {string}
          */
-        ProposalState: "inspecting" | "pending" | "publishing" | "published" | "returned" | "outdated" | "rejected" | "refused" | "withdrawn";
+        ProposalState: "previewed" | "inspecting" | "pending" | "publishing" | "published" | "returned" | "outdated" | "rejected" | "refused" | "withdrawn";
         /** @description A changed path. A deletion has no mode and no blob. */
         ProposedFile: {
             blob?: string | null;
@@ -20388,6 +20421,7 @@ export interface components {
         };
         /** @description The result that devart derives from a runner's record. */
         Verification: {
+            is_verified: boolean; has_no_new_failures: boolean; summary: string | null; tests: { passed: number; failed: number; skipped: number; missing: number; new_failures: number } | null; ran_same_tests: boolean; unchecked_test_changes: string[]; not_covered: string[]; failed_tests: { name: string; message: string | null; is_new: boolean }[]; missing_tests: string[];
             /** @description The name of the agent whose runner ran the commands. */
             agent: string | null;
             /**

@@ -4,6 +4,7 @@ mod assignments {
     mod data;
     pub mod model;
     mod revisions;
+    pub mod reads;
     pub mod routes;
 }
 pub mod broker {
@@ -12,6 +13,7 @@ pub mod broker {
     pub mod routes;
 }
 mod campaigns {
+    mod changes;
     mod data;
     mod model;
     pub mod routes;

@@ -1,14 +1,14 @@
 //! Assignments: tasks that ask a coding agent for one pull request.
 
 use devart_api_base::model::Validate;
-use devart_api_base::model::scalar::{Timestamp, Usd};
-use devart_api_base::model::task::{TaskPriority, TaskStatus};
+use devart_api_base::model::scalar::Usd;
+use devart_api_base::model::task::TaskPriority;
 use serde::{Deserialize, Serialize};
 use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-use crate::issues::model::ProposalState;
+pub use super::reads::Assignment;
 
 /// A prompt for a coding agent.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -63,80 +63,6 @@ pub struct NewAssignment {
 pub struct AssignmentMessage {
     /// At most 100,000 bytes.
     pub message: String,
-}
-
-/// A task that asks a coding agent for one pull request.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct Assignment {
-    /// The id of its task.
-    pub id: Uuid,
-    pub title: String,
-    pub prompt: String,
-    pub repository: String,
-    /// Null for the default branch.
-    pub base: Option<String>,
-    pub branch: String,
-    pub status: TaskStatus,
-    /// As in the list of issues.
-    pub state: String,
-    /// `merged`, `not_needed`, `needed`, `replied`, `declined` or `already_open`. Null while it is
-    /// open, and if it failed or a user cancelled it.
-    pub outcome: Option<String>,
-    /// Why it failed, or was cancelled or skipped.
-    pub error: Option<String>,
-    /// Why only a user can move it on, although it is open.
-    pub needs_attention: Option<String>,
-    pub has_environment: bool,
-    pub goal: Option<String>,
-    pub dry_run: bool,
-    /// Its campaign.
-    pub run_id: Option<Uuid>,
-    pub budget_usd: Option<Usd>,
-    /// The cost of all `turns`.
-    pub cost_usd: Usd,
-    pub created_at: Timestamp,
-    pub finished_at: Option<Timestamp>,
-    pub pull_request: Option<AssignmentPullRequest>,
-    /// Whether reviews and failed checks reach devart, and so start turns.
-    pub gets_webhooks: bool,
-    /// Whether it takes a message.
-    pub can_continue: bool,
-    /// The assignment that followed its reply.
-    pub next_id: Option<Uuid>,
-    /// The whole conversation, oldest first.
-    pub turns: Vec<AssignmentTurn>,
-}
-
-/// The pull request of an assignment.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct AssignmentPullRequest {
-    pub number: i32,
-    pub url: Option<String>,
-    /// `open`, `closed` or `merged`.
-    pub state: String,
-}
-
-/// A turn of an assignment's conversation, with its last proposal.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct AssignmentTurn {
-    pub task_id: Uuid,
-    /// Null for a turn that a `/devart` comment started after a cancellation.
-    pub assignment_id: Option<Uuid>,
-    /// Its cause: `prompt`, `comment`, `review`, `checks`, `revision` or `outdated`.
-    pub kind: String,
-    /// The GitHub user who started it.
-    pub sender: Option<String>,
-    pub status: TaskStatus,
-    pub created_at: Timestamp,
-    pub cost_usd: Usd,
-    pub proposal_id: Option<Uuid>,
-    pub proposal_state: Option<ProposalState>,
-    /// Its pending approval: for its proposal, for more budget or for a tool call.
-    pub approval_id: Option<Uuid>,
-    pub message: Option<String>,
-    /// The agent's last words. Null for a caller who may neither approve nor read prompts.
-    pub reply: Option<String>,
-    pub error: Option<String>,
 }
 
 /// The repository of a planned assignment.

@@ -3,7 +3,7 @@
 mod campaign;
 mod clone;
 mod definition;
-mod follow;
+pub(super) mod follow;
 pub(super) mod instructions;
 mod problems;
 

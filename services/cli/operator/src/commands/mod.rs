@@ -7,6 +7,7 @@ pub mod audit;
 pub mod backup;
 pub mod budget;
 pub mod call;
+pub mod campaign;
 pub mod config;
 pub mod costs;
 pub mod erase;
