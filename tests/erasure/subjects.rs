@@ -180,7 +180,7 @@ async fn a_deletion_copies_no_content_and_an_erasure_empties_older_audit_entries
         left["approvals"].is_null() && left["approval_votes"].is_null(),
         "{left}"
     );
-    // The entry as 0.5.0 wrote it.
+    // The entry in its oldest stored form.
     world
         .sql(&format!(
             "update devart.audit_log set before = '{row}' where table_name = 'tasks'"

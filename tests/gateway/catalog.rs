@@ -137,7 +137,7 @@ async fn aliases_media_and_searches_cost_what_google_charges() -> Result<()> {
     let warning = added["price_warning"].as_str().context("a warning")?;
     assert!(warning.contains("the prices of gemini-3.1-flash-lite."));
 
-    // 0.7.0 copied no prices for media.
+    // A stored model may have no prices for media.
     let earlier = "select devart.end_service_price(p.id), m.id
         from devart.service_prices p join devart.models m on m.id = p.service_id
         where p.unit = 'image_output_token'";

@@ -6,3 +6,6 @@ with listed as (
 )
 select devart.trigger_workflow((devart.create_workflow('{"name": "campaign", "templates": [{
     "key": "k", "needs_approval": true, "assign": {"repository": "a/b", "prompt": "p"}}]}')).id)
+-- Work that needs approval to start cannot be revised, so a second campaign needs none.
+from devart.create_workflow('{"name": "revised", "templates": [{
+    "key": "k", "assign": {"repository": "a/b", "prompt": "p"}}]}')

@@ -63,7 +63,7 @@ async fn a_server_is_online_only_while_a_running_gateway_has_it() -> Result<()> 
         .await;
     assert_eq!(online(&viewer).await?, ["missing"]);
 
-    // A gateway of 0.5.0 does not say which servers it has.
+    // This gateway does not say which servers it has.
     world
         .sql("select devart_private.report_gateway(gen_random_uuid(), '{}')")
         .await?;

@@ -24,7 +24,8 @@ pub fn main(command: impl FnOnce() -> Result<()>) -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // Prints the chain of causes on one line, without a backtrace.
-            warn!("devart: {error:#}");
+            // A quoted program's output, such as git's, is often indented with tabs.
+            warn!("devart: {}", format!("{error:#}").replace('\t', "    "));
             ExitCode::FAILURE
         }
     }

@@ -80,7 +80,6 @@ begin
     return new;
 end
 $$;
--- A fork or a replay of a turn has its repository, but no conversation.
 
 -- A request for changes has the code of each line that it comments on.
 create or replace function devart_private.withhold_note()

@@ -135,6 +135,10 @@ pub const MAY: &[(&str, &str)] = &[
         "--++----++-",
     ),
     ("select devart.order_merges('campaign')", "--++----++-"),
+    (
+        r#"select devart.revise_campaign('revised', '{"note": "n"}')"#,
+        "--++----++-",
+    ),
     ("select devart.close_campaign('campaign')", "--++----++-"),
     (
         r#"select devart.match_repositories('{"match": ["*"]}')"#,

@@ -199,6 +199,12 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         "{}",
         "--++----++-",
     ),
+    (
+        "POST",
+        "/api/campaigns/revised/revisions",
+        r#"{"note": "n"}"#,
+        "--++----++-",
+    ),
     ("POST", "/api/campaigns/campaign/close", "", "--++----++-"),
     (
         "GET",

@@ -65,6 +65,8 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("order_merges.name", "'campaign'"),
     ("order_merges.method", "'squash'"),
     ("close_campaign.name", "'campaign'"),
+    ("revise_campaign.name", "'revised'"),
+    ("revise_campaign.changes", r#"'{"note": "n"}'"#),
     // proposals
     (
         "propose_change.task_id",

@@ -223,7 +223,12 @@ async fn only_a_clear_answer_rules_a_repository_out() -> Result<()> {
             "failed",
             "The condition is broken",
         ),
-        (change, "--only-if 'grep -q old <code' --dry-run", "needed", ""),
+        (
+            change,
+            "--only-if 'grep -q old <code' --dry-run",
+            "needed",
+            "",
+        ),
     ]
     .into_iter()
     .enumerate()
@@ -319,7 +324,8 @@ async fn a_revised_script_replaces_the_earlier_change_within_the_same_run() -> R
 
     // A merge of the base that touches none of its files needs no new approval.
     push(&site, 0, json!({"other": ""}))?;
-    site.sh("devart campaign update rename --repo acme/r00 --yes")?.ok();
+    site.sh("devart campaign update rename --repo acme/r00 --yes")?
+        .ok();
     site.until(
         "select bool_or(state = 'published') from devart_private.proposals where is_plain_merge",
     )

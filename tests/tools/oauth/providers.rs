@@ -6,7 +6,7 @@ const ALLOWED: [(&str, &str); 1] = [("GATEWAY_OAUTH_ALLOWED_NETWORKS", "127.0.0.
 const SECRET: &str = "the-secret-of-the-robot";
 const EMPTY: &str = "The notes of team: none yet.";
 
-/// As 0.7.0 left a database. Its grants are encrypted in the same format.
+/// A database whose grants have no URL.
 const AS_IN_0_7: &str = "
     update devart.tool_servers set url_digest = null where true;
     update devart_private.tool_connections set url_digest = null where true;

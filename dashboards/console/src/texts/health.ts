@@ -37,7 +37,7 @@ export const texts = {
   serves: "Providers and tools",
   toolServers: (count: number) => (count === 1 ? "1 tool server" : `${count} tool servers`),
   version: "Version",
-  oldVersion: "Before 0.6.0",
+  oldVersion: "Unknown",
   since: "Started",
 
   sidecars: "Sidecars",

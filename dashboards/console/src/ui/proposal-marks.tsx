@@ -10,7 +10,7 @@ interface VerdictProps {
   /** Shorter words, below a column's heading. */
   label?: string | undefined;
   isFlaky?: boolean | undefined;
-  /** Approval requests from before 0.12.0 have neither of these. */
+  /** An old approval request has neither of these. */
   isVerified?: boolean | undefined;
   hasNoNewFailures?: boolean | undefined;
 }

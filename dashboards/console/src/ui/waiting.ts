@@ -53,16 +53,12 @@ export function proposalOf({ approval }: Pick<InboxItem, "approval">): string | 
 
 interface ProposalFacts {
   title: string;
-  /** Since 0.11.0. */
   repository?: string;
   verification: string;
-  /** Since 0.11.0. */
   is_flaky?: boolean;
-  /** Since 0.12.0. */
   is_verified?: boolean;
-  /** Since 0.12.0. */
   has_no_new_failures?: boolean;
-  /** Null without a goal. Since 0.11.0. */
+  /** Null without a goal. */
   goal?: string | null;
   files: number;
   additions: number;
@@ -70,12 +66,12 @@ interface ProposalFacts {
   cost_usd: number;
 }
 
-/** A proposal in brief. Approvals from before 0.10.0 do not have it. */
+/** A proposal in brief. An old request may lack it, or its optional members. */
 export function proposalFactsOf({ approval }: Pick<InboxItem, "approval">): ProposalFacts | undefined {
   return ((approval?.detail ?? {}) as { proposal?: ProposalFacts }).proposal;
 }
 
-/** The repository that an approval would publish to. Before 0.11.0, only devart's summary named it. */
+/** The repository that an approval would publish to. In an old request, only the summary names it. */
 export function repositoryOf(item: Pick<InboxItem, "approval">): string | undefined {
   if (!proposalOf(item)) return undefined;
   return proposalFactsOf(item)?.repository ?? /^Publish a change to (\S+)\. /.exec(item.approval?.summary ?? "")?.[1];

@@ -3,8 +3,8 @@
 mod assignments {
     mod data;
     pub mod model;
-    mod revisions;
     pub mod reads;
+    mod revisions;
     pub mod routes;
 }
 pub mod broker {

@@ -107,7 +107,7 @@ impl Api {
         path: &str,
         body: Option<&Value>,
     ) -> Result<Response> {
-        let answer = response(self.request(method, path, body)).await?;
+        let answer = response(&self.url, self.request(method, path, body)).await?;
         let status = answer.status();
         if status.is_success() {
             return Ok(answer);
@@ -130,13 +130,13 @@ impl Api {
         let request = headers.iter().fold(request, |request, (name, value)| {
             request.header(*name, *value)
         });
-        success(path, answer(request).await?)
+        success(path, answer(&self.url, request).await?)
     }
 
     /// Downloads a text file. Returns the status and the body, even for an error status.
     pub async fn download(&self, path: &str) -> Result<(u16, String)> {
         let request = self.request(Method::GET, path, None).timeout(TIMEOUT);
-        let response = response(request).await?;
+        let response = response(&self.url, request).await?;
         let status = response.status().as_u16();
         let body = response.text().await;
         Ok((status, body.context("the response was interrupted")?))
@@ -144,7 +144,11 @@ impl Api {
 
     /// Uploads a file. Returns the status and the body, even for an error status.
     pub async fn upload(&self, path: &str, content: Vec<u8>) -> Result<(u16, Value)> {
-        answer(self.request(Method::POST, path, None).body(content)).await
+        answer(
+            &self.url,
+            self.request(Method::POST, path, None).body(content),
+        )
+        .await
     }
 
     /// Sends any request. Returns the status and the body, even for an error status.
@@ -154,7 +158,7 @@ impl Api {
         path: &str,
         body: Option<&Value>,
     ) -> Result<(u16, Value)> {
-        answer(self.request(method, path, body)).await
+        answer(&self.url, self.request(method, path, body)).await
     }
 
     fn request(&self, method: Method, path: &str, body: Option<&Value>) -> RequestBuilder {
@@ -179,11 +183,18 @@ impl Api {
 }
 
 /// Sends the request. The server's first response must show that it is not older than this program.
-async fn response(request: RequestBuilder) -> Result<Response> {
+async fn response(base: &str, request: RequestBuilder) -> Result<Response> {
     static IS_CHECKED: AtomicBool = AtomicBool::new(false);
     let (client, request) = request.build_split();
     let request = request.map_err(no_response)?;
     let is_change = !request.method().is_safe();
+    // An older server would ignore what it does not know, such as `dry_run`. A stop is never held.
+    let is_stop = request.url().path().ends_with("/api/stop");
+    if is_change && !is_stop && !IS_CHECKED.load(Ordering::Relaxed) {
+        let probe = client.get(format!("{base}/healthz")).timeout(TIMEOUT);
+        let probe = probe.send().await.map_err(no_response)?;
+        IS_CHECKED.store(version::check_server(probe.headers())?, Ordering::Relaxed);
+    }
     let response = client.execute(request).await.map_err(no_response)?;
     if !IS_CHECKED.load(Ordering::Relaxed) {
         match version::check_server(response.headers()) {
@@ -200,7 +211,10 @@ async fn response(request: RequestBuilder) -> Result<Response> {
 fn no_response(error: reqwest::Error) -> anyhow::Error {
     let text = match http_client::advice(&error) {
         Some(advice) => format!("cannot connect to the API ({advice})"),
-        None => "the API did not respond".to_owned(),
+        None => {
+            "the API did not respond (check it with `devart status`, or run `devart up` in a clone)"
+                .to_owned()
+        }
     };
     anyhow::Error::new(error).context(text)
 }
@@ -210,8 +224,8 @@ fn bearer(token: &str) -> (&'static str, String) {
 }
 
 /// Sends the request, and returns the status and the body. An empty body is null.
-async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
-    let response = response(request.timeout(TIMEOUT)).await?;
+async fn answer(base: &str, request: RequestBuilder) -> Result<(u16, Value)> {
+    let response = response(base, request.timeout(TIMEOUT)).await?;
     let status = response.status().as_u16();
     let body = response
         .text()

@@ -92,11 +92,13 @@ pub async fn account(connection: &mut PgConnection, email: &str) -> Result<Uuid>
 
 /// The placeholder accounts that have a role but no password to sign in with.
 pub async fn placeholders(connection: &mut PgConnection) -> Result<Vec<String>> {
+    let mut emails = Vec::from([Role::Admin, Role::Supervisor, Role::Viewer].map(Role::account));
+    emails.extend([OPERATOR, APPROVER].map(str::to_owned));
     sqlx::query_scalar(
         "select u.email::text from auth.users u join devart.user_roles r on r.user_id = u.id
          where u.email = any ($1) and coalesce(u.encrypted_password, '') = '' order by 1",
     )
-    .bind([Role::Admin, Role::Supervisor, Role::Viewer].map(Role::account))
+    .bind(emails)
     .fetch_all(connection)
     .await
     .context("listing the accounts")

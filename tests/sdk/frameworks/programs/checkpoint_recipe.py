@@ -1,4 +1,4 @@
-"""The recipe that the guide of 0.8.0 had for LangGraph's checkpoints. It must keep working."""
+"""An agent that stores LangGraph's checkpoints by itself."""
 
 
 def run_or_resume(graph, task, thread_id, state, **options):

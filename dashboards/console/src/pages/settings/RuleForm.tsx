@@ -42,7 +42,8 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
     () => [...capabilities].map(([value, label]) => ({ value, label })),
     [capabilities],
   );
-  const flag = (name: "isTrusted" | "needs_approval" | "checkout" | "ready" | "assignable", label: string, hint: string) => (
+  type Flag = "isTrusted" | "needs_approval" | "checkout" | "ready" | "assignable" | "mergeable" | "allows_workflows";
+  const flag = (name: Flag, label: string, hint: string) => (
     <div className="flex flex-col gap-1">
       <Checkbox label={label} value={form.values[name]} onChange={(value) => form.set({ [name]: value })} />
       <p className="text-xs text-muted">{hint}</p>
@@ -120,6 +121,8 @@ export function RuleForm({ rule, onClose }: RuleFormProps) {
       </Field>
       {isWork(form.values) ? flag("needs_approval", words.approval, words.approvalHint) : flag("isTrusted", words.trust, words.trustHint)}
       {isWork(form.values) && flag("assignable", words.assignable, words.assignableHint)}
+      {isWork(form.values) && flag("mergeable", words.mergeable, words.mergeableHint)}
+      {isWork(form.values) && flag("allows_workflows", words.workflows, words.workflowsHint)}
       {isWork(form.values) && flag("ready", words.ready, words.readyHint)}
       {form.values.event.trim() === "pull_request" && flag("checkout", words.checkout, words.checkoutHint)}
     </FormDialog>

@@ -107,12 +107,13 @@ const columns: Column<Rule>[] = [
     id: "how",
     header: words.how,
     width: "",
-    cell: ({ event, priority, trust, label, budget_usd, needs_approval, checkout, assignable, base }) => (
+    cell: ({ event, priority, trust, label, budget_usd, needs_approval, checkout, assignable, mergeable, base }) => (
       <span className="flex flex-wrap gap-1">
         <Badge>{words.priorities[priority]}</Badge>
         {trust === "internal" && <Badge tone="amber">{words.trusted}</Badge>}
         {isWork({ event }) && label && <Badge>{words.labelled(label)}</Badge>}
         {assignable && <Badge>{words.isAssignable}</Badge>}
+        {mergeable && <Badge>{words.isMergeable}</Badge>}
         {base && <Badge>{words.based(base)}</Badge>}
         {budget_usd !== null && (
           <Badge>

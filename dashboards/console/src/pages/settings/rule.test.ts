@@ -16,6 +16,8 @@ const rule = (changes: Partial<Rule>): Rule => ({
   submodules: [],
   ready: false,
   assignable: false,
+  mergeable: false,
+  allows_workflows: false,
   base: null,
   branch_prefix: null,
   created_at: "2026-01-31T12:00:00Z",

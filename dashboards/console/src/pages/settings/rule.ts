@@ -20,6 +20,8 @@ export interface RuleValues {
   submodules: string[];
   ready: boolean;
   assignable: boolean;
+  mergeable: boolean;
+  allows_workflows: boolean;
   base: string;
   branch_prefix: string;
 }
@@ -40,6 +42,8 @@ export function valuesOf(rule: Rule | null): RuleValues {
     submodules: rule?.submodules ?? [],
     ready: rule?.ready ?? false,
     assignable: rule?.assignable ?? false,
+    mergeable: rule?.mergeable ?? false,
+    allows_workflows: rule?.allows_workflows ?? false,
     base: rule?.base ?? "",
     branch_prefix: rule?.branch_prefix ?? "",
   };
@@ -88,6 +92,8 @@ export function bodyOf(values: RuleValues): Schemas["NewGithubRule"] {
       submodules: values.submodules,
       ready: values.ready,
       assignable: values.assignable,
+      mergeable: values.mergeable,
+      allows_workflows: values.allows_workflows,
       base: values.base.trim() || null,
       branch_prefix: values.branch_prefix.trim() || null,
     }),

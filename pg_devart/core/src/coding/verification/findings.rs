@@ -95,9 +95,7 @@ fn test_changes(facts: &Facts, commands: &[Run]) -> Vec<String> {
         is_shell && words.any(|it| it.trim_start_matches("./") == path)
     };
     let edited = facts.edited_paths.iter().filter(|path| {
-        chooses_tests(path)
-            || is_script(path)
-            || facts.edited_manifests.contains(path)
+        chooses_tests(path) || is_script(path) || facts.edited_manifests.contains(path)
     });
     let added = facts.added_paths.iter().filter(|it| chooses_tests(it));
     let removed = facts.removed_paths.iter().filter(|it| is_test_file(it));

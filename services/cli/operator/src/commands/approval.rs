@@ -222,7 +222,7 @@ async fn explain(remote: &Remote, id: Uuid, error: Error) -> Error {
             true => {
                 ". If you work alone, an admin can turn on self-approval in the console's inbox"
             }
-            false => "",
+            false => ". With access to the database, `--as EMAIL` votes as another user",
         };
         return anyhow!("permission denied: {objection}{advice}");
     }

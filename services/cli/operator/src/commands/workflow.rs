@@ -279,7 +279,26 @@ pub(super) fn open(file: &Path) -> Result<Document> {
     ];
     document
         .drop_anchor_holders(|key| schemas.iter().any(|it| it["properties"].get(key).is_some()));
+    keep_order_of_checks(&mut document);
     Ok(document)
+}
+
+/// Turns each `verify` mapping into a list, because JSON would lose the order of its commands.
+fn keep_order_of_checks(document: &mut Document) {
+    for index in 0..document.value["templates"].as_array().map_or(0, Vec::len) {
+        let pointer = format!("/templates/{index}/assign/environment/verify");
+        let Some(Value::Object(checks)) = document.value.pointer(&pointer) else {
+            continue;
+        };
+        let path = pointer[1..].replace('/', ".");
+        let mut checks = Vec::from_iter(checks);
+        checks.sort_by_key(|(name, _)| document.line_of_key(&format!("{path}.{name}")));
+        let check = |(name, command)| json!({"name": name, "command": command});
+        let list = checks.into_iter().map(check).collect();
+        if let Some(verify) = document.value.pointer_mut(&pointer) {
+            *verify = list;
+        }
+    }
 }
 
 /// Adds the file to an error about its content, and the line of the field that the API names.

@@ -136,7 +136,11 @@ fn mocha_gives_its_totals() {
 #[test]
 fn a_second_suite_without_a_report_adds_its_totals() {
     let output = recorded("pytest.txt") + "\n  12 passing (8ms)\n";
-    let tests = run(&[("tmp/devart-report.xml", &recorded("pytest.xml"))], &[], &output);
+    let tests = run(
+        &[("tmp/devart-report.xml", &recorded("pytest.xml"))],
+        &[],
+        &output,
+    );
     let tests = tests.expect("read").expect("a report");
     assert_eq!((tests.passed, tests.has_unnamed_passes), (13, true));
 }

@@ -92,7 +92,7 @@ pub(super) async fn failures(
     }
     let mut failures: Vec<Failure> = Vec::new();
     for Run { key, run, timeout } in runs {
-        // Turns from before 0.11.0 have the suite's key for a job too.
+        // A stored turn may have the suite's key for a job too.
         let is_known = event.known.contains(&key) || event.known.contains(&suite_key(&run));
         if !is_known && failures.iter().all(|it| it.key != key) {
             let (details, log) = match failures.len() < MOST_LOGS {

@@ -74,7 +74,10 @@ pub async fn list(it: &Files) -> Result<()> {
 
 pub async fn download(it: &Download) -> Result<()> {
     let Some(name) = &it.name else {
-        anyhow::ensure!(it.output.as_deref() != Some(Path::new("-")), "a workspace needs a folder as --output");
+        anyhow::ensure!(
+            it.output.as_deref() != Some(Path::new("-")),
+            "a workspace needs a folder as --output"
+        );
         return workspace::download(&it.id, it.workspace.as_deref(), it.output.as_deref()).await;
     };
     let remote = Remote::to_read().await?;

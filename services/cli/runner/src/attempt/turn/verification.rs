@@ -56,8 +56,9 @@ impl Turn<'_, '_> {
         let is_run = |path: &str| checks.iter().any(|it| it.command.contains(path));
         let mut paths = draft.change.paths();
         let has_earlier_commits = self.repository.fork_point()? != self.repository.checkout.commit;
-        let may_stop_tests = has_earlier_commits || paths
-            .any(|it| is_test_file(it) || is_manifest(it) || is_run(it) && it.ends_with(".sh"));
+        let may_stop_tests = has_earlier_commits
+            || paths
+                .any(|it| is_test_file(it) || is_manifest(it) || is_run(it) && it.ends_with(".sh"));
         let differs = |it: &Run| {
             !it.has_passed() && !it.is_goal()
                 || it.tests.is_some()
@@ -81,11 +82,21 @@ impl Turn<'_, '_> {
     fn needs_repair(&self, draft: &Draft, runs: &[Run]) -> Result<bool> {
         let (goal, scripts): (Vec<_>, Vec<_>) = runs.iter().cloned().partition(Run::is_goal);
         let has_failed_before = |it: &Run| {
-            let mut base = self.base_runs.iter().flatten().filter(|old| old.name() == it.name());
-            it.tests.as_ref().is_none_or(|it| it.new_failures + it.missing == 0)
+            let mut base = self
+                .base_runs
+                .iter()
+                .flatten()
+                .filter(|old| old.name() == it.name());
+            it.tests
+                .as_ref()
+                .is_none_or(|it| it.new_failures + it.missing == 0)
                 && base.any(|old| !old.has_passed() && old.tests.is_some() == it.tests.is_some())
         };
-        if !draft.repairs.has_had_agent() && scripts.iter().all(|it| it.has_passed() || has_failed_before(it)) {
+        if !draft.repairs.has_had_agent()
+            && scripts
+                .iter()
+                .all(|it| it.has_passed() || has_failed_before(it))
+        {
             return Ok(self.has_failed(&goal));
         }
         let record = serde_json::json!([scripts, self.base_runs.as_deref().unwrap_or_default()]);
