@@ -52,20 +52,23 @@ declare
     v_task constant uuid := (select u.task_id from devart_private.open_turns(v_issue.id) u);
     v_file constant jsonb := jsonb_build_object(
         'path', 'main.go', 'mode', '100644', 'blob', repeat('c', 40));
+    v_runs constant jsonb := jsonb_build_array(jsonb_build_object(
+        'stage', 'verify', 'name', 'tests', 'command', 'go test ./...', 'exit_code', p_exit_code,
+        'seconds', 2, 'output', '', 'tests', p_tests));
     v_lease uuid;
     v_id uuid;
 begin
     select s.lease_token into strict v_lease
     from devart.agents a, devart.start_task(v_task, a.id) s where a.name = 'stage';
     perform devart_private.set_turn_commit(v_task, repeat('a', 40), 'main', false, null, false,
-        repository_id => v_issue.repository::bigint, repository_name => v_issue.name);
+        repository_id => g.id, repository_name => g.name)
+    from devart_private.github_repositories g where g.name = v_issue.name;
     perform devart.upload_file('proposal.blobs', '', null, v_task, v_lease);
     v_id := devart.propose_change(v_task, v_lease, repeat('a', 40), repeat('b', 40),
         jsonb_build_array(v_file), 'Stop using io/ioutil', p_body,
         case when p_exit_code is not null then jsonb_build_object(
-            'tree', repeat('b', 40), 'commands', jsonb_build_array(jsonb_build_object(
-                'stage', 'verify', 'name', 'tests', 'command', 'go test ./...',
-                'exit_code', p_exit_code, 'seconds', 2, 'output', '', 'tests', p_tests))) end
+            'tree', repeat('b', 40), 'commands', v_runs,
+            'parent_commands', case when p_tests -> 'new_failures' = '0' then v_runs end) end
     ) ->> 'id';
     perform devart_private.store_proposal_diff(v_id, jsonb_build_array(v_file || jsonb_build_object(
         'old_mode', '100644', 'status', 'modified', 'additions', 1, 'deletions', 1,
