@@ -178,5 +178,5 @@ test("the form assigns a script with a condition and a file, without a prompt", 
   await page.waitForURL(/\/assignments\//);
   const id = new URL(page.url()).pathname.split("/").at(-1);
   assert.equal(sql(`select payload ->> 'only_if', payload ->> 'script' like '%make fix%' from devart.tasks where id = '${id}'`), "test -f go.mod|t");
-  assert.equal(sql(`select name from devart.task_files where task_id = '${id}'`), "rules.txt");
+  assert.equal(sql(`select name from devart_private.files where task_id = '${id}'`), "rules.txt");
 });
