@@ -615,6 +615,13 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_goal_wrapper';
 
+CREATE  FUNCTION devart_private."judge_merge"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_merge_wrapper';
+
 CREATE  FUNCTION devart_private."judge_node_end"(
 	"key" TEXT, /* & str */
 	"when_unmet" TEXT, /* & str */
@@ -667,6 +674,13 @@ CREATE  FUNCTION devart_private."judge_policies"(
 IMMUTABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_policies_wrapper';
+
+CREATE  FUNCTION devart_private."judge_pull"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_pull_wrapper';
 
 CREATE  FUNCTION devart_private."judge_ready_node"(
 	"compensates" bool, /* Option < bool > */

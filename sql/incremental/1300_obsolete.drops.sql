@@ -369,7 +369,7 @@ drop function if exists devart_private.set_turn_commit(
 drop function if exists devart_private.set_turn_commit(
     uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
 drop function if exists
-    devart_private.identify_repository(devart_private.issue_turns, bigint, text);
+    devart_private.identify_repository(devart_private.coding_turns, bigint, text);
 drop function if exists devart.git_ticket(uuid);
 drop function if exists devart_private.state_of_issue(text, devart.task_status, text);
 drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();

@@ -2,7 +2,7 @@
 
 set local role devart_owner;
 
-alter table devart_private.issue_turns
+alter table devart_private.coding_turns
     drop constraint issue_turns_kind_check,
     add constraint issue_turns_kind_check check (kind in (
         'label', 'comment', 'review', 'checks', 'revision', 'outdated', 'prompt', 'screening',

@@ -6,16 +6,16 @@ alter table devart.github_rules
     add column mergeable boolean not null default false,
     add column allows_workflows boolean not null default false;
 
-alter table devart_private.issues
+alter table devart_private.coding_conversations
     drop column pull_etag,
     -- Reviews and checks from before this time start no turn by polling. Null for no limit.
     add column polled_since timestamptz default now();
-alter table devart_private.issues alter column polled_since drop default;
+alter table devart_private.coding_conversations alter column polled_since drop default;
 
 -- What GitHub last said about an open pull request.
 create table devart_private.pull_readings (
     issue_id uuid primary key constraint pull_readings_issue_id_fkey
-        references devart_private.issues (id) on delete cascade,
+        references devart_private.coding_conversations (id) on delete cascade,
     -- As the bridge reports them (services/github/src/pull_facts.rs and commit_checks.rs).
     pull jsonb not null,
     checks jsonb,
@@ -58,7 +58,7 @@ create index merge_orders_name_idx on devart_private.merge_orders (project_id, n
 create table devart_private.pull_actions (
     id uuid primary key default devart.uuid_v7(),
     issue_id uuid not null constraint pull_actions_issue_id_fkey
-        references devart_private.issues (id) on delete cascade,
+        references devart_private.coding_conversations (id) on delete cascade,
     action text not null constraint pull_actions_action_check
         check (action in ('ready', 'update', 'merge', 'close')),
     -- A request that was sent has an unknown outcome if no response has told it.
@@ -90,5 +90,5 @@ create index pull_actions_watched_idx on devart_private.pull_actions (issue_id) 
 -- The conversations that a user has closed through devart. Their work is not declined.
 create table devart_private.abandoned_issues (
     issue_id uuid primary key constraint abandoned_issues_issue_id_fkey
-        references devart_private.issues (id) on delete cascade
+        references devart_private.coding_conversations (id) on delete cascade
 );

@@ -19,8 +19,8 @@ export function allowAssignments(project = "default", repositories = "acme/shop"
   /** Claims the next turn, in a repository without a devart.yml. */
   function claim() {
     const [task, lease] = run(`select task_id, lease_token from devart.claim_next_task('${agent}')`).split("|");
-    const [repository, id] = sql(`select i.name, coalesce(r.id, 1) from devart_private.issue_turns u
-      join devart_private.issues i on i.id = u.issue_id
+    const [repository, id] = sql(`select i.name, coalesce(r.id, 1) from devart_private.coding_turns u
+      join devart_private.coding_conversations i on i.id = u.issue_id
       left join devart_private.github_repositories r on r.name = i.name where u.task_id = '${task}'`).split("|");
     sql(`select devart_private.set_turn_commit('${task}', '${parent}', 'main', false, null, false,
       repository_id => ${id}, repository_name => '${repository}')`);

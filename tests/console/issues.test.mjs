@@ -92,8 +92,8 @@ test("a returned turn has its summary and the comments, which a viewer does not 
 });
 
 test("issues are listed with the merges of each repository", async () => {
-  sql(`update devart_private.issues set pull_number = 14, pull_url = 'https://github.com/acme/app/pull/14';
-    select devart_private.set_pull_state(id, 'merged', null) from devart_private.issues`);
+  sql(`update devart_private.coding_conversations set pull_number = 14, pull_url = 'https://github.com/acme/app/pull/14';
+    select devart_private.set_pull_state(id, 'merged', null) from devart_private.coding_conversations`);
   label("acme/app", 15, "Export invoices as CSV");
   label("acme/website", 3, "The footer hides the last row");
   await goTo(page, "Tasks", "Issues");

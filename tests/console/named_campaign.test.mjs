@@ -26,11 +26,11 @@ const ALL = [...APPROVED, "mobile", "notes", "old", "omitted", "orders", "paymen
 const each = (names, call) => sql(`select stage.${call} from unnest('{${names.join(",")}}'::text[]) n`);
 const actions = (action) =>
   sql(`select string_agg(i.name, ' ' order by i.name) from devart_private.pull_actions a
-    join devart_private.issues i on i.id = a.issue_id where a.action = '${action}'`);
+    join devart_private.coding_conversations i on i.id = a.issue_id where a.action = '${action}'`);
 
 sqlFile(`${ROOT}/tests/support/staged_campaign.sql`);
 sql(`select stage.allow('{${ALL.join(",")}}'); select stage.start('ioutil', ${ALL.length - 1})`);
-await until("each repository with a place has a turn", () => Number(sql("select count(*) from devart_private.issue_turns")) === ALL.length - 1);
+await until("each repository with a place has a turn", () => Number(sql("select count(*) from devart_private.coding_turns")) === ALL.length - 1);
 const counted = (tests) => `p_tests => ${json({ passed: 208, is_compared: true, ...tests })}`;
 const failure = (is_new) => ({ failed: 1, new_failures: Number(is_new), failures: [{ name: "TestRead", message: "got <nil>, want EOF", is_new }] });
 each(APPROVED, `propose(n, ${counted({ skipped: 140 })})`);
@@ -143,7 +143,7 @@ test("a revision marks earlier work, which is then redone", async () => {
   await main.getByRole("button", { name: "Redo" }).click();
   await dialog.getByText("A user has changed its branch.").waitFor();
   await confirm(/^Redo \(/);
-  assert.equal(sql("select count(*) from devart_private.issue_turns where kind = 'redo' and issue_id = (stage.issue('mobile')).id"), "1");
+  assert.equal(sql("select count(*) from devart_private.coding_turns where kind = 'redo' and issue_id = (stage.issue('mobile')).id"), "1");
 });
 
 test("a campaign is closed with its pull requests", async () => {

@@ -89,7 +89,8 @@ $$;
 -- The counts of each policy that are in use, each as its value and amount.
 create function probe.totals() returns jsonb language sql as $$
     select jsonb_object_agg(policy_name, counts) from (
-        select policy_name, jsonb_agg(concat_ws(' ', value, used) order by value collate "C") as counts
+        select policy_name,
+            jsonb_agg(concat_ws(' ', value, used) order by value collate "C") as counts
         from devart.policy_totals() group by policy_name) p
 $$;
 
@@ -123,10 +124,10 @@ begin
     select id into other from devart.create_task(m, parent_task_id => task);
     perform devart.complete_task(other, probe.claim(other), j);
     insert into devart_private.declined_tasks values (other, gen_random_uuid(), now(), 1, m);
-    insert into devart_private.issues (
+    insert into devart_private.coding_conversations (
         id, project_id, repository, name, number, title, conversation, branch)
     values (other, devart.current_project(), '1', 'acme/app', 1, m, 'c', other);
-    insert into devart_private.issue_turns (
+    insert into devart_private.coding_turns (
         task_id, issue_id, kind, event_at, is_on_issue, environment, submodules)
     values (other, other, 'label', now(), true, j, jsonb_build_array(j));
     select id into other from devart.fork_task(task, 2);
@@ -208,7 +209,8 @@ declare
     paid uuid;
     lease uuid;
 begin
-    perform devart.create_task(n) from unnest('{old done,new done,old failed,new failed}'::text[]) n;
+    perform devart.create_task(n)
+    from unnest('{old done,new done,old failed,new failed}'::text[]) n;
     perform devart.create_task('child of ' || t.title, parent_task_id => t.id)
     from devart.tasks t where t.title like 'old %';
     perform devart.trigger_workflow(id, '{"name": "old of a failed run"}') from devart.workflows;

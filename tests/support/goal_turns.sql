@@ -1,6 +1,6 @@
 -- Gives each turn of issue_turns.sql a goal to check on the base, which its agent has announced.
 with turns as (
-    update devart_private.issue_turns u
+    update devart_private.coding_turns u
     set goal_lease_digest = sha256(uuid_send(devart_private.unseal_lease_token(t.lease_token)))
     from devart.tasks t
     where t.id = u.task_id and t.status = 'IN_PROGRESS' and u.goal_lease_digest is null

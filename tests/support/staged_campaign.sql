@@ -19,7 +19,8 @@ end
 $$;
 
 -- p_assign adds to the template's assign.
-create function stage.start(p_name text, p_max_parallel int default null, p_assign jsonb default '{}')
+create function stage.start(
+    p_name text, p_max_parallel int default null, p_assign jsonb default '{}')
 returns uuid language sql as $$
     select devart.trigger_workflow((devart.create_workflow(jsonb_build_object(
         'name', p_name, 'budget_usd', 20, 'templates', jsonb_build_array(jsonb_build_object(
@@ -31,8 +32,10 @@ returns uuid language sql as $$
 $$;
 
 -- The last conversation in a repository that has a turn.
-create function stage.issue(p_name text) returns devart_private.issues language sql as $$
-    select i.* from devart_private.issues i join devart_private.issue_turns u on u.issue_id = i.id
+create function stage.issue(p_name text) returns devart_private.coding_conversations
+    language sql as $$
+    select i.* from devart_private.coding_conversations i
+    join devart_private.coding_turns u on u.issue_id = i.id
     where i.name = 'acme/' || p_name order by i.id desc limit 1
 $$;
 
@@ -45,10 +48,10 @@ $$;
 -- Runs the repository's open turn. With a null p_exit_code, nothing verifies the change.
 create function stage.propose(
     p_name text, p_patch text default stage.patch('"os"'), p_body text default 'It uses os now.',
-    p_exit_code int default 0, p_tests jsonb default null
+    p_exit_code int default 0, p_tests jsonb default null, p_usd numeric default null
 ) returns void language plpgsql as $$
 declare
-    v_issue constant devart_private.issues := stage.issue(p_name);
+    v_issue constant devart_private.coding_conversations := stage.issue(p_name);
     v_task constant uuid := (select u.task_id from devart_private.open_turns(v_issue.id) u);
     v_file constant jsonb := jsonb_build_object(
         'path', 'main.go', 'mode', '100644', 'blob', repeat('c', 40));
@@ -63,6 +66,11 @@ begin
     perform devart_private.set_turn_commit(v_task, repeat('a', 40), 'main', false, null, false,
         repository_id => g.id, repository_name => g.name)
     from devart_private.github_repositories g where g.name = v_issue.name;
+    if p_usd is not null then
+        insert into devart.service_registry (name, budget_usd) values (p_name, p_usd);
+        perform devart.charge_service(s.id, p_usd, v_task) from devart.service_registry s
+        where s.name = p_name;
+    end if;
     perform devart.upload_file('proposal.blobs', '', null, v_task, v_lease);
     v_id := devart.propose_change(v_task, v_lease, repeat('a', 40), repeat('b', 40),
         jsonb_build_array(v_file), 'Stop using io/ioutil', p_body,
@@ -81,7 +89,7 @@ create function stage.publish(p_name text) returns void language sql as $$
     select devart_private.finish_proposal(
         p.id, devart_private.keep_proposal_commit(p.id, repeat('d', 40)), 8,
         format('https://github.com/acme/%s/pull/8', p_name))
-    from devart_private.issue_turns u join devart_private.proposals p on p.task_id = u.task_id
+    from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
     where u.issue_id = (stage.issue(p_name)).id and p.state = 'publishing'
 $$;
 

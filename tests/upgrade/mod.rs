@@ -188,6 +188,11 @@ async fn keeps_each_value(version: &str) -> Result<Database> {
             "devart_private.model_messages" => "r @> (old - 'previous')",
             _ => "r @> old",
         };
+        let table = match table.as_str() {
+            "devart_private.issues" => "devart_private.coding_conversations",
+            "devart_private.issue_turns" => "devart_private.coding_turns",
+            table => table,
+        };
         let lost = format!(
             "with kept as materialized (select to_jsonb(t) as r from {table} t)
              select old::text from unnest($1::text[]::jsonb[]) old

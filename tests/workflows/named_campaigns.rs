@@ -216,7 +216,7 @@ async fn a_lead_sees_what_each_pull_request_waits_for_and_moves_it_on() -> Resul
     );
 
     let actions = "select string_agg(action || ' ' || name, ', ' order by a.created_at)
-        from devart_private.pull_actions a join devart_private.issues i on i.id = a.issue_id";
+        from devart_private.pull_actions a join devart_private.coding_conversations i on i.id = a.issue_id";
     let asked = it
         .devart("campaign merge ioutil")?
         .refused("add --yes")
@@ -265,5 +265,33 @@ async fn a_lead_sees_what_each_pull_request_waits_for_and_moves_it_on() -> Resul
         "conflict draft ready review"
     );
     assert_eq!(it.json("campaign status ioutil")?["status"], "CANCELLED");
+    Ok(())
+}
+
+#[tokio::test]
+async fn five_paid_rejections_hold_a_campaign_until_it_is_revised() -> Result<()> {
+    let it = Lead::with("a,b,c,d,e,f").await?;
+    it.devart("campaign close ioutil --yes")?.ok();
+    it.sql("select stage.start('slow', 1)").await?;
+    for name in ["a", "b", "c", "d", "e"] {
+        it.sql(&format!(
+            "select stage.propose('{name}', p_usd => 1);
+             update devart_private.campaign_failures set rejected_at = now() - interval '1 min';
+             select devart.decide_approval(id, 'reject', 'No.') from devart.approvals
+             where status = 'PENDING'"
+        ))
+        .await?;
+    }
+    let last =
+        || -> Result<Value> { Ok(it.json("campaign status slow")?["assignments"][5].take()) };
+    assert_eq!(last()?["state"], "queued");
+    let status = it.devart("campaign status slow")?.ok().stdout;
+    assert_has(&status, &["Five paid assignments", "campaign revise slow"]);
+    let open = "select count(*) from devart_private.open_turns((stage.issue('f')).id)";
+    assert_eq!(it.read(open).await?, 0);
+
+    it.devart("campaign revise slow")?.ok();
+    it.sql("select").await?;
+    assert_eq!(it.read(open).await?, 1);
     Ok(())
 }

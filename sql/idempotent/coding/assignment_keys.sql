@@ -23,7 +23,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
             select coalesce(f.spelling, f.name) from devart_private.former_repository_names f
             where f.repository_id = p_repository::bigint
             union
-            select o.payload ->> 'repository' from devart_private.issues i
+            select o.payload ->> 'repository' from devart_private.coding_conversations i
             join devart_private.assignments a on a.issue_id = i.id
             join devart.tasks o on o.id = a.task_id where i.repository = p_repository
         ) m (name), coalesce(t.payload ->> 'repository') w (name), lateral (values
@@ -65,7 +65,7 @@ create or replace function devart_private.identify_assignments(p_task_ids uuid[]
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     with identified as (
-        update devart_private.issues i
+        update devart_private.coding_conversations i
         set repository = g.id, name = g.name, installation_id = g.installation_id,
             base = coalesce(i.base, r.base)
         from devart_private.assignments a, devart_private.github_repositories g,
@@ -93,7 +93,7 @@ set max_parallel_workers_per_gather = 0 as $$
         then format('Pull request #%s is already open for this work.', i.pull_number)
         else format('Assignment %s is already open for this work.', o.task_id) end
     from devart_private.assignments o join devart.tasks t on t.id = o.task_id
-    join devart_private.issues i on i.id = o.issue_id
+    join devart_private.coding_conversations i on i.id = o.issue_id
     where o.key = p_assignment.key and o.issue_id <> p_assignment.issue_id
       and (i.pull_state = 'open' or not p_assignment.is_started
           and t.status <> all (devart_private.finished_statuses())
@@ -110,7 +110,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select (devart_private.taken_key(a)).reason from devart.tasks t
     join devart_private.assignments a on a.task_id = t.parent_task_id
-    join devart_private.issues i on i.id = a.issue_id
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where t.id = p_task_id and a.key is not null and i.pull_number is null
 $$;
 
@@ -122,8 +122,8 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     select p.id, i.branch from devart_private.assignments a
     join devart_private.assignments o on o.key = a.key and o.issue_id <> a.issue_id
-    join devart_private.issues i on i.id = o.issue_id
-    join devart_private.issue_turns u on u.issue_id = i.id
+    join devart_private.coding_conversations i on i.id = o.issue_id
+    join devart_private.coding_turns u on u.issue_id = i.id
     join devart_private.proposals p on p.task_id = u.task_id
     where a.task_id = p_task_id and i.pull_number is null and p.commit_id is not null
 $$;
@@ -185,7 +185,7 @@ begin
 end
 $$;
 create or replace trigger issues_follow_pull_with_key after update of pull_state
-    on devart_private.issues
+    on devart_private.coding_conversations
     for each row when (new.number is null and new.pull_state is distinct from old.pull_state)
     execute function devart_private.follow_pull_with_key();
 
@@ -197,7 +197,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.decline_key(old.key, format(
         'Pull request #%s for this work was open when its assignment was deleted.', i.pull_number))
-    from devart_private.issues i where i.id = old.issue_id and i.pull_state = 'open';
+    from devart_private.coding_conversations i where i.id = old.issue_id and i.pull_state = 'open';
     return old;
 end
 $$;

@@ -79,7 +79,8 @@ begin
     end if;
     return query
     select p.code, p.problem,
-        concat(p.fix, case when p.code in ('rule', 'runner', 'workflows') then v_in_project end), p.is_blocking
+        concat(p.fix, case when p.code in ('rule', 'runner', 'workflows') then v_in_project end),
+            p.is_blocking
     from (values
         (v_rule.id is null, 'rule', true,
             format('No work rule of this project covers %s.', repository),
@@ -93,7 +94,8 @@ begin
         (changes_workflows and v_rule.assignable and not v_rule.allows_workflows, 'workflows', true,
             format('The work names .github/workflows, which the work rule for %s does not allow '
                 'changing.', v_rule.repository),
-            devart_private.command_to_allow_assignments(repository, v_rule) || ' --allow-workflows'),
+            devart_private.command_to_allow_assignments(repository, v_rule)
+                || ' --allow-workflows'),
         (v_bridge.credential = 'none', 'credential', true,
             'The GitHub bridge has no token and no App.',
             v_add_token),

@@ -3,9 +3,10 @@
 -- that: it would lock the assignment after the turn, and see the gap between two turns.
 
 create or replace function devart_private.issue_of_assignment(p_task_id uuid)
-returns devart_private.issues language sql stable
+returns devart_private.coding_conversations language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    select i.* from devart_private.assignments a
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where a.task_id = p_task_id
 $$;
 
@@ -14,7 +15,7 @@ create or replace function devart_private.begin_conversation(
 )
 returns uuid language sql
 set search_path = pg_catalog, pg_temp as $$
-    insert into devart_private.issues (
+    insert into devart_private.coding_conversations (
         project_id, repository, name, title, base, conversation, branch)
     select p_project_id, lower(p_repository), p_repository, p_title, p_base,
         format('github:%s@task-%s', left(p_repository, 170), h),
@@ -28,7 +29,7 @@ $$;
 create or replace function devart_private.last_finished_turn(p_issue_id uuid)
 returns devart.tasks language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select t.* from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    select t.* from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and u.subject is not null
       and t.status = any (devart_private.finished_statuses())
     order by t.finished_at desc, u.created_at desc limit 1
@@ -42,7 +43,8 @@ set search_path = pg_catalog, pg_temp as $$
         'stage', case
             when p_task.status = 'WAITING' then case when a.is_started then 'started'
                 when exists (
-                    select from devart.tasks c join devart_private.issue_turns u on u.task_id = c.id
+                    select from devart.tasks c
+                    join devart_private.coding_turns u on u.task_id = c.id
                     where c.parent_task_id = p_task.id and u.kind <> 'screening') then 'retried'
                 else 'new' end
             -- A reopened pull request starts no turns in a run that a user has cancelled.
@@ -54,7 +56,8 @@ set search_path = pg_catalog, pg_temp as $$
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
             when p_task.status = 'SKIPPED' then 'done' else 'held' end,
         'goal', case when p_task.payload ? 'dry_run' then 'dry_run'
-            when devart_private.instructions_of(i.id, devart_private.revision_of_work(i.id)) ? 'goal'
+            when devart_private.instructions_of(
+                i.id, devart_private.revision_of_work(i.id)) ? 'goal'
                 then 'required' end,
         'screening', devart_private.screening_of(p_task, a),
         'taken_key', case when a.key is not null then (devart_private.taken_key(a)).kind end,
@@ -72,10 +75,11 @@ set search_path = pg_catalog, pg_temp as $$
                     u.continues is not null and devart_private.has_only_replied(t)
                     or u.is_on_branch and i.pull_number is null) is true)
             from devart_private.last_finished_turn(i.id) t
-            join devart_private.issue_turns u on u.task_id = t.id
+            join devart_private.coding_turns u on u.task_id = t.id
             left join devart_private.proposals p
                 on p.id = (devart_private.last_proposal(t.id)).id)))
-    from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    from devart_private.assignments a
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where a.task_id = p_task.id
 $$;
 
@@ -115,7 +119,7 @@ $$;
 
 -- Why an assignment cannot have a turn, or null. Those of a run are first checked here.
 create or replace function devart_private.why_not_started(
-    p_task devart.tasks, p_issue devart_private.issues
+    p_task devart.tasks, p_issue devart_private.coding_conversations
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -136,7 +140,7 @@ $$;
 
 -- Starts the first turn since the assignment was created or retried.
 create or replace function devart_private.start_assignment(
-    p_task devart.tasks, p_issue devart_private.issues, p_message text
+    p_task devart.tasks, p_issue devart_private.coding_conversations, p_message text
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -156,7 +160,7 @@ $$;
 -- Moves a conversation's assignments, and so their files, to one with a new branch. Its first turn
 -- gets all of the users' prompts, with the replies that they may refer to.
 create or replace function devart_private.restart_assignment(
-    p_task devart.tasks, p_old devart_private.issues
+    p_task devart.tasks, p_old devart_private.coding_conversations
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -168,7 +172,7 @@ declare
                 case when (devart_private.last_proposal(t.id)).id is null
                     then devart_private.reply_of_turn(w) end, 4000)),
             e'\n\n---\n\n' order by u.created_at)
-        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+        from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id,
             devart_private.whole_turn(t) w
         where u.issue_id = p_old.id and u.kind = 'prompt' and u.subject is not null);
 begin
@@ -190,7 +194,8 @@ create or replace function devart_private.advance_assignment(p_task devart.tasks
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_assignment(p_task.id);
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_assignment(p_task.id);
     v_step constant jsonb := devart_private.step_of_assignment(p_task);
     v_turn constant devart.tasks := coalesce((
         select t from devart_private.assignments a join devart.tasks t on t.id = a.screening_id
@@ -302,7 +307,8 @@ create or replace function devart_private.follow_assignment()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_assignment(new.id);
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_assignment(new.id);
 begin
     if (new.payload, new.required_capabilities, new.service_id)
        is distinct from (old.payload, old.required_capabilities, old.service_id) then

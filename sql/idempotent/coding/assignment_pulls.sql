@@ -1,7 +1,9 @@
 -- The pull request of an assignment. The bridge asks GitHub about it at intervals, because there
 -- may be no webhook, or one may be lost.
 
-create or replace function devart_private.pull_request_json(p_issue devart_private.issues)
+create or replace function devart_private.pull_request_json(
+    p_issue devart_private.coding_conversations
+)
 returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
@@ -10,7 +12,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether devart hears of comments and all reviews. A webhook can exist without an App.
-create or replace function devart_private.gets_webhooks(p_issue devart_private.issues)
+create or replace function devart_private.gets_webhooks(p_issue devart_private.coding_conversations)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select exists (select from devart_private.github_bridge b where b.credential = 'app')
@@ -28,7 +30,7 @@ $$;
 
 -- Tells an open pull request that its assignment was cancelled, or was retried after that.
 create or replace function devart_private.report_assignment(
-    p_issue devart_private.issues, p_is_cancelled boolean
+    p_issue devart_private.coding_conversations, p_is_cancelled boolean
 )
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -52,7 +54,7 @@ begin
 end
 $$;
 create or replace trigger issues_note_pull_state after update of pull_state, is_archived
-    on devart_private.issues
+    on devart_private.coding_conversations
     for each row when (new.number is null
         and (new.pull_state, new.is_archived) is distinct from (old.pull_state, old.is_archived))
     execute function devart_private.note_pull_state();
@@ -66,9 +68,9 @@ returns table (
 )
 language sql security definer
 set search_path = pg_catalog, pg_temp as $$
-    update devart_private.issues i set pull_checked_at = now()
+    update devart_private.coding_conversations i set pull_checked_at = now()
     where i.id = any (array(
-        select o.id from devart_private.issues o
+        select o.id from devart_private.coding_conversations o
         where o.number is null and o.pull_number is not null and (o.pull_state = 'open'
             or o.pull_state = 'closed' and o.pull_closed_at > now() - interval '30 days'
                 and exists (select from devart_private.assignments a where a.issue_id = o.id)
@@ -94,11 +96,12 @@ begin
     perform devart_private.cancel_turns(array(
         select u.task_id from devart_private.open_turns(id) u), 'The repository was archived.')
     where state = 'archived';
-    perform devart_private.set_pull_state(id, v_state, updated_at) from devart_private.issues i
+    perform devart_private.set_pull_state(id, v_state, updated_at)
+    from devart_private.coding_conversations i
     where i.id = id and i.number is null and i.pull_state is distinct from 'merged'
       and (v_state = 'merged' or v_state <> i.pull_state
           and (i.pull_updated_at > updated_at) is not true);
-    update devart_private.issues i
+    update devart_private.coding_conversations i
     set is_pull_missing = state is not distinct from 'missing',
         is_archived = case when v_state is null then i.is_archived else state = 'archived' end
     where i.id = id and i.number is null;

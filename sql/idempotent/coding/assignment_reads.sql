@@ -18,7 +18,8 @@ set search_path = pg_catalog, pg_temp as $$
         when p_task.status not in ('DONE', 'FAILED')
             and (p_task.status <> 'WAITING' or not a.is_started)
             then format('The assignment has not started. To see why: devart why %s', p_task.id) end
-    from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    from devart_private.assignments a
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where a.task_id = p_task.id
 $$;
 
@@ -53,13 +54,13 @@ begin
         'error', case when t.status in ('FAILED', 'CANCELLED', 'SCHEDULED')
             then (case when r.has_output then w else t end).last_error end
     ) order by u.created_at), '[]') into v_turns
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     cross join devart_private.whole_turn(t) w cross join devart_private.last_proposal(t.id) p
     left join devart.task_costs(t.id) c on true,
         lateral (select not h, not h or devart.may_write('people') from devart.is_withheld(t.id) h)
             r (has_output, has_texts)
     where u.subject is not null and u.task_id = any (array(
-        select o.task_id from devart_private.issue_turns o where o.issue_id = p_issue_id
+        select o.task_id from devart_private.coding_turns o where o.issue_id = p_issue_id
         union
         select o.id from devart.tasks o where o.parent_task_id = p_task_id));
     return v_turns;
@@ -73,7 +74,7 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_task constant devart.tasks := devart_private.visible_task(id);
-    v_issue constant devart_private.issues := devart_private.issue_of_assignment(id);
+    v_issue constant devart_private.coding_conversations := devart_private.issue_of_assignment(id);
     v_told constant jsonb := devart_private.instructions_of(v_issue.id, null);
     v_turns jsonb;
 begin

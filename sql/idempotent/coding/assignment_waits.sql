@@ -21,7 +21,7 @@ $$;
 -- Refines p_state, the result of state_of_issue, in the form of pull_status. p_turn_id is the
 -- current turn. Null while an agent works, and after the end.
 create or replace function devart_private.wait_of_assignment(
-    p_task devart.tasks, p_issue devart_private.issues, p_turn_id uuid, p_state text
+    p_task devart.tasks, p_issue devart_private.coding_conversations, p_turn_id uuid, p_state text
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -87,7 +87,7 @@ begin
     select a.id, w.name, i.name, i.pull_number, i.pull_url, s ->> 'state', s ->> 'reason',
         s ->> 'waits_for', (s ->> 'since')::timestamptz
     from (
-        select o from devart_private.issues o
+        select o from devart_private.coding_conversations o
         where o.number is null and o.pull_state = 'open' and o.project_id = v_project_id
           and not exists (select from devart_private.open_turns(o.id))
         offset 0) p (issue)

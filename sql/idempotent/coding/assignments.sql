@@ -137,7 +137,8 @@ declare
     v_new devart.tasks;
 begin
     perform devart_private.require_supervisor('tasks');
-    perform devart_private.check_prompt('prompt', prompt) where prompt is not null or script is null;
+    perform devart_private.check_prompt('prompt', prompt)
+    where prompt is not null or script is null;
     perform devart_private.check_length('title', title, 300);
     perform devart_private.check_base(base);
     perform devart_private.check_list('depends_on', depends_on);
@@ -162,7 +163,8 @@ begin
     perform devart_private.require_active_project(v_project_id);
     perform devart_private.require_assignable(repository);
     v_rule := devart_private.rule_of_repository(repository, 'work');
-    v_new.title := coalesce(title, devart_private.title_of_prompt(prompt), pr_title, 'Run a script');
+    v_new.title :=
+        coalesce(title, devart_private.title_of_prompt(prompt), pr_title, 'Run a script');
     v_new.description := prompt;
     v_new.priority := coalesce(priority, v_rule.priority);
     v_new.needs_approval := needs_approval is true;
@@ -192,7 +194,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_task devart.tasks;
 begin
     perform devart_private.require_supervisor('tasks');
@@ -212,7 +214,8 @@ begin
     -- Another message may have added it while this one waited for the lock.
     select t.* into v_task from devart.tasks t where t.id = v_task.id for no key update;
     perform devart_private.refuse_argument('id', w, '55000')
-    from coalesce(devart_private.why_not_continued(v_task), devart_private.why_no_model(v_issue.id)) w
+    from coalesce(
+        devart_private.why_not_continued(v_task), devart_private.why_no_model(v_issue.id)) w
     where w is not null;
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.require_assignable(v_issue.name);

@@ -68,8 +68,10 @@ begin
             'so it is part of each assignment''s key. Add a note instead.', '55000');
     elsif changes ? 'max_open' and v_template.max_parallel is null then
         perform devart_private.refuse_argument(
-            'max_open', 'The campaign has no limit, so all of its assignments have begun.', '55000');
-    elsif changes ? 'note' and coalesce(changes ->> 'prompt', v_template.assign ->> 'prompt') is null
+            'max_open', 'The campaign has no limit, so all of its assignments have begun.',
+            '55000');
+    elsif changes ? 'note'
+        and coalesce(changes ->> 'prompt', v_template.assign ->> 'prompt') is null
     then
         perform devart_private.refuse_argument('note', 'needs a prompt', '55000');
     end if;
@@ -101,7 +103,9 @@ end
 $$;
 
 -- Why a conversation cannot get a turn within its assignment's run and budget, or null.
-create or replace function devart_private.why_no_further_turn(p_issue devart_private.issues)
+create or replace function devart_private.why_no_further_turn(
+    p_issue devart_private.coding_conversations
+)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
@@ -123,7 +127,7 @@ declare
         select case when i.pull_state is distinct from 'open' then 'It has no open pull request.'
             when exists (select from devart_private.open_turns(i.id)) then 'It has an open turn.'
             else devart_private.why_no_further_turn(i) end
-        from devart_private.issues i where i.id = p_issue_id);
+        from devart_private.coding_conversations i where i.id = p_issue_id);
 begin
     perform devart_private.add_issue_turn(jsonb_build_object(
         'issue_id', p_issue_id, 'kind', 'update', 'subject', gen_random_uuid(), 'message',
@@ -143,7 +147,7 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_task devart.tasks;
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_is_retry boolean;
     v_problem text;
 begin

@@ -2,18 +2,18 @@
 -- before any change.
 
 -- Whether no turn of the conversation has left work for this one.
-create or replace function devart_private.has_no_earlier_work(p_turn devart_private.issue_turns)
+create or replace function devart_private.has_no_earlier_work(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_turn.kind = 'screening' or p_turn.subject is not null and p_turn.continues is null
         and i.pull_number is null and not exists (
-            select from devart_private.issue_turns u
+            select from devart_private.coding_turns u
             join devart_private.proposals p on p.task_id = u.task_id where u.issue_id = i.id)
-    from devart_private.issues i where i.id = p_turn.issue_id
+    from devart_private.coding_conversations i where i.id = p_turn.issue_id
 $$;
 
 -- The command of the condition, unless the turn has passed it or is beyond it.
-create or replace function devart_private.condition_of_turn(p_turn devart_private.issue_turns)
+create or replace function devart_private.condition_of_turn(p_turn devart_private.coding_turns)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.instructions_of_turn(p_turn) ->> 'only_if'
@@ -22,19 +22,19 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether a turn has a goal, and its work could still be not needed, since none of it is on GitHub.
-create or replace function devart_private.may_be_unneeded(p_turn devart_private.issue_turns)
+create or replace function devart_private.may_be_unneeded(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_turn.subject is not null and p_turn.is_on_branch is not true and i.pull_number is null
         and devart_private.instructions_of_turn(p_turn) ? 'goal' and not exists (
-            select from devart_private.issue_turns u
+            select from devart_private.coding_turns u
             join devart_private.proposals p on p.task_id = u.task_id
             where u.issue_id = i.id and p.commit_id is not null)
-    from devart_private.issues i where i.id = p_turn.issue_id
+    from devart_private.coding_conversations i where i.id = p_turn.issue_id
 $$;
 
 -- Whether the bridge must read the base for this attempt. It may have been fixed since the last.
-create or replace function devart_private.awaits_base(p_turn devart_private.issue_turns)
+create or replace function devart_private.awaits_base(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_turn.commit_id is null or exists (
@@ -45,7 +45,7 @@ $$;
 
 -- The goal as a turn's checkout has it, or null. A turn with earlier work has recheck_commit
 -- instead of checks_base, if the goal has not run on that head.
-create or replace function devart_private.goal_of_turn(p_turn devart_private.issue_turns)
+create or replace function devart_private.goal_of_turn(p_turn devart_private.coding_turns)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
@@ -53,11 +53,12 @@ set search_path = pg_catalog, pg_temp as $$
         'is_required', i.pull_number is null or p_turn.kind = 'redo', 'checks_base', c.checks_base,
         'recheck_commit', case when not c.checks_base and devart_private.may_be_unneeded(p_turn)
             and not exists (
-                select from devart_private.issue_turns u
+                select from devart_private.coding_turns u
                 where u.issue_id = i.id and u.goal_commit = p_turn.base_head
                   and coalesce(u.revision, 0) = coalesce(p_turn.revision, 0))
             then p_turn.base_head end)
-    from devart_private.issues i, devart_private.instructions_of_turn(p_turn) g, lateral (
+    from devart_private.coding_conversations i, devart_private.instructions_of_turn(p_turn) g,
+        lateral (
         select g ? 'dry_run' and not g ? 'script' or p_turn.goal_on_base is distinct from 'failed'
             and devart_private.has_no_earlier_work(p_turn)) c (checks_base)
     where i.id = p_turn.issue_id and g ? 'goal'
@@ -77,10 +78,11 @@ begin
     select format('The assignment has %s, which only `devart agent run` can run, and only in its '
             'sandbox. Start a runner without --no-sandbox.',
         case when g ? 'script' then 'a script' when g ? 'goal' then 'a goal' else 'a condition' end)
-    into v_reason from devart_private.issue_turns u, devart_private.instructions_of_turn(u) g
+    into v_reason from devart_private.coding_turns u, devart_private.instructions_of_turn(u) g
     where u.task_id = p_task_id and g ?| '{goal,only_if,script}'
       and u.goal_lease_digest is distinct from sha256(uuid_send(p_lease_token));
-    perform devart.decline_task(p_task_id, p_lease_token, v_reason, true) where v_reason is not null;
+    perform devart.decline_task(p_task_id, p_lease_token, v_reason, true)
+    where v_reason is not null;
     return v_reason;
 end
 $$;
@@ -88,7 +90,7 @@ $$;
 -- The core's Outcome of a run before any change, in which met means that no change is needed.
 -- Errors: 55000 no such check is due.
 create or replace function devart_private.judge_run_on_base(
-    p_turn devart_private.issue_turns, p_run jsonb
+    p_turn devart_private.coding_turns, p_run jsonb
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -129,7 +131,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_turn devart_private.issue_turns;
+    v_turn devart_private.coding_turns;
     v_goal jsonb;
     v_is_condition boolean;
     v_outcome jsonb;
@@ -142,7 +144,7 @@ begin
         perform devart_private.refuse_argument(
             'run', 'needs the agent''s key instead of a task token', '42501');
     end if;
-    select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
+    select u.* into v_turn from devart_private.coding_turns u where u.task_id = task_id;
     run := coalesce(jsonb_strip_nulls(run), 'null');
     perform devart_private.check_proposed_json('run', run, devart_private.schema_of_run());
     v_outcome := devart_private.judge_run_on_base(v_turn, run);
@@ -152,7 +154,7 @@ begin
     select v_status <> 'failed' or (v_turn.kind = 'screening' or g ? 'dry_run' and not g ? 'script')
         and (not v_is_condition or v_goal is null)
     into v_ends from devart_private.instructions_of_turn(v_turn) g;
-    update devart_private.issue_turns u
+    update devart_private.coding_turns u
     set has_passed_condition = u.has_passed_condition or v_is_condition and v_status = 'failed',
         goal_on_base = case when v_ends or not v_is_condition then nullif(v_status, 'broken') end,
         ruled_out_by = case when v_status = 'met' then run ->> 'stage' end,

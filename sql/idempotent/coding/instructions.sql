@@ -31,23 +31,26 @@ begin
             'notes', coalesce(v_all -> 'notes', '[]') || (v_changes -> 'note'),
             'revised', nullif(v_changes ?| '{prompt,note}', false)));
     end loop;
-    return (select jsonb_object_agg(e.key, e.value) from jsonb_each(v_all) e where e.value <> 'null');
+    return (select jsonb_object_agg(e.key, e.value) from jsonb_each(v_all) e
+        where e.value <> 'null');
 end
 $$;
 
 -- Until its commit is fixed, a turn has the newest.
-create or replace function devart_private.instructions_of_turn(p_turn devart_private.issue_turns)
+create or replace function devart_private.instructions_of_turn(p_turn devart_private.coding_turns)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.instructions_of(
-        p_turn.issue_id, case when p_turn.commit_id is not null then coalesce(p_turn.revision, 0) end)
+        p_turn.issue_id, case when p_turn.commit_id is not null
+            then coalesce(p_turn.revision, 0) end)
 $$;
 
 create or replace function devart_private.prompt_with_notes(p_prompt text, p_instructions jsonb)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select nullif(concat_ws(e'\n\n', p_prompt, (
-        select string_agg(n, e'\n\n') from jsonb_array_elements_text(p_instructions -> 'notes') n)), '')
+        select string_agg(n, e'\n\n') from jsonb_array_elements_text(p_instructions -> 'notes') n)),
+            '')
 $$;
 
 -- The last revision that changes the work itself, or 0.
@@ -66,7 +69,7 @@ create or replace function devart_private.revision_of_work(p_issue_id uuid)
 returns int language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(u.revision, 0)
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and (u.subject is not null and u.commit_id is not null
         or t.status = 'FAILED' and (u.subject is not null or u.kind = 'screening'))
     order by t.status in ('FAILED', 'CANCELLED') and (
@@ -95,7 +98,7 @@ $$;
 
 -- When a turn starts its coding agent: first, if_needed, or never.
 create or replace function devart_private.agent_of_turn(
-    p_turn devart_private.issue_turns, p_instructions jsonb
+    p_turn devart_private.coding_turns, p_instructions jsonb
 )
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -104,6 +107,7 @@ set search_path = pg_catalog, pg_temp as $$
             or not p_instructions ? 'prompt'
                 and (p_turn.is_afresh or p_turn.kind in ('update', 'outdated')) then 'never'
         when p_turn.kind = 'update'
-            or p_turn.runs_script and (p_turn.is_afresh or p_turn.kind = 'outdated') then 'if_needed'
+            or p_turn.runs_script and (p_turn.is_afresh or p_turn.kind = 'outdated')
+                then 'if_needed'
         else 'first' end
 $$;

@@ -50,7 +50,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select 'A user must resolve the conflicts with the base branch, because '
         || u.merge_problem || '.'
-    from devart_private.issue_turns u where u.task_id = p_task_id
+    from devart_private.coding_turns u where u.task_id = p_task_id
 $$;
 
 -- The proposal that a turn revises. Turns between them may have failed before they proposed.
@@ -61,14 +61,14 @@ set search_path = pg_catalog, pg_temp as $$
         select p_task_id, null::uuid
         union
         select u.continues, (devart_private.last_proposal(u.continues)).id
-        from earlier e join devart_private.issue_turns u on u.task_id = e.task_id
+        from earlier e join devart_private.coding_turns u on u.task_id = e.task_id
         where e.proposal_id is null
     )
     select e.proposal_id from earlier e where e.proposal_id is not null
 $$;
 
 -- The texts of the proposal that a turn continues, which an approver may have edited.
-create or replace function devart_private.continued_texts(p_turn devart_private.issue_turns)
+create or replace function devart_private.continued_texts(p_turn devart_private.coding_turns)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select concat_ws(e'\n\n', '## The unpublished change that you continue',
@@ -84,7 +84,7 @@ $$;
 
 -- The first turn has the issue, so it stays when a long conversation is shortened.
 create or replace function devart_private.prompt_of_turn(
-    p_task devart.tasks, p_turn devart_private.issue_turns, p_has_patch boolean
+    p_task devart.tasks, p_turn devart_private.coding_turns, p_has_patch boolean
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -92,7 +92,7 @@ set search_path = pg_catalog, pg_temp as $$
         select row_number() over (order by u.created_at) as place,
             concat_ws(e'\n\n', t.description, '### Outcome', devart_private.outcome_of_turn(t))
                 as text
-        from devart_private.issue_turns u join devart.tasks s on s.id = u.task_id,
+        from devart_private.coding_turns u join devart.tasks s on s.id = u.task_id,
             devart_private.whole_turn(s) t
         where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
           and u.subject is not null
@@ -127,17 +127,17 @@ create or replace function devart_private.has_only_replied(p_task devart.tasks)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.reply_in(p_task.result) is not null or u.merge_commit is not null
-    from devart_private.issue_turns u where u.task_id = p_task.id
+    from devart_private.coding_turns u where u.task_id = p_task.id
 $$;
 
 -- The turn whose patch this one starts with: the last that made a change, if that change was sent
 -- back or cut short. A turn that only replied leaves it to the next one.
-create or replace function devart_private.turn_to_continue(p_turn devart_private.issue_turns)
+create or replace function devart_private.turn_to_continue(p_turn devart_private.coding_turns)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.state in ('returned', 'outdated')
         or devart_private.was_cut_short(t) and p_turn.kind not in ('checks', 'update') then t.id end
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
       and u.subject is not null and (p.state <> 'withdrawn'
@@ -152,7 +152,7 @@ create or replace function devart_private.merge_in_patch(p_task_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.id is null then u.merge_commit else p.merge_commit end
-    from devart_private.issue_turns u
+    from devart_private.coding_turns u
     left join devart_private.proposals p on p.id = (devart_private.last_proposal(p_task_id)).id
     where u.task_id = p_task_id
 $$;
@@ -171,15 +171,15 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task devart.tasks;
     v_checkout jsonb;
-    v_turn devart_private.issue_turns;
-    v_issue devart_private.issues;
+    v_turn devart_private.coding_turns;
+    v_issue devart_private.coding_conversations;
     v_patch jsonb;
     v_declined text;
     v_awaits_bridge boolean;
 begin
     perform devart_private.lock_lease(task_id, lease_token);
     select t.* into v_task from devart.tasks t where t.id = task_id;
-    select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
+    select u.* into v_turn from devart_private.coding_turns u where u.task_id = task_id;
     v_checkout := (devart_private.repository_of_task(v_task) - 'installation_id')
         || devart_private.proposal_limits() || jsonb_build_object(
             'is_turn', v_turn.task_id is not null, 'can_propose', v_turn.subject is not null);
@@ -187,7 +187,8 @@ begin
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
     end if;
-    v_turn := devart_private.note_features(v_turn, v_task.agent_id, lease_token, runs_goals, features);
+    v_turn :=
+        devart_private.note_features(v_turn, v_task.agent_id, lease_token, runs_goals, features);
     v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
     if v_declined is not null then
         return jsonb_build_object('declined', v_declined);
@@ -214,7 +215,7 @@ begin
     end if;
     select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id,
         'merge_commit', devart_private.merge_in_patch(u.task_id))
-    into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
+    into v_patch from devart_private.coding_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || devart_private.plan_of_turn(v_task, v_turn, v_issue) || jsonb_build_object(
         'commit', case when not v_awaits_bridge then v_turn.commit_id end,
@@ -235,12 +236,12 @@ $$;
 -- Stores the id and the current name that GitHub has for a turn's repository, since a name can
 -- redirect or be reused. Returns why the turn must not use that repository, or null.
 create or replace function devart_private.identify_repository(
-    p_turn devart_private.issue_turns, p_id bigint, p_name text, p_needs_rule boolean default true
+    p_turn devart_private.coding_turns, p_id bigint, p_name text, p_needs_rule boolean default true
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue devart_private.issues := devart_private.issue_of_task(p_turn.task_id);
+    v_issue devart_private.coding_conversations := devart_private.issue_of_task(p_turn.task_id);
     v_old_name constant text := v_issue.name;
     v_rule devart.github_rules;
 begin
@@ -261,7 +262,7 @@ begin
             case when v_issue.number is null then 'allows assignments in ' else 'covers ' end,
             p_name, '.');
     end if;
-    update devart_private.issues i set repository = p_id, name = p_name
+    update devart_private.coding_conversations i set repository = p_id, name = p_name
     where i.id = v_issue.id and i.number is null;
     return null;
 end
@@ -282,10 +283,10 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_turn devart_private.issue_turns;
+    v_turn devart_private.coding_turns;
 begin
     perform devart_private.lock_task_trees(array[task_id]);
-    select u.* into v_turn from devart_private.issue_turns u
+    select u.* into v_turn from devart_private.coding_turns u
     where u.task_id = task_id and devart_private.awaits_base(u);
     if not found then
         return;
@@ -293,7 +294,7 @@ begin
         problem := devart_private.identify_repository(v_turn, repository_id, repository_name);
     end if;
     -- A response that comes after its attempt serves the next one.
-    update devart_private.issue_turns u
+    update devart_private.coding_turns u
     set base_head = base_commit, base_read_attempt = t.attempt + (t.status <> 'IN_PROGRESS')::int
     from devart.tasks t
     where u.task_id = task_id and t.id = task_id and commit_id is not null and problem is null;
@@ -307,14 +308,14 @@ begin
         perform devart_private.cancel_turns(
             array[task_id], 'The commit whose checks failed is no longer the head.');
     elsif v_turn.kind = 'redo' and is_on_branch and not exists (
-        select from devart_private.issue_turns u
+        select from devart_private.coding_turns u
         join devart_private.proposals p on p.task_id = u.task_id
         where u.issue_id = v_turn.issue_id and p.commit_id = commit_id
     ) then
         perform devart_private.cancel_turns(array[task_id], 'A user has changed the branch.');
     elsif v_turn.commit_id is null
           or devart_private.goal_of_turn(v_turn) @> '{"checks_base": true}' then
-        update devart_private.issue_turns u
+        update devart_private.coding_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
             base_commit = base_commit, environment = environment, not_covered = null,
             pull_base_ref = pull_base_ref, pull_base_commit = pull_base_commit,

@@ -6,7 +6,7 @@ create or replace function devart_private.included_in_turns(p_issue_id uuid, p_c
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select array(
-        select unnest(u.included) from devart_private.issue_turns u
+        select unnest(u.included) from devart_private.coding_turns u
         where u.issue_id = p_issue_id and (u.checked_commit is null or u.checked_commit = p_commit))
 $$;
 
@@ -16,12 +16,12 @@ create or replace function devart_private.checks_have_used_their_turns(p_issue_i
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select '{checks,checks,checks}' = array(
-        select u.kind from devart_private.issue_turns u
+        select u.kind from devart_private.coding_turns u
         where u.issue_id = p_issue_id and u.subject is not null and not (
             u.commit_id is null
             and (select t.status from devart.tasks t where t.id = u.task_id) = 'CANCELLED'
             and exists (
-                select from devart_private.issue_turns e
+                select from devart_private.coding_turns e
                 where e.issue_id = p_issue_id and e.checked_commit = u.checked_commit
                   and e.created_at < u.created_at))
         order by u.created_at desc limit 3)

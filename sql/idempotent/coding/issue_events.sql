@@ -2,7 +2,9 @@
 -- which checks its sender and gathers its text, and then calls start_issue_turn.
 
 -- The App may have been installed again since the conversation's last event.
-create or replace function devart_private.installation_of_issue(p_issue devart_private.issues)
+create or replace function devart_private.installation_of_issue(
+    p_issue devart_private.coding_conversations
+)
 returns bigint language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(max(n.id), p_issue.installation_id) from devart_private.github_installations o
@@ -11,7 +13,9 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Tells a conversation apart from the others of its repository.
-create or replace function devart_private.place_of_issue(p_issue devart_private.issues)
+create or replace function devart_private.place_of_issue(
+    p_issue devart_private.coding_conversations
+)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(p_issue.number::text, p_issue.branch)
@@ -19,7 +23,7 @@ $$;
 
 -- Queues a message about a conversation. Returns whether a bridge will get it.
 create or replace function devart_private.message_about_issue(
-    p_topic text, p_issue devart_private.issues, p_message jsonb
+    p_topic text, p_issue devart_private.coding_conversations, p_message jsonb
 )
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -46,9 +50,9 @@ $$;
 create or replace function devart_private.open_issue(
     p_project_id uuid, p_repository text, p_number int
 )
-returns devart_private.issues language sql stable
+returns devart_private.coding_conversations language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.issues i
+    select i.* from devart_private.coding_conversations i
     where i.repository = p_repository and i.number = p_number and i.project_id = p_project_id
       and coalesce(i.pull_state, 'open') = 'open'
     order by i.id desc limit 1
@@ -56,7 +60,7 @@ $$;
 
 -- The conversation whose pull request or branch an event is about, or null.
 create or replace function devart_private.issue_of_pull_event(p_payload jsonb)
-returns devart_private.issues language plpgsql stable
+returns devart_private.coding_conversations language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_repository constant text := devart_private.github_repository(p_payload);
@@ -70,7 +74,7 @@ declare
     ] || array(select jsonb_path_query(p_payload, '$.branches[*].name') #>> '{}');
 begin
     return (
-        select i from devart_private.issues i
+        select i from devart_private.coding_conversations i
         where i.repository = v_repository and (i.pull_number = v_number
             or i.branch = any (v_branches) and (i.pull_number = v_number) is not false)
         order by i.id desc limit 1);
@@ -149,7 +153,7 @@ declare
     v_is_on_issue constant boolean := v_request ->> 'issue' is not null;
     v_number constant int := devart_private.github_integer(
         coalesce(p_payload #> '{issue,number}', p_payload #> '{pull_request,number}'));
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_subject text;
     v_task_id uuid;
 begin
@@ -183,7 +187,7 @@ begin
     v_subject := devart_private.github_name(concat_ws(
         ' ', v_key, devart_private.place_of_issue(v_issue), v_request ->> 'kind',
         v_request ->> 'id'));
-    select u.task_id into v_task_id from devart_private.issue_turns u where u.subject = v_subject;
+    select u.task_id into v_task_id from devart_private.coding_turns u where u.subject = v_subject;
     if found and v_request ->> 'kind' <> 'checks' then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
     end if;
@@ -197,7 +201,7 @@ begin
             'at', coalesce(devart_private.github_moment(v_request -> 'at'), now()),
             'known', devart_private.included_in_turns(v_issue.id, v_request ->> 'head_sha'),
             'since', (
-                select max(u.event_at) from devart_private.issue_turns u
+                select max(u.event_at) from devart_private.coding_turns u
                 where u.issue_id = v_issue.id and u.kind in ('label', 'comment')
                   and u.is_on_issue = v_is_on_issue)))
         then 'waiting for the bridge to check it with GitHub'
@@ -210,7 +214,8 @@ create or replace function devart_private.follow_own_pull_request(p_payload json
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_pull_event(p_payload);
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_pull_event(p_payload);
     v_at constant timestamptz := coalesce(
         devart_private.github_moment(p_payload #> '{pull_request,updated_at}'), now());
     v_state constant text := case
@@ -247,13 +252,14 @@ begin
     if p_event = 'pull_request' then
         perform devart_private.follow_own_pull_request(p_payload);
     elsif p_event = 'repository' and v_action = 'renamed' then
-        update devart_private.issues i set name = coalesce(
+        update devart_private.coding_conversations i set name = coalesce(
             devart_private.github_full_name(p_payload #>> '{repository,full_name}'), i.name)
         where i.repository = v_key;
     elsif p_event in ('issues', 'repository') and v_action in ('closed', 'deleted', 'transferred')
     then
         v_open := array(
-            select u.task_id from devart_private.issues i, devart_private.open_turns(i.id) u
+            select u.task_id
+            from devart_private.coding_conversations i, devart_private.open_turns(i.id) u
             where i.repository = v_key and (p_event = 'repository'
                 or i.number = devart_private.github_integer(p_payload #> '{issue,number}'))
               -- A late event leaves the turns that followed the issue's reopening.

@@ -6,7 +6,7 @@ returns numeric language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     with recursive work (id) as (
-        select u.task_id from devart_private.issue_turns u
+        select u.task_id from devart_private.coding_turns u
         where u.issue_id = p_issue_id and u.subject is not null
         union
         select t.id from work w join devart.tasks t on t.parent_task_id = w.id
@@ -51,7 +51,7 @@ returns table (id uuid, status devart.task_status, turns bigint, first_at timest
 language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select t.id, t.status, count(*) over (), min(u.created_at) over ()
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and u.subject is not null
     order by case when t.status <> all (devart_private.finished_statuses())
         then u.created_at end, u.created_at desc
@@ -92,7 +92,7 @@ begin
         devart_private.cost_of_issue(i.id), least(c.first_at, a.created_at),
         -- A retry can move an assignment to a new conversation.
         coalesce(a.id, (select t.parent_task_id from devart.tasks t where t.id = c.id))
-    from devart_private.issues i cross join devart_private.assignment_of_issue(i.id) a
+    from devart_private.coding_conversations i cross join devart_private.assignment_of_issue(i.id) a
     left join devart_private.current_turn_of_issue(i.id) c on true
     where i.project_id = v_project_id and devart_private.sees_project(v_project_id)
       and coalesce(c.id, a.id) is not null and (i.number is not null or with_assignments)
@@ -117,11 +117,11 @@ set search_path = pg_catalog, pg_temp as $$
         select i.name, count(*) as issues, count(i.pull_number) as pull_requests,
             count(*) filter (where i.pull_state = 'merged') as merged,
             sum(devart_private.cost_of_issue(i.id)) as usd
-        from devart_private.issues i
+        from devart_private.coding_conversations i
         where i.project_id = (select devart.current_project())
           and (select devart_private.sees_project(devart.current_project()))
           and (i.number is not null or with_assignments) and exists (
-              select from devart_private.issue_turns u
+              select from devart_private.coding_turns u
               where u.issue_id = i.id and u.subject is not null)
           and not devart_private.had_no_work(devart_private.assignment_of_issue(i.id))
         group by i.name) s

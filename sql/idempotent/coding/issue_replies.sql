@@ -18,17 +18,17 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The turn whose event on GitHub this one answers: itself, unless it only reworks a proposal.
-create or replace function devart_private.answered_turn(p_turn devart_private.issue_turns)
-returns devart_private.issue_turns language sql stable
+create or replace function devart_private.answered_turn(p_turn devart_private.coding_turns)
+returns devart_private.coding_turns language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select u.* from devart_private.issue_turns u
+    select u.* from devart_private.coding_turns u
     where u.issue_id = p_turn.issue_id and u.created_at <= p_turn.created_at
       and u.subject is not null and u.kind not in ('revision', 'outdated')
     order by u.created_at desc limit 1
 $$;
 
 -- Whether the request came from an assignment's user, so that GitHub has not seen it.
-create or replace function devart_private.answers_prompt(p_turn devart_private.issue_turns)
+create or replace function devart_private.answers_prompt(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(
@@ -45,7 +45,8 @@ set search_path = pg_catalog, pg_temp as $$
             case when a.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
         'thread_id', a.thread_id, 'commit', coalesce(p.commit_id, u.commit_id),
         'kind', 'devart/reply/' || p_task_id, 'body', r.body))
-    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    from devart_private.coding_turns u
+    join devart_private.coding_conversations i on i.id = u.issue_id
     left join devart_private.proposals p on p.id = (devart_private.last_proposal(p_task_id)).id
         and p.state = 'published' and p.commit_id = p_result ->> 'commit',
         devart_private.answered_turn(u) a, lateral (select case

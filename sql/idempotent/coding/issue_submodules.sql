@@ -10,7 +10,8 @@ set search_path = pg_catalog, pg_temp as $$
         case when a.source is null then coalesce(s.problem, format(
             '%s is private or does not exist, so an admin must add --submodule %1$s to the work '
             'rule before devart fetches it.', s.repository)) end
-    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
+    from devart_private.coding_turns u
+    join devart_private.coding_conversations i on i.id = u.issue_id,
         devart_private.rule_of_issue(i) r,
         jsonb_array_elements(u.submodules) with ordinality e (entry, place),
         jsonb_to_record(e.entry)

@@ -1,16 +1,17 @@
 -- The turns of a conversation: starting and cancelling them.
 
 create or replace function devart_private.issue_of_task(p_task_id uuid)
-returns devart_private.issues language sql stable
+returns devart_private.coding_conversations language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    select i.* from devart_private.coding_turns u
+    join devart_private.coding_conversations i on i.id = u.issue_id
     where u.task_id = p_task_id
 $$;
 
 create or replace function devart_private.open_turns(p_issue_id uuid)
-returns setof devart_private.issue_turns language sql stable
+returns setof devart_private.coding_turns language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select u.* from devart_private.issue_turns u
+    select u.* from devart_private.coding_turns u
     where u.issue_id = p_issue_id and u.subject is not null
       and (select t.status from devart.tasks t where t.id = u.task_id)
           <> all (devart_private.finished_statuses())
@@ -25,7 +26,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The work rule that covers a conversation now, or null.
-create or replace function devart_private.rule_of_issue(p_issue devart_private.issues)
+create or replace function devart_private.rule_of_issue(p_issue devart_private.coding_conversations)
 returns devart.github_rules language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select r.* from devart_private.rule_of_repository(p_issue.name, 'work') r
@@ -59,7 +60,7 @@ set search_path = pg_catalog, pg_temp as $$
         array(select u.task_id from devart_private.open_turns(p_issue_id) u),
         format('The pull request was %s.', p_state))
     where p_state <> 'open';
-    update devart_private.issues i
+    update devart_private.coding_conversations i
     set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at),
         pull_closed_at = case when p_state = 'closed' then coalesce(i.pull_closed_at, now()) end
     where i.id = p_issue_id;
@@ -70,7 +71,7 @@ create or replace function devart_private.fail_turn(
 )
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    update devart_private.issue_turns u set failure_cause = p_cause, failure_line = p_line
+    update devart_private.coding_turns u set failure_cause = p_cause, failure_line = p_line
     where u.task_id = p_task_id and p_cause is not null;
     update devart.tasks t
     set status = 'FAILED', finished_at = now(), lease_token = null, lease_expires_at = null,
@@ -78,15 +79,15 @@ set search_path = pg_catalog, pg_temp as $$
     where t.id = p_task_id and t.status <> all (devart_private.finished_statuses())
 $$;
 
--- Creates a turn. p_turn has its message, logs and pictures, and its columns of issue_turns.
+-- Creates a turn. p_turn has its message, logs and pictures, and its columns of coding_turns.
 create or replace function devart_private.insert_issue_turn(p_turn jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_turn devart_private.issue_turns :=
-        jsonb_populate_record(null::devart_private.issue_turns, p_turn);
-    v_issue constant devart_private.issues :=
-        (select i from devart_private.issues i where i.id = v_turn.issue_id);
+    v_turn devart_private.coding_turns :=
+        jsonb_populate_record(null::devart_private.coding_turns, p_turn);
+    v_issue constant devart_private.coding_conversations :=
+        (select i from devart_private.coding_conversations i where i.id = v_turn.issue_id);
     v_rule constant devart.github_rules := devart_private.rule_of_issue(v_issue);
     v_parent constant devart.tasks := (
         select a from devart_private.assignment_of_issue(v_issue.id) a
@@ -116,7 +117,7 @@ begin
     v_turn.created_at := clock_timestamp();
     v_turn.event_at := coalesce(v_turn.event_at, now());
     v_turn.is_on_issue := v_turn.is_on_issue is true;
-    insert into devart_private.issue_turns values (v_turn.*);
+    insert into devart_private.coding_turns values (v_turn.*);
     perform devart_private.attach_input(v_task, f)
     from unnest('{logs,pictures}'::text[]) k, jsonb_array_elements(nullif(p_turn -> k, 'null')) f;
     perform devart_private.inherit_inputs(v_turn);
@@ -160,21 +161,21 @@ $$;
 create or replace function devart_private.issue_for_request(
     p_rule devart.github_rules, p_event jsonb, p_title text
 )
-returns devart_private.issues language plpgsql
+returns devart_private.coding_conversations language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_key constant text := p_event ->> 'repository_key';
     v_number constant int := p_event ->> 'issue_number';
-    v_issue devart_private.issues :=
+    v_issue devart_private.coding_conversations :=
         devart_private.open_issue(p_rule.project_id, v_key, v_number);
 begin
     if p_event ->> 'issue' is null then
         return (
-            select i from devart_private.issues i
+            select i from devart_private.coding_conversations i
             where i.repository = v_key and i.branch = p_event ->> 'branch'
               and i.project_id = p_rule.project_id);
     elsif v_issue.id is null then
-        insert into devart_private.issues as i (
+        insert into devart_private.coding_conversations as i (
             project_id, repository, name, number, title, url, conversation, base, branch)
         values (
             p_rule.project_id, v_key, p_event ->> 'repository', v_number,
@@ -194,7 +195,7 @@ create or replace function devart_private.refuse_turn_request(p_event jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_place devart_private.issues;
+    v_place devart_private.coding_conversations;
 begin
     if p_event ->> 'branch' is not null then
         return devart_private.github_answer('ignored', 'its conversation was deleted');
@@ -222,12 +223,12 @@ declare
     v_rule constant devart.github_rules :=
         devart_private.rule_of_repository(p_event ->> 'repository', 'work');
     v_is_for_checks constant boolean := p_event ->> 'kind' = 'checks';
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_checks jsonb;
     v_task_id uuid;
 begin
     perform devart_private.lock_check_names(p_event ->> 'repository_key');
-    select u.task_id into v_task_id from devart_private.issue_turns u
+    select u.task_id into v_task_id from devart_private.coding_turns u
     where u.subject = p_event ->> 'id' and not p_event ? 'checks';
     if found then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
@@ -236,13 +237,13 @@ begin
             'ignored', 'its rule was removed, or the project of its rule is archived');
     end if;
     -- A cancellation of the assignment then either precedes the turn or cancels it.
-    perform from devart_private.issues i, devart_private.assignment_of_issue(i.id) a
+    perform from devart_private.coding_conversations i, devart_private.assignment_of_issue(i.id) a
     join devart.tasks t on t.id = a.id
     where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
     for no key update of t;
     -- The bridge adds pull_state if devart has missed the end of the pull request.
     perform devart_private.set_pull_state(i.id, p_event ->> 'pull_state', null)
-    from devart_private.issues i
+    from devart_private.coding_conversations i
     where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
       and p_event ->> 'pull_state' in ('closed', 'merged') and i.pull_state = 'open';
     v_issue := devart_private.issue_for_request(v_rule, p_event, p_title);
@@ -264,7 +265,7 @@ begin
             'ignored', 'checks have started three turns in a row: comment /devart to continue');
     end if;
     perform devart_private.make_way_for_turn(v_issue.id, not v_is_for_checks);
-    update devart_private.issues i
+    update devart_private.coding_conversations i
     set name = p_event ->> 'repository', title = coalesce(p_title, i.title),
         installation_id = (p_event ->> 'installation_id')::bigint
     where i.id = v_issue.id;
@@ -326,8 +327,9 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if old.status = any (devart_private.finished_statuses()) and exists (
-        select from devart_private.issue_turns u
-        join devart_private.issue_turns l on l.issue_id = u.issue_id and l.created_at > u.created_at
+        select from devart_private.coding_turns u
+        join devart_private.coding_turns l on l.issue_id = u.issue_id
+            and l.created_at > u.created_at
         where u.task_id = new.id and l.commit_id is not null
           and ((devart_private.last_proposal(l.task_id)).id is not null
               or l.task_id in (select o.task_id from devart_private.open_turns(u.issue_id) o))
@@ -351,10 +353,10 @@ begin
         devart_private.concurrency_key_id(new.project_id, new.concurrency_key))
     where old.status in ('WAITING', 'AWAITING_APPROVAL')
       and new.status = any (devart_private.finished_statuses());
-    update devart_private.issue_turns u set outage_since = null
+    update devart_private.coding_turns u set outage_since = null
     where u.task_id = new.id and u.outage_since is not null
       and new.status not in ('TODO', 'SCHEDULED', 'IN_PROGRESS');
-    update devart_private.issue_turns u set failure_cause = null, failure_line = null
+    update devart_private.coding_turns u set failure_cause = null, failure_line = null
     where u.task_id = new.id and u.failure_cause is not null and new.status <> 'FAILED';
     insert into devart_private.changed_assignments
     select a.task_id from devart_private.assignments a
@@ -383,7 +385,7 @@ begin
         array_agg(d.issue_id) filter (where o.status in ('WAITING', 'FAILED'))
     into v_assigned, v_open from deleted d join old_tasks o on o.id = d.task_id;
     with deleted as (
-        delete from devart_private.issue_turns u
+        delete from devart_private.coding_turns u
         where u.task_id = any (array(select o.id from old_tasks o)) returning u.issue_id
     )
     select array_agg(d.issue_id) into v_ids from deleted d;
@@ -395,9 +397,9 @@ begin
     from unnest(v_open) i;
     insert into devart_private.changed_assignments
     select a.task_id from devart_private.assignments a where a.issue_id = any (v_ids);
-    delete from devart_private.issues i
+    delete from devart_private.coding_conversations i
     where i.id = any (v_ids || v_assigned)
-      and not exists (select from devart_private.issue_turns u where u.issue_id = i.id)
+      and not exists (select from devart_private.coding_turns u where u.issue_id = i.id)
       and not exists (select from devart_private.assignments a where a.issue_id = i.id);
     return null;
 end

@@ -27,9 +27,9 @@ $$;
 
 -- The conversations of all runs of the workflows with this name.
 create or replace function devart_private.conversations_named(p_project_id uuid, p_name text)
-returns setof devart_private.issues language sql stable
+returns setof devart_private.coding_conversations language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.issues i where i.id in (
+    select i.* from devart_private.coding_conversations i where i.id in (
         select a.issue_id from devart.workflows w
         join devart.workflow_runs r on r.workflow_id = w.id
         join devart.tasks t on t.workflow_run_id = r.id
@@ -62,7 +62,7 @@ set search_path = pg_catalog, pg_temp as $$
             then devart_private.merge_notice() end)
     where a.id = any (array(
         select o.id from devart_private.conversations_named(p_project_id, p_name) i
-        join devart_private.issue_turns u on u.issue_id = i.id
+        join devart_private.coding_turns u on u.issue_id = i.id
         join devart_private.proposals p on p.task_id = u.task_id and p.state = 'pending'
         join devart.approvals o on o.id = p.approval_id and o.status = 'PENDING'
         for no key update of o skip locked))
@@ -88,7 +88,9 @@ $$;
 
 -- Takes the order's next step with a pull request. Returns why it takes none, if a user should
 -- know. The caller has locked the conversation.
-create or replace function devart_private.advance_merge_order(p_issue devart_private.issues)
+create or replace function devart_private.advance_merge_order(
+    p_issue devart_private.coding_conversations
+)
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare

@@ -64,7 +64,7 @@ set search_path = pg_catalog, pg_temp as $$
     with published as materialized (
         select e.id, e.files, e.approval_id, e.commit_id, e.created_at
         from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
-        join devart_private.issue_turns u on u.issue_id = i.id
+        join devart_private.coding_turns u on u.issue_id = i.id
         join devart_private.proposals e on e.task_id = u.task_id and e.state = 'published'
         where p.id = p_id and p.is_plain_merge and p.dropped_paths = '{}' and p.edited_by is null
     ), approved as (
@@ -72,7 +72,8 @@ set search_path = pg_catalog, pg_temp as $$
         order by f ->> 'path', e.created_at desc
     )
     select l.approval_id
-    from devart_private.proposals p, (select * from published e order by e.created_at desc limit 1) l,
+    from devart_private.proposals p,
+        (select * from published e order by e.created_at desc limit 1) l,
         devart_private.verdict_of_proposal(p.id) v, devart_private.verdict_of_proposal(l.id) o
     where p.id = p_id and p.parent = l.commit_id
       and not exists (select from published e where e.approval_id is null)
@@ -168,7 +169,8 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_call devart.tool_calls := devart_private.call_of_proposal(p_id);
-    v_issue constant devart_private.issues := devart_private.issue_of_task(v_call.task_id);
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_task(v_call.task_id);
     v_verdicts constant jsonb := devart_private.lock_counts(
         v_call.project_id, devart_private.policy_verdicts(
             v_call, devart_private.policies_for(v_call), clock_timestamp()));
@@ -203,7 +205,7 @@ begin
         perform devart_private.end_proposal(
             p_id, 'refused', devart_private.deny_tool_call(v_call) ->> 'error');
     elsif exists (
-        select from devart_private.open_turns(v_issue.id) u, devart_private.issue_turns own
+        select from devart_private.open_turns(v_issue.id) u, devart_private.coding_turns own
         where own.task_id = v_call.task_id and u.created_at > own.created_at
           and u.kind <> 'checks' and u.commit_id is null
     ) then

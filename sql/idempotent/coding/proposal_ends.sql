@@ -58,7 +58,7 @@ create or replace function devart_private.return_to_new_turn(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_task(
+    v_issue constant devart_private.coding_conversations := devart_private.issue_of_task(
         (select p.task_id from devart_private.proposals p where p.id = p_id));
 begin
     if (devart_private.rule_of_issue(v_issue)).id is null then
@@ -86,7 +86,7 @@ declare
     v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = p_id);
 begin
     perform devart_private.close_proposal(p_id, 'previewed', null, false);
-    update devart_private.issue_turns u set goal_on_base = 'failed' where u.task_id = v_task_id;
+    update devart_private.coding_turns u set goal_on_base = 'failed' where u.task_id = v_task_id;
     update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
 end
 $$;

@@ -106,8 +106,8 @@ create or replace function devart_private.check_proposed_change(p_new devart_pri
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_turn constant devart_private.issue_turns :=
-        (select u from devart_private.issue_turns u where u.task_id = p_new.task_id);
+    v_turn constant devart_private.coding_turns :=
+        (select u from devart_private.coding_turns u where u.task_id = p_new.task_id);
 begin
     if v_turn.subject is null then
         perform devart_private.refuse_argument('task_id',
@@ -135,10 +135,10 @@ create or replace function devart_private.with_maker(p_new devart_private.propos
 returns devart_private.proposals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_turn constant devart_private.issue_turns :=
-        (select u from devart_private.issue_turns u where u.task_id = p_new.task_id);
+    v_turn constant devart_private.coding_turns :=
+        (select u from devart_private.coding_turns u where u.task_id = p_new.task_id);
     v_earlier constant text := (
-        select p.made_by from devart_private.issue_turns u
+        select p.made_by from devart_private.coding_turns u
         join devart_private.proposals p on p.task_id = u.task_id
         where u.issue_id = v_turn.issue_id and v_turn.runs_script is not true
           and (p.state = 'published' or p.task_id = v_turn.continues)
@@ -205,7 +205,8 @@ begin
         p_new.tree, p_new.files, p_new.blobs, p_new.title, p_new.pull_request_title,
         p_new.commit_message, p_new.body, p_new.reply, p_new.verification, p_new.left_out,
         devart_private.digest_of_proposal(p_new),
-        (devart_private.issue_of_task(t.id)).pull_number is null, devart_private.patch_of_turn(t.id),
+        (devart_private.issue_of_task(t.id)).pull_number is null,
+            devart_private.patch_of_turn(t.id),
         p_new.made_by, p_new.is_plain_merge, p_new.triage
     from devart.tasks t where t.id = p_new.task_id
     returning p.id into v_id;

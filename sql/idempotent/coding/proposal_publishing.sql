@@ -24,7 +24,7 @@ set search_path = pg_catalog, pg_temp as $$
         -- The line replaces that of the earlier commits, whose edits are still there.
         'edited_tests', array(
             select distinct t from devart_private.proposals own
-            join devart_private.issue_turns u
+            join devart_private.coding_turns u
                 on u.issue_id = (devart_private.issue_of_task(own.task_id)).id
             join devart_private.proposals e on e.task_id = u.task_id, jsonb_array_elements_text(
                 devart_private.verdict_of_proposal(e.id) -> 'edited_tests') t
@@ -64,13 +64,13 @@ begin
             'triage', coalesce(p.triage, '{}'), 'replaces_text', u.kind = 'redo',
             'may_change_workflows', devart_private.may_change_workflows(i),
             'reviewer', (
-                select f.sender from devart_private.issue_turns f
+                select f.sender from devart_private.coding_turns f
                 where f.issue_id = i.id and f.is_on_issue and f.subject is not null
                 order by f.created_at limit 1)),
         coalesce(p.blobs, '')
     from devart_private.proposals p
-    join devart_private.issue_turns u on u.task_id = p.task_id
-    join devart_private.issues i on i.id = u.issue_id
+    join devart_private.coding_turns u on u.task_id = p.task_id
+    join devart_private.coding_conversations i on i.id = u.issue_id
     cross join devart_private.verdict_of_proposal(p.id) v
     where p.id = id and (p.state in ('inspecting', 'publishing')
         or p.state = 'withdrawn' and p.commit_id is not null);
@@ -101,7 +101,7 @@ begin
     where p.id = id;
     if exists (
         select from devart_private.proposals p
-        join devart_private.issue_turns u on u.task_id = p.task_id
+        join devart_private.coding_turns u on u.task_id = p.task_id
         where p.id = id and devart_private.instructions_of_turn(u) ? 'dry_run'
     ) then
         perform devart_private.end_as_preview(id);
@@ -121,7 +121,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.identify_repository(
         u, confirm_repository.repository_id, confirm_repository.repository_name,
         p.state <> 'withdrawn')
-    from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
+    from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
     where p.id = confirm_repository.id
 $$;
 
@@ -133,15 +133,16 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
 begin
     select i.* into v_issue
     from devart_private.proposals p, devart_private.issue_of_task(p.task_id) own
-    join devart_private.issues i on i.repository = own.repository and i.project_id = own.project_id
+    join devart_private.coding_conversations i on i.repository = own.repository
+        and i.project_id = own.project_id
     where p.id = id and i.branch = branch and state in ('open', 'closed', 'merged');
     perform devart_private.lock_task_trees(
         array(select u.task_id from devart_private.open_turns(v_issue.id) u));
-    update devart_private.issues i set pull_number = pull_number, pull_url = pull_url
+    update devart_private.coding_conversations i set pull_number = pull_number, pull_url = pull_url
     where i.id = v_issue.id and coalesce(i.pull_number, pull_number) = pull_number
     returning i.* into v_issue;
     if found and (v_issue.pull_state is null or state <> 'open' and v_issue.pull_state <> 'merged')
@@ -195,7 +196,7 @@ begin
     if not found then
         return;
     end if;
-    update devart_private.issues i
+    update devart_private.coding_conversations i
     set pull_number = coalesce(pull_number, i.pull_number),
         pull_url = coalesce(pull_url, i.pull_url),
         pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
@@ -243,14 +244,14 @@ begin
         from devart_private.proposals p where p.id = id;
     elsif exists (
         select from devart_private.proposals p
-        join devart_private.issue_turns u on u.task_id = p.task_id
+        join devart_private.coding_turns u on u.task_id = p.task_id
         where p.id = id and (u.kind = 'checks' or u.kind in ('update', 'redo') and u.is_on_branch)
     ) then
         perform devart_private.end_proposal(
             id, 'withdrawn', case u.kind
                 when 'checks' then 'The commit whose checks failed is no longer the head.'
                 else 'A user has changed the branch.' end)
-        from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
+        from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
         where p.id = id;
     else
         perform devart_private.return_to_new_turn(id, 'outdated', 'The branch has changed.',

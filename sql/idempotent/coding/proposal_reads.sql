@@ -1,6 +1,6 @@
 -- Conversations and proposals as users see them.
 
-create or replace function devart_private.issue_json(p_issue devart_private.issues)
+create or replace function devart_private.issue_json(p_issue devart_private.coding_conversations)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
@@ -13,7 +13,7 @@ set search_path = pg_catalog, pg_temp as $$
             'task_id', t.id, 'kind', u.kind, 'sender', u.sender, 'status', t.status,
             'created_at', t.created_at, 'cost_usd', coalesce(c.total_usd, 0),
             'proposal_id', p.id, 'proposal_state', p.state) order by u.created_at), '[]'))
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     cross join devart_private.last_proposal(t.id) p
     left join devart.task_costs(t.id) c on true
     where u.issue_id = p_issue.id and u.subject is not null
@@ -24,7 +24,7 @@ create or replace function devart.task_issue(task_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues :=
+    v_issue constant devart_private.coding_conversations :=
         devart_private.issue_of_task((devart_private.visible_task(task_id)).id);
 begin
     return case when v_issue.id is not null then devart_private.issue_json(v_issue) end;
@@ -63,18 +63,18 @@ create or replace function devart_private.requests_answered(p_task_id uuid)
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select array(
-        select m from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+        select m from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id,
             coalesce((devart_private.whole_turn(t)).description::text, '') m
         where u.issue_id = own.issue_id and u.subject is not null
           and u.created_at <= own.created_at and u.created_at > (
               select coalesce(max(e.created_at) filter (where s.status = 'DONE' or exists (
                   select from devart_private.proposals p
                   where p.task_id = e.task_id and p.approval_id is not null)), min(e.created_at))
-              from devart_private.issue_turns e join devart.tasks s on s.id = e.task_id
+              from devart_private.coding_turns e join devart.tasks s on s.id = e.task_id
               where e.issue_id = own.issue_id and e.subject is not null
                 and e.created_at < own.created_at)
         order by u.created_at)
-    from devart_private.issue_turns own where own.task_id = p_task_id
+    from devart_private.coding_turns own where own.task_id = p_task_id
 $$;
 
 -- A change is as private as a task's files, except that those who can approve it can read it.
@@ -85,7 +85,7 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_task_id constant uuid := devart_private.task_of_visible_proposal(id);
-    v_issue constant devart_private.issues := devart_private.issue_of_task(v_task_id);
+    v_issue constant devart_private.coding_conversations := devart_private.issue_of_task(v_task_id);
 begin
     if devart_private.is_api_caller() and not devart.may_write('people') then
         perform devart.check_content_access(v_task_id);
@@ -95,7 +95,7 @@ begin
             'id', p.id, 'task_id', t.id, 'state', p.state, 'error', p.error, 'title', p.title,
             'body', p.body, 'message', (devart_private.whole_turn(t)).description, 'issue_text', (
                 select (devart_private.whole_turn(f)).description
-                from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
+                from devart_private.coding_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
             'requests', devart_private.requests_answered(t.id),
             'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,

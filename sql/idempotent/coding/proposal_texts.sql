@@ -54,7 +54,8 @@ begin
         when i.pull_number is null then left(i.title, 200)
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
     into p_new.title
-    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    from devart_private.coding_turns u
+    join devart_private.coding_conversations i on i.id = u.issue_id
     where u.task_id = p_new.task_id;
     p_new.pull_request_title := coalesce(p_new.pull_request_title, v_old.pull_request_title);
     p_new.reply := left(
@@ -62,7 +63,7 @@ begin
     p_new.reply := case when p_new.reply ~ '[^[:space:]]' then p_new.reply end;
     -- The earlier reply stays with its summary, unless an approver may have objected to it.
     if p_replaces_body is not true and v_old.reply is not null and not exists (
-        select from devart_private.issue_turns u
+        select from devart_private.coding_turns u
         where u.issue_id = (devart_private.issue_of_task(p_new.task_id)).id
           and u.kind = 'revision' and u.created_at > v_old.created_at
     ) then
@@ -84,13 +85,14 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_given constant jsonb := (
         select devart_private.instructions_of_turn(u)
-        from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+        from devart_private.coding_turns u
+        join devart_private.coding_conversations i on i.id = u.issue_id
         where u.task_id = p_new.task_id and (i.pull_number is null or u.kind = 'redo'));
 begin
     p_new.triage := nullif(jsonb_strip_nulls(jsonb_build_object(
         'labels', v_given -> 'labels', 'reviewers', v_given -> 'reviewers')), '{}');
     if exists (
-        select from devart_private.proposals p, devart_private.issue_turns u
+        select from devart_private.proposals p, devart_private.coding_turns u
         where p.id = (select devart_private.revised_proposal(p_new.task_id))
           and p.edited_by is not null and u.task_id = p_new.task_id and u.kind <> 'redo'
     ) then
@@ -103,7 +105,8 @@ begin
     end if;
     if not coalesce(p_new.body, '') ^@ (v_given ->> 'pr_body') then
         p_new.reply := nullif(p_new.reply, p_new.body);
-        p_new.body := left(concat_ws(e'\n\n', v_given ->> 'pr_body', nullif(p_new.body, '')), 20000);
+        p_new.body :=
+            left(concat_ws(e'\n\n', v_given ->> 'pr_body', nullif(p_new.body, '')), 20000);
     end if;
     return p_new;
 end
@@ -115,5 +118,6 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select encode(sha256(sha256(p_it.blobs) || convert_to(jsonb_build_array(
         p_it.parent, p_it.merge_commit, p_it.tree, p_it.files, p_it.title, p_it.body,
-        p_it.commit_message, p_it.pull_request_title, p_it.reply, p_it.triage)::text, 'UTF8')), 'hex')
+        p_it.commit_message, p_it.pull_request_title, p_it.reply, p_it.triage)::text, 'UTF8')),
+            'hex')
 $$;

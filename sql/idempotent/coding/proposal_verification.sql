@@ -79,8 +79,8 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce((
         select jsonb_build_object('earlier_commands', array(
             select r - 'output_file' from jsonb_array_elements(f.runs) r))
-        from devart_private.issue_turns own
-        join devart_private.issue_turns u
+        from devart_private.coding_turns own
+        join devart_private.coding_turns u
             on u.issue_id = own.issue_id and u.environment is not distinct from own.environment
         join devart_private.proposals e on e.task_id = u.task_id,
             coalesce(e.verification -> 'earlier_commands', e.verification -> 'commands') f (runs)
@@ -99,7 +99,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when u.not_covered is not null then 'inferred'
         when u.has_given_environment then 'assignment' else 'repository' end
-    from devart_private.issue_turns u where u.task_id = p_task_id and u.environment is not null
+    from devart_private.coding_turns u where u.task_id = p_task_id and u.environment is not null
       and (u.has_given_environment is not true
           or jsonb_strip_nulls(u.environment) not in ('{}', '{"verify": []}'))
 $$;
@@ -124,7 +124,7 @@ set search_path = pg_catalog, pg_temp as $$
             coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
         'removed_paths', array(
             select coalesce(f.previous_path, f.path)
-            from devart_private.issue_turns o
+            from devart_private.coding_turns o
             join devart_private.proposals e on e.task_id = o.task_id,
                 jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
             where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed') and (e.id = p.id
@@ -136,8 +136,8 @@ set search_path = pg_catalog, pg_temp as $$
             select jsonb_build_object(
                 'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
             from devart_private.instructions_of_turn(u) g where g ? 'goal')))
-    from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
-    join devart_private.issues i on i.id = u.issue_id
+    from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
+    join devart_private.coding_conversations i on i.id = u.issue_id
     where p.id = p_id
 $$;
 
@@ -166,7 +166,7 @@ set search_path = pg_catalog, pg_temp as $$
         'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
         'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
         case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
-    from devart_private.issue_turns u, lateral (
+    from devart_private.coding_turns u, lateral (
         select case when p_verdict ->> 'status' <> 'not_run' then p_record #> '{commands,-1}' end
     ) r (run)
     where u.task_id = p_task_id and p_verdict <> 'null'
@@ -180,14 +180,16 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
         'failed_tests', jsonb_path_query_array(
-            coalesce(case when p_has_output then v.record end, '{}'), '$.commands.tests.failures[*]'),
+            coalesce(case when p_has_output then v.record end, '{}'),
+                '$.commands.tests.failures[*]'),
         'missing_tests', jsonb_path_query_array(
             coalesce(case when p_has_output then v.record end, '{}'),
             '$.commands.tests.missing_names[*]'),
         'not_covered', array(
             select case when p_has_output then n
                 else regexp_replace(n, e'(\n|, most often because of ).*', '') end
-            from devart_private.issue_turns u, unnest(u.not_covered) n where u.task_id = p.task_id),
+            from devart_private.coding_turns u, unnest(u.not_covered) n
+            where u.task_id = p.task_id),
         'goal', devart_private.goal_in_verification(
             p.task_id, w.verdict -> 'goal', v.record, p_has_output),
         'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
@@ -217,7 +219,8 @@ set search_path = pg_catalog, pg_temp as $$
             else p_verification ->> 'status' end,
         ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
         ' ' || (p_verification ->> 'summary'),
-        case when p_verification @> '{"also_fails_without_change": true, "has_no_new_failures": false}'
+        case when p_verification
+                @> '{"also_fails_without_change": true, "has_no_new_failures": false}'
             then ' It also fails without this change, so devart cannot tell whether the change '
                 'broke more.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',

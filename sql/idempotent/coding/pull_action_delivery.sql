@@ -39,14 +39,15 @@ set search_path = pg_catalog, pg_temp as $$
             select from devart_private.commits_of_issue(i.id) c join devart_private.outbox o
                 on o.topic = 'github.publish' and o.payload ->> 'id' = c.id::text
             where a.action = 'close' and o.buried_at is null))
-    from devart_private.pull_actions a join devart_private.issues i on i.id = a.issue_id
+    from devart_private.pull_actions a
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where a.id = pull_action_for_bridge.id and a.state in ('queued', 'sent')
 $$;
 
 -- Records the call of merge_change. Returns why a policy refuses it, or null. No task can wait for
 -- an approval here, so a policy that asks refuses too.
 create or replace function devart_private.call_merge_change(
-    p_action devart_private.pull_actions, p_issue devart_private.issues
+    p_action devart_private.pull_actions, p_issue devart_private.coding_conversations
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -94,7 +95,7 @@ $$;
 
 -- Why the author of a request can no longer have it carried out, or null.
 create or replace function devart_private.why_request_has_lapsed(
-    p_action devart_private.pull_actions, p_issue devart_private.issues
+    p_action devart_private.pull_actions, p_issue devart_private.coding_conversations
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -119,7 +120,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue devart_private.issues := devart_private.lock_conversation(
+    v_issue devart_private.coding_conversations := devart_private.lock_conversation(
         (select a.issue_id from devart_private.pull_actions a where a.id = id));
     v_action devart_private.pull_actions;
     v_step jsonb;
@@ -173,7 +174,7 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue constant devart_private.issues := devart_private.lock_conversation(
+    v_issue constant devart_private.coding_conversations := devart_private.lock_conversation(
         (select a.issue_id from devart_private.pull_actions a where a.id = id));
     v_action devart_private.pull_actions;
 begin
@@ -182,7 +183,7 @@ begin
     if not found then
         return;
     end if;
-    update devart_private.issues i
+    update devart_private.coding_conversations i
     set pull_checked_at = null, pull_number = coalesce(i.pull_number, pull_number),
         pull_url = coalesce(i.pull_url, pull_url),
         pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)

@@ -3,14 +3,14 @@
 
 -- Locks a conversation's assignments and turns, which protects its reading and its actions.
 create or replace function devart_private.lock_conversation(p_issue_id uuid)
-returns devart_private.issues language plpgsql
+returns devart_private.coding_conversations language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.lock_task_trees(array(
         select a.task_id from devart_private.assignments a where a.issue_id = p_issue_id
         union
         select u.task_id from devart_private.open_turns(p_issue_id) u));
-    return (select i from devart_private.issues i where i.id = p_issue_id);
+    return (select i from devart_private.coding_conversations i where i.id = p_issue_id);
 end
 $$;
 
@@ -79,13 +79,13 @@ set search_path = pg_catalog, pg_temp as $$
             'order', p_action.order_id, 'reason', p_reason,
             'task_id', (devart_private.assignment_of_issue(i.id)).id)),
         i.project_id
-    from devart_private.issues i where i.id = p_action.issue_id
+    from devart_private.coding_conversations i where i.id = p_action.issue_id
 $$;
 
 -- Starts an update, or hands another action to the bridge. Returns why it cannot, or null. p_order
 -- has a null id for the caller's own request. The caller has locked the conversation.
 create or replace function devart_private.queue_pull_action(
-    p_issue devart_private.issues, p_action text, p_method text,
+    p_issue devart_private.coding_conversations, p_action text, p_method text,
     p_order devart_private.merge_orders
 )
 returns text language plpgsql
@@ -125,7 +125,9 @@ end
 $$;
 
 -- Why a pull request must not be marked ready or updated, or null.
-create or replace function devart_private.why_left_alone(p_issue devart_private.issues)
+create or replace function devart_private.why_left_alone(
+    p_issue devart_private.coding_conversations
+)
 returns text language sql
 set search_path = pg_catalog, pg_temp as $$
     select case
@@ -138,7 +140,7 @@ $$;
 
 -- Why a user's request is refused, or null.
 create or replace function devart_private.why_action_is_refused(
-    p_issue devart_private.issues, p_action text, p_method text
+    p_issue devart_private.coding_conversations, p_action text, p_method text
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -174,7 +176,9 @@ end
 $$;
 
 -- Cancels a conversation's work, and queues the closing of what it has on GitHub.
-create or replace function devart_private.close_conversation(p_issue devart_private.issues)
+create or replace function devart_private.close_conversation(
+    p_issue devart_private.coding_conversations
+)
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -197,7 +201,7 @@ $$;
 
 -- Returns why the action is refused, or null. A dry run does the same and undoes it.
 create or replace function devart_private.try_pull_action(
-    p_issue devart_private.issues, p_action text, p_method text, p_is_dry_run boolean
+    p_issue devart_private.coding_conversations, p_action text, p_method text, p_is_dry_run boolean
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -225,7 +229,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue devart_private.issues := devart_private.issue_of_assignment(id);
+    v_issue devart_private.coding_conversations := devart_private.issue_of_assignment(id);
     v_problem text;
 begin
     perform devart_private.require_supervisor('tasks');

@@ -54,7 +54,8 @@ $$;
 
 -- Passes an event to request_turn in the form of its webhook, so that both have the same subject.
 create or replace function devart_private.announce_pull_event(
-    p_issue devart_private.issues, p_key text, p_at timestamptz, p_event text, p_payload jsonb
+    p_issue devart_private.coding_conversations, p_key text, p_at timestamptz, p_event text,
+    p_payload jsonb
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -72,7 +73,9 @@ end
 $$;
 
 -- The last step of each reading.
-create or replace function devart_private.follow_pull_reading(p_issue devart_private.issues)
+create or replace function devart_private.follow_pull_reading(
+    p_issue devart_private.coding_conversations
+)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -124,7 +127,7 @@ returns text language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue constant devart_private.issues := devart_private.lock_conversation(id);
+    v_issue constant devart_private.coding_conversations := devart_private.lock_conversation(id);
 begin
     if v_issue.pull_state = 'merged' and facts ->> 'state' = 'merged' then
         return devart_private.settle_merge(id, facts);
@@ -152,7 +155,7 @@ $$;
 
 -- A failure on the base ends the standing order. Its checks get as long to start as any others.
 create or replace function devart_private.follow_base_checks(
-    p_issue devart_private.issues, p_commit text, p_checks jsonb
+    p_issue devart_private.coding_conversations, p_commit text, p_checks jsonb
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -181,7 +184,7 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue constant devart_private.issues := devart_private.lock_conversation(id);
+    v_issue constant devart_private.coding_conversations := devart_private.lock_conversation(id);
 begin
     if v_issue.pull_state = 'merged' then
         perform devart_private.follow_base_checks(v_issue, commit_id, checks);

@@ -13,7 +13,7 @@ begin
     return query
     select p.id, p.commit_id, p.parent, p.state, p.approval_id, u.is_on_branch, u.base_ref,
         p.created_at
-    from devart_private.issue_turns u join devart_private.proposals p on p.task_id = u.task_id
+    from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
     where u.issue_id = p_issue_id and p.commit_id <> p.parent and p.call_id is not null;
 end
 $$;
@@ -50,7 +50,9 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The core's pull_state::Facts.
-create or replace function devart_private.pull_state_facts(p_issue devart_private.issues)
+create or replace function devart_private.pull_state_facts(
+    p_issue devart_private.coding_conversations
+)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -104,7 +106,7 @@ end
 $$;
 
 -- The core's Status with `since`, or null unless an assignment's pull request is open.
-create or replace function devart_private.pull_status(p_issue devart_private.issues)
+create or replace function devart_private.pull_status(p_issue devart_private.coding_conversations)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -143,7 +145,9 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The core's merge::Change. Until the pull request is read, it is about devart's last commit.
-create or replace function devart_private.change_to_merge(p_issue devart_private.issues)
+create or replace function devart_private.change_to_merge(
+    p_issue devart_private.coding_conversations
+)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -156,7 +160,7 @@ begin
         'is_mergeable', (devart_private.rule_of_issue(p_issue)).mergeable is true,
         'has_ended', devart_private.has_assignment_ended(p_issue.id),
         'has_earlier_instructions', devart_private.has_earlier_instructions(p_issue.id) is true,
-        'misses_goal', devart_private.goal_of_issue(p_issue.id) is not null
+        'misses_goal', (devart_private.instructions_of(p_issue.id, null) ? 'goal') is true
             and v_verdict #>> '{goal,status}' is distinct from 'met',
         'is_verified', (v_verdict -> 'is_verified' = 'true') is true,
         'is_each_commit_approved', v_ids is not null and not exists (
@@ -170,7 +174,8 @@ $$;
 -- The core's merge::Step. p_order_id is null for a user's request. p_is_queued says that the
 -- question is about the merge that is queued.
 create or replace function devart_private.merge_step(
-    p_issue devart_private.issues, p_method text, p_order_id uuid, p_is_queued boolean default false
+    p_issue devart_private.coding_conversations, p_method text, p_order_id uuid,
+    p_is_queued boolean default false
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -183,7 +183,7 @@ begin
                 'id', t.id, 'title', t.title, 'run_id', t.workflow_run_id,
                 'pull_request', devart_private.pull_request_json(i)) order by t.id) as list
             from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-            join devart_private.issues i on i.id = a.issue_id
+            join devart_private.coding_conversations i on i.id = a.issue_id
             left join devart_private.github_repositories g on g.id::text = i.repository
             where i.project_id = v_project_id and not t.payload ? 'dry_run'
               and (t.status <> all (devart_private.finished_statuses()) or i.pull_state = 'open')

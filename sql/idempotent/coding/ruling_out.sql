@@ -9,7 +9,7 @@ set search_path = pg_catalog, pg_temp as $$
     select case when p_assignment.is_screened then (
             select case when t.status = 'FAILED' then 'failed'
                 when t.status = 'DONE' and u.goal_on_base = 'met' then 'ruled_out' end
-            from devart.tasks t join devart_private.issue_turns u on u.task_id = t.id
+            from devart.tasks t join devart_private.coding_turns u on u.task_id = t.id
             where t.id = p_assignment.screening_id)
         when p_assignment.key is not null then 'due' end
     where p_task.status = 'BLOCKED' and p_task.payload ? 'screening' and not p_task.needs_approval
@@ -41,7 +41,7 @@ $$;
 create or replace function devart_private.why_not_needed(p_issue_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.why_ruled_out(u.ruled_out_by) from devart_private.issue_turns u
+    select devart_private.why_ruled_out(u.ruled_out_by) from devart_private.coding_turns u
     where u.issue_id = p_issue_id and u.goal_on_base = 'met' order by u.created_at desc limit 1
 $$;
 
@@ -49,7 +49,7 @@ create or replace function devart_private.is_known_needed(p_issue_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce((
-        select u.goal_on_base = 'failed' from devart_private.issue_turns u
+        select u.goal_on_base = 'failed' from devart_private.coding_turns u
         where u.issue_id = p_issue_id and u.goal_on_base is not null
         order by u.created_at desc limit 1), false)
 $$;
@@ -62,7 +62,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.tasks t join devart_private.assignments a on a.task_id = t.id
     where t.workflow_run_id = p_run_id and t.payload ? 'only_if' and t.status <> 'FAILED'
     having bool_and(exists (
-        select from devart_private.issue_turns u
+        select from devart_private.coding_turns u
         where u.issue_id = a.issue_id and u.ruled_out_by = 'only_if'))
 $$;
 
@@ -76,7 +76,7 @@ declare
 begin
     perform devart_private.close_proposal(
         p_proposal_id, 'withdrawn', devart_private.why_ruled_out('base'), false);
-    update devart_private.issue_turns u set goal_on_base = 'met', ruled_out_by = 'base'
+    update devart_private.coding_turns u set goal_on_base = 'met', ruled_out_by = 'base'
     where u.task_id = v_task_id;
     update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
 end

@@ -22,7 +22,7 @@ $$;
 
 -- Gives a new turn the files of the turn before it. Its prompt repeats the earlier messages, so it
 -- needs their pictures. It needs the logs only if it continues that turn's work.
-create or replace function devart_private.inherit_inputs(p_turn devart_private.issue_turns)
+create or replace function devart_private.inherit_inputs(p_turn devart_private.coding_turns)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.copy_file(f, p_turn.task_id)
@@ -30,7 +30,7 @@ set search_path = pg_catalog, pg_temp as $$
     where (f.name ^@ 'picture-' or t.status <> 'DONE' and p_turn.kind <> 'checks')
       and f.name not in (select h.name from devart_private.files h where h.task_id = p_turn.task_id)
       and t.id = (
-        select u.task_id from devart_private.issue_turns u
+        select u.task_id from devart_private.coding_turns u
         where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
           and u.subject is not null
         order by u.created_at desc limit 1)

@@ -2,7 +2,9 @@
 -- commands verify it.
 
 -- Every turn counts as untrusted input, so the trust of its assignment decides.
-create or replace function devart_private.may_change_workflows(p_issue devart_private.issues)
+create or replace function devart_private.may_change_workflows(
+    p_issue devart_private.coding_conversations
+)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select (devart_private.rule_of_issue(p_issue)).allows_workflows is true
@@ -17,17 +19,18 @@ create or replace function devart_private.fix_instructions(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_turn devart_private.issue_turns :=
-        (select u from devart_private.issue_turns u where u.task_id = p_task_id);
-    v_earlier constant devart_private.issue_turns := (
-        select u from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    v_turn devart_private.coding_turns :=
+        (select u from devart_private.coding_turns u where u.task_id = p_task_id);
+    v_earlier constant devart_private.coding_turns := (
+        select u from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
         where u.issue_id = v_turn.issue_id and u.subject is not null and u.commit_id is not null
           and u.created_at < v_turn.created_at and (t.status = 'DONE' or t.id = v_turn.continues)
         order by u.created_at desc limit 1);
     v_instructions jsonb;
 begin
     v_turn.revision := case when v_turn.is_afresh or v_earlier.task_id is null
-        then devart_private.newest_revision(v_turn.issue_id) else coalesce(v_earlier.revision, 0) end;
+        then devart_private.newest_revision(v_turn.issue_id)
+            else coalesce(v_earlier.revision, 0) end;
     v_instructions := devart_private.instructions_of_turn(v_turn);
     v_turn.runs_script := v_instructions ? 'script' and v_turn.kind <> 'screening' and (
         v_turn.kind = 'redo' or v_turn.is_on_branch is not true and (
@@ -35,7 +38,7 @@ begin
             or (v_turn.kind = 'outdated' or v_turn.is_afresh is true) and exists (
                 select from devart_private.proposals p
                 where p.task_id = v_turn.continues and p.made_by = 'script')));
-    update devart_private.issue_turns u
+    update devart_private.coding_turns u
     set revision = v_turn.revision, runs_script = v_turn.runs_script,
         continues = case when v_turn.runs_script is not true then u.continues end,
         merge_commit = case when v_turn.runs_script is not true then u.merge_commit end,
@@ -47,24 +50,25 @@ $$;
 
 -- Stores what the agent that holds this lease has announced, and returns the turn.
 create or replace function devart_private.note_features(
-    p_turn devart_private.issue_turns, p_agent_id uuid, p_lease_token uuid, p_runs_goals boolean,
+    p_turn devart_private.coding_turns, p_agent_id uuid, p_lease_token uuid, p_runs_goals boolean,
     p_features text[]
 )
-returns devart_private.issue_turns language plpgsql
+returns devart_private.coding_turns language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_instructions constant jsonb := devart_private.instructions_of_turn(p_turn);
     v_is_able constant boolean := p_runs_goals is true
         and ('scripts' = any (p_features) or not v_instructions ?| '{only_if,script}') is true;
-    v_old constant devart_private.issue_turns := p_turn;
+    v_old constant devart_private.coding_turns := p_turn;
 begin
     if v_is_able and v_instructions ?| '{goal,only_if,script}' then
         p_turn.goal_lease_digest := sha256(uuid_send(p_lease_token));
     end if;
     if 'no_agent' = any (p_features) or not v_is_able and v_instructions ? 'script' then
-        p_turn.agentless_runners := array_remove(p_turn.agentless_runners, p_agent_id) || p_agent_id;
+        p_turn.agentless_runners :=
+            array_remove(p_turn.agentless_runners, p_agent_id) || p_agent_id;
     end if;
-    update devart_private.issue_turns u
+    update devart_private.coding_turns u
     set goal_lease_digest = p_turn.goal_lease_digest, agentless_runners = p_turn.agentless_runners
     where u.task_id = p_turn.task_id and p_turn is distinct from v_old;
     return p_turn;
@@ -72,21 +76,21 @@ end
 $$;
 
 -- A change that needs no approval must not count on commands that nobody has seen.
-create or replace function devart_private.may_infer_commands(p_turn devart_private.issue_turns)
+create or replace function devart_private.may_infer_commands(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select i.number is null and p_turn.subject is not null and p_turn.commit_id is not null
         and p_turn.environment is null and p_turn.not_covered is null
         and (devart_private.rule_of_issue(i)).needs_approval is true
-    from devart_private.issues i where i.id = p_turn.issue_id
+    from devart_private.coding_conversations i where i.id = p_turn.issue_id
 $$;
 
 -- p_inferred has the environment, which is null if no command works, and not_covered. The first
 -- report stands. Errors: 22023, 42501 a task token.
 create or replace function devart_private.store_inferred_commands(
-    p_turn devart_private.issue_turns, p_inferred jsonb
+    p_turn devart_private.coding_turns, p_inferred jsonb
 )
-returns devart_private.issue_turns language plpgsql
+returns devart_private.coding_turns language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if devart.my_task_id() is not null then
@@ -94,11 +98,13 @@ begin
             'inferred', 'needs the agent''s key instead of a task token', '42501');
     end if;
     perform devart_private.check_proposed_json('inferred', p_inferred, '{
-        "type": "object", "required": ["not_covered"], "additionalProperties": false, "properties": {
+        "type": "object", "required": ["not_covered"], "additionalProperties": false,
+            "properties": {
             "environment": {}, "not_covered": {
-                "type": "array", "maxItems": 50, "items": {"type": "string", "maxLength": 2000}}}}');
+                "type": "array", "maxItems": 50,
+                "items": {"type": "string", "maxLength": 2000}}}}');
     if devart_private.may_infer_commands(p_turn) then
-        update devart_private.issue_turns u
+        update devart_private.coding_turns u
         set environment = devart_private.checked_environment(
                 nullif(p_inferred -> 'environment', 'null'), 'inferred.environment'),
             not_covered = array(select jsonb_array_elements_text(p_inferred -> 'not_covered'))
@@ -109,7 +115,8 @@ end
 $$;
 
 create or replace function devart_private.plan_of_turn(
-    p_task devart.tasks, p_turn devart_private.issue_turns, p_issue devart_private.issues
+    p_task devart.tasks, p_turn devart_private.coding_turns,
+    p_issue devart_private.coding_conversations
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -20,15 +20,16 @@ returns devart.tasks language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_mark constant text := devart_private.withheld_mark();
-    v_turn constant devart_private.issue_turns :=
-        (select u from devart_private.issue_turns u where u.task_id = p_task.id);
+    v_turn constant devart_private.coding_turns :=
+        (select u from devart_private.coding_turns u where u.task_id = p_task.id);
 begin
     p_task.description :=
         replace(p_task.description, v_mark, coalesce(v_turn.withheld_message, v_mark));
     if v_turn.is_afresh and v_turn.kind <> 'screening' then
         select devart_private.prompt_with_notes(case
             when v_turn.kind = 'redo' then concat_ws(e'\n\n', 'The instructions were revised. The '
-                'earlier ones no longer hold, so undo any work that does not fit these:', g ->> 'prompt')
+                'earlier ones no longer hold, so undo any work that does not fit these:',
+                g ->> 'prompt')
             -- An assignment that continues another has a user's message as its prompt.
             when g ? 'revised' then concat_ws(e'\n\n', g ->> 'prompt', (
                 select nullif(p_task.description, g ->> 'prompt') from devart_private.assignments a
@@ -59,20 +60,20 @@ begin
     end if;
     if old.status = 'IN_PROGRESS' and new.last_error <> v_cause
        and new.last_error is distinct from old.last_error then
-        update devart_private.issue_turns u
+        update devart_private.coding_turns u
         set withheld_errors = coalesce(u.withheld_errors, '{}')
             || jsonb_build_object(old.attempt, new.last_error)
         where u.task_id = new.id;
         new.last_error := v_cause || e'\n' || v_mark;
     end if;
     if new.status = 'DONE' and old.status <> 'DONE' and new.result is not null then
-        update devart_private.issue_turns u set withheld_result = new.result
+        update devart_private.coding_turns u set withheld_result = new.result
         where u.task_id = new.id;
         new.result := case
             when old.status <> 'IN_PROGRESS'
                 then new.result || jsonb_build_object('summary', v_mark)
             when devart_private.reply_in(new.result) is null or exists (
-                select from devart_private.issue_turns u
+                select from devart_private.coding_turns u
                 where u.task_id = new.id and devart_private.answers_prompt(u)) then to_jsonb(v_mark)
             else jsonb_build_object(
                 'comment', jsonb_build_object('body', devart_private.reply_in(new.result))) end;
@@ -86,7 +87,7 @@ create or replace function devart_private.withhold_note()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    update devart_private.issue_turns u set withheld_note = new.comment
+    update devart_private.coding_turns u set withheld_note = new.comment
     from devart.approvals a
     where new.is_revision and a.id = new.approval_id and u.task_id = a.subject_id
       and a.detail ? 'proposal_id' and devart_private.withholds_code(a.project_id);
@@ -104,7 +105,7 @@ create or replace function devart_private.whole_note(p_approval devart.approvals
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce((
-        select u.withheld_note from devart_private.issue_turns u
+        select u.withheld_note from devart_private.coding_turns u
         where u.task_id = p_approval.subject_id and p_approval.note = devart_private.withheld_mark()
     ), p_approval.note)
 $$;
@@ -129,7 +130,7 @@ begin
             'last_error', (case when v_has_output then v_whole else v_task end).last_error,
             'errors', coalesce(case when v_has_output then u.withheld_errors end, '{}'),
             'summary', p.body)
-        from devart_private.issue_turns u cross join devart_private.last_proposal(u.task_id) l
+        from devart_private.coding_turns u cross join devart_private.last_proposal(u.task_id) l
         left join devart_private.proposals p on p.id = l.id
         where u.task_id = v_task.id);
 end

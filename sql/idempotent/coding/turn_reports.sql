@@ -8,7 +8,7 @@ create or replace function devart_private.may_be_declined_again(p_task devart.ta
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_task.status = 'IN_PROGRESS' and exists (
-            select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
+            select from devart_private.coding_turns u where u.task_id = p_task.id and u.is_declined)
         and (p_task.claimed_at > now() - interval '30 seconds'
             or devart_private.outage_deadline(p_task.id) is not null and not exists (
                 select from devart.model_calls c
@@ -22,7 +22,7 @@ create or replace function devart_private.report_turn(p_task devart.tasks)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
+    v_issue constant devart_private.coding_conversations := devart_private.issue_of_task(p_task.id);
     v_is_declined constant boolean :=
         devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
     v_text constant text := (
@@ -37,11 +37,11 @@ declare
             'conflict', devart_private.why_not_merged(p_task.id),
             'unfetched_attachments', u.unfetched_attachments,
             'has_issue', v_issue.number is not null, 'pull_number', v_issue.pull_number))
-        from devart_private.issue_turns u where u.task_id = p_task.id and u.kind <> 'screening');
+        from devart_private.coding_turns u where u.task_id = p_task.id and u.kind <> 'screening');
 begin
-    update devart_private.issue_turns u set is_declined = v_is_declined
+    update devart_private.coding_turns u set is_declined = v_is_declined
     where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
-    update devart_private.issue_turns u set reported = v_text
+    update devart_private.coding_turns u set reported = v_text
     where u.task_id = p_task.id and v_text <> coalesce(u.reported, '')
       and not devart_private.answers_prompt(u) and not exists (
           select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
@@ -64,7 +64,7 @@ begin
     for v_task in
         select t.* from devart.tasks t
         where t.id = any (array(
-                select u.task_id from devart_private.issue_turns u where u.is_declined))
+                select u.task_id from devart_private.coding_turns u where u.is_declined))
           and t.status = 'IN_PROGRESS' and not devart_private.may_be_declined_again(t)
         order by t.id limit p_limit for no key update skip locked
     loop

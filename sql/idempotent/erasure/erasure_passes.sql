@@ -39,7 +39,7 @@ begin
     ('find tasks of the user', v_kind = 'user', 'devart.tasks', 'id', 'r.id < ($1).id', $sql$
         select devart_private.note_erased(($1).id, 'tasks', array_agg(r.id)) from {source} r
         where {batch} and r.workflow_run_id is null and ($1).subject_id in (r.created_by, (
-            select u.author from devart_private.issue_turns u where u.task_id = r.id))
+            select u.author from devart_private.coding_turns u where u.task_id = r.id))
           and $sql$ || v_project),
     -- A schedule's runs are the project's work, although they name the schedule's creator.
     ('find runs', v_kind in ('customer', 'user'), 'devart.workflow_runs', 'id', v_earlier, $sql$

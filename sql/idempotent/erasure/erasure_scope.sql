@@ -143,7 +143,7 @@ begin
         + devart_private.note_erased(p_erasure_id, 'tasks', array(
             select t.id from devart.tasks t where t.parent_task_id = any (p_ids)
             union all
-            select p.id from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+            select p.id from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
             join devart_private.assignments a on a.task_id = t.parent_task_id
             join devart.tasks p on p.id = a.task_id
             where u.task_id = any (p_ids) and (p.last_error = t.last_error

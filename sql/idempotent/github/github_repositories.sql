@@ -72,12 +72,12 @@ begin
         is_archived = excluded.is_archived, installation_id = excluded.installation_id,
         is_fork = excluded.is_fork, is_read_only = excluded.is_read_only;
     -- An old name stops redirecting when it is reused. A locked row is left to the next list.
-    update devart_private.issues i set name = g.name
+    update devart_private.coding_conversations i set name = g.name
     from devart_private.github_repositories g
     where g.id::text = i.repository and i.id = any (array(
         select o.id from devart_private.former_repository_names f
         join devart_private.github_repositories r on r.id = f.repository_id
-        join devart_private.issues o on o.repository = r.id::text
+        join devart_private.coding_conversations o on o.repository = r.id::text
         where lower(o.name) = f.name and lower(r.name) <> f.name
         for no key update of o skip locked));
 end

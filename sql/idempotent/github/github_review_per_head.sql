@@ -146,7 +146,7 @@ begin
     if devart_private.is_archived(v_rule.project_id) then
         return devart_private.github_answer('ignored', 'the project of its rule is archived');
     elsif v_rule.id is null and exists (
-        select from devart_private.issues i
+        select from devart_private.coding_conversations i
         where i.repository = p_pull_request.repository and i.branch = p_about ->> 'head_ref'
           and i.number is null
     ) and not exists (
@@ -236,7 +236,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.github_links l
     where p_task_id is not null and l.task_id = p_before
        or p_run_id is not null and l.run_id = p_before;
-    insert into devart_private.issue_turns (
+    insert into devart_private.coding_turns (
         task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues, base_ref,
         base_commit, environment, submodules, merge_commit, merge_problem, pull_request_title,
         withheld_message, has_given_environment, pull_base_ref, pull_base_commit, not_covered,
@@ -245,5 +245,5 @@ set search_path = pg_catalog, pg_temp as $$
         u.continues, u.base_ref, u.base_commit, u.environment, u.submodules, u.merge_commit,
         u.merge_problem, u.pull_request_title, u.withheld_message, u.has_given_environment,
         u.pull_base_ref, u.pull_base_commit, u.not_covered, u.is_afresh, u.revision, u.runs_script
-    from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
+    from devart_private.coding_turns u where u.task_id = p_before and p_task_id is not null;
 $$;

@@ -79,7 +79,8 @@ create or replace function devart.is_withheld(task_id uuid)
 returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
     select exists (
-        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+        select from devart_private.coding_turns u
+        join devart_private.coding_conversations i on i.id = u.issue_id
         where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id)
     ) and not devart.reads_prompts()
 $$;

@@ -67,7 +67,7 @@ begin
             coalesce(devart_private.digest_of_change(p, v), p.id::text) as digest,
             (select jsonb_agg(t) from devart_private.texts_of_change(p, v) t) as texts
         from unnest(v_ids) g (id) join devart_private.assignments a on a.task_id = g.id
-        join devart_private.issues i on i.id = a.issue_id
+        join devart_private.coding_conversations i on i.id = a.issue_id
         cross join devart_private.shown_proposal(i.id) s (id)
         join devart_private.proposals p on p.id = s.id and p.state in ('pending', 'previewed')
         cross join devart_private.verification_of(p.id, v_has_output) v

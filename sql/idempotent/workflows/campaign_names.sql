@@ -38,7 +38,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select t.id, a.key, i.pull_state is not distinct from 'open' as has_open_pull,
             t.status <> all (devart_private.finished_statuses()) as is_open, a.is_started,
             t.status = 'SKIPPED' and not exists (
-                select from devart_private.issue_turns u
+                select from devart_private.coding_turns u
                 where u.issue_id = i.id and u.subject is not null) as is_skipped,
             lead(t.id) over (
                 partition by k.key, lower(i.name), i.base, t.payload ? 'dry_run',
@@ -46,7 +46,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
                 order by t.id) is null as is_last
         from devart.tasks t join devart.task_templates k on k.id = t.template_id
         join devart_private.assignments a on a.task_id = t.id
-        join devart_private.issues i on i.id = a.issue_id
+        join devart_private.coding_conversations i on i.id = a.issue_id
         where t.workflow_run_id = any (p_run_ids)
     )
     select array(
@@ -108,7 +108,7 @@ begin
         n.usd, n.started_at
     from named n, lateral (
         select count(*), count(*) filter (where t.status = 'WAITING' and exists (
-                select from devart_private.issue_turns u
+                select from devart_private.coding_turns u
                 join devart_private.proposals p on p.task_id = u.task_id
                 where u.issue_id = i.id and p.state = 'pending')),
             count(*) filter (where i.pull_state = 'open'),
@@ -116,7 +116,7 @@ begin
             count(*) filter (where t.status = 'FAILED')
         from unnest(devart_private.assignments_of_runs(n.run_ids)) g (id)
         join devart.tasks t on t.id = g.id join devart_private.assignments a on a.task_id = t.id
-        join devart_private.issues i on i.id = a.issue_id) c
+        join devart_private.coding_conversations i on i.id = a.issue_id) c
     order by n.is_open desc, n.started_at desc, n.name;
 end
 $$;

@@ -6,7 +6,7 @@ returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
         then p.id end
-    from devart_private.issue_turns u join devart_private.proposals p on p.task_id = u.task_id
+    from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
     where u.issue_id = p_issue_id and u.subject is not null
     order by p.created_at desc limit 1
 $$;
@@ -60,16 +60,16 @@ create or replace function devart_private.row_of_campaign(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_turn record;
     v_step jsonb;
     v_state text;
 begin
     select i.* into v_issue from devart_private.assignments a
-    join devart_private.issues i on i.id = a.issue_id where a.task_id = p_task.id;
+    join devart_private.coding_conversations i on i.id = a.issue_id where a.task_id = p_task.id;
     select c.id, c.status, u.goal_on_base, (devart_private.last_proposal(c.id)).state into v_turn
     from devart_private.current_turn_of_issue(v_issue.id) c
-    join devart_private.issue_turns u on u.task_id = c.id;
+    join devart_private.coding_turns u on u.task_id = c.id;
     if p_task.status = 'WAITING' and v_turn.status = any (devart_private.finished_statuses()) then
         v_step := devart_private.step_of_assignment(p_task);
     end if;
@@ -94,7 +94,7 @@ begin
             when v_state <> 'not_needed' then coalesce(v_turn.goal_on_base, 'not_run')
             -- Retention can delete the turn of a finished assignment.
             when not exists (
-                select from devart_private.issue_turns u
+                select from devart_private.coding_turns u
                 where u.issue_id = v_issue.id and u.ruled_out_by = 'only_if') then 'met'
             else 'not_run' end,
         'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,

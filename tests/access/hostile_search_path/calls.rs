@@ -569,7 +569,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", r#"select devart_private.start_issue_turn('{"id": "1", "kind": "label", "issue": {},
         "repository": "a/b", "repository_key": "1", "issue_number": 2}', 't', 'm', null)"#),
     ("devart_owner", "select devart_private.set_turn_commit(u.task_id, 'c', 'main', false, null, false)
-        from devart_private.issue_turns u"),
+        from devart_private.coding_turns u"),
     ("authenticated", "select devart.list_issues(), devart.issue_totals(), devart.turn_texts('{turn}'),
         devart.task_activity('{turn}')"),
     ("devart_agent", "select devart.start_task('{turn}')"),
@@ -594,7 +594,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_owner", "select devart_private.report_pull(i.id, 'merged', null), devart_private.report_pull_facts(i.id, '{}'),
         devart_private.report_pull_checks(i.id, 'c', '{}'), devart_private.pull_action_for_bridge(i.id),
         devart_private.begin_pull_action(i.id, '{}', '{}'), devart_private.finish_pull_action(i.id, 'done', null)
-        from devart_private.issues i"),
+        from devart_private.coding_conversations i"),
     ("authenticated", "select devart.act_on_assignment(i.assignment_id, 'merge') from devart.list_issues('a/c', with_assignments => true) i"),
     ("authenticated", "select devart.cancel_task(i.assignment_id) from devart.list_issues('a/c', with_assignments => true) i"),
     ("authenticated", "select devart.set_github_rule('a/z', 'work', null, '{}', assignable => true)"),

@@ -87,7 +87,7 @@ impl World {
         .fetch_optional(&self.db.owner)
         .await?;
         let (message, token) = message.unwrap_or_default();
-        let turn = sqlx::query_scalar("select task_id from devart_private.issue_turns");
+        let turn = sqlx::query_scalar("select task_id from devart_private.coding_turns");
         let turn: Option<Uuid> = turn.fetch_optional(&self.db.owner).await?;
         let pull_request = json!({
             "action": "opened", "number": 1,

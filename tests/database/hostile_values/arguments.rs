@@ -64,6 +64,8 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("act_on_assignment.method", "'squash'"),
     ("order_merges.name", "'campaign'"),
     ("order_merges.method", "'squash'"),
+    ("campaign_status.name", "'campaign'"),
+    ("campaign_changes.name", "'campaign'"),
     ("close_campaign.name", "'campaign'"),
     ("revise_campaign.name", "'revised'"),
     ("revise_campaign.changes", r#"'{"note": "n"}'"#),

@@ -594,7 +594,7 @@ async fn an_erasure_reaches_the_prompt_and_each_users_messages() -> Result<()> {
     let texts = "select array[
             count(*) filter (where description = 'Private remark'),
             count(*) filter (where description = 'Secret plan'),
-            (select count(*) from devart_private.issues)]
+            (select count(*) from devart_private.coding_conversations)]
         from devart.tasks where $1 is not null";
     for (subject, left) in [
         (format!("user_email => '{email}'"), [0, 2, 1]),

@@ -158,7 +158,7 @@ impl Issues {
     }
 
     async fn count_turns(&self) -> sqlx::Result<Value> {
-        let count = "select count(*) from devart_private.issue_turns where task_id <> $1";
+        let count = "select count(*) from devart_private.coding_turns where task_id <> $1";
         self.read(count, Uuid::nil()).await
     }
 }
@@ -316,7 +316,7 @@ async fn only_a_first_run_that_needs_nothing_doubts_its_goal() -> Result<()> {
         it.run(&format!(
             "select devart_private.end_assignment(t, 'not_needed', null) from devart.tasks t
              where id = '{first}';
-             update devart_private.issue_turns set goal_on_base = {second} where task_id = '{turn}'"
+             update devart_private.coding_turns set goal_on_base = {second} where task_id = '{turn}'"
         ))
         .await?;
         assert_eq!(it.campaign(run).await?["advice"], Value::Null);

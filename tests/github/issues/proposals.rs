@@ -250,7 +250,7 @@ async fn a_proposal_stays_in_its_project_and_is_deleted_with_its_task() -> Resul
         "select devart.cancel_task('{task}'); select devart.delete_task('{task}')"
     ))
     .await?;
-    let left = "exists (select from devart_private.issues) or exists (select from devart_private.proposals)";
+    let left = "exists (select from devart_private.coding_conversations) or exists (select from devart_private.proposals)";
     assert_eq!(it.read(left, task).await?, false);
     Ok(())
 }

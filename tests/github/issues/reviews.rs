@@ -72,7 +72,7 @@ impl Reviews {
     async fn begin(&mut self, task: Uuid) -> Result<Value> {
         let token = self.issues.begin(task).await?.lease_token;
         let prepare = format!(
-            "update devart_private.issue_turns set environment = '{}' where task_id = '{task}';
+            "update devart_private.coding_turns set environment = '{}' where task_id = '{task}';
              select devart.upload_file(n, 'x', null, '{task}', '{token}')
              from unnest('{{proposal.blobs,proposal.patch}}'::text[]) n",
             self.file

@@ -25,7 +25,7 @@ async fn a_turn_waits_a_day_for_its_provider_without_retries_and_says_so() -> Re
     for _ in 0..5 {
         assert_eq!(decline(&mut it, outage).await?, "SCHEDULED");
         it.run(
-            "update devart_private.issue_turns set outage_since = outage_since - interval '5:59'",
+            "update devart_private.coding_turns set outage_since = outage_since - interval '5:59'",
         )
         .await?;
         it.requeue(task).await?;

@@ -22,7 +22,8 @@ templates:
     assign: {repositories: {match: [acme/r*]}, prompt: Replace old.}
 ";
 /// Lets the five minutes after each push pass.
-const HURRY: &str = "update devart_private.pull_readings set quiet_since = now() - interval '6 min'
+pub(super) const HURRY: &str =
+    "update devart_private.pull_readings set quiet_since = now() - interval '6 min'
     where quiet_since > now() - interval '5 min'";
 const MERGED: &str = "select count(*) from devart.tasks where result ->> 'outcome' = 'merged'";
 
@@ -64,7 +65,7 @@ async fn an_order_outlasts_random_kills() -> Result<()> {
     let mut runner = start_runner(&site)?;
     let (deadline, mut kills) = (Instant::now() + TIMEOUT, 0);
     while site.sql(MERGED)? != REPOSITORIES.to_string() {
-        let states = "select json_agg(devart_private.pull_status(i)) from devart_private.issues i";
+        let states = "select json_agg(devart_private.pull_status(i)) from devart_private.coding_conversations i";
         ensure!(Instant::now() < deadline, "{}", site.sql(states)?);
         site.until("select true").await;
         site.approve_all()?;

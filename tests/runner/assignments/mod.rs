@@ -3,6 +3,7 @@
 mod campaign;
 mod crashes;
 mod goals;
+mod guide;
 mod merges;
 pub mod readme;
 mod scripts;
@@ -38,21 +39,21 @@ fn assert_has(text: &str, parts: &[&str]) {
 }
 
 /// An installation that has the keys and nothing else, on a Postgres that a test may kill.
-struct Site {
+pub struct Site {
     bridge: Option<GithubBridge>,
     bridge_bind: String,
     api: Api,
     _gateway: Gateway,
     provider: MockProvider,
-    github: StandIn,
-    home: Folder,
+    pub github: StandIn,
+    pub home: Folder,
     path: String,
     postgres: Own,
 }
 
 impl Site {
     /// The user's clone, with these files, is `shop` in `home`. `programs` is added to `PATH`.
-    async fn start(home: Folder, programs: &Path, files: Value) -> Result<Self> {
+    pub async fn start(home: Folder, programs: &Path, files: Value) -> Result<Self> {
         let (postgres, provider) = (cluster::durable().await?, MockProvider::start(0).await?);
         let openai = [
             ("GATEWAY_PROVIDER_OPENAI_URL", provider.url.as_str()),
@@ -128,7 +129,7 @@ impl Site {
     }
 
     /// A script in the user's clone and activated shell.
-    fn shell(&self, script: &str) -> Command {
+    pub fn shell(&self, script: &str) -> Command {
         let mut bash = Command::new("bash");
         bash.args(["-ec", script])
             .current_dir(self.home.path("shop"))
@@ -143,7 +144,7 @@ impl Site {
     }
 
     /// The mocks must go on serving meanwhile, so the test needs several threads.
-    fn sh(&self, script: &str) -> Result<Ran> {
+    pub fn sh(&self, script: &str) -> Result<Ran> {
         tokio::task::block_in_place(|| cli::run(&mut self.shell(script)))
     }
 
@@ -152,8 +153,21 @@ impl Site {
         Ok(runner.kill_on_drop(true).spawn()?)
     }
 
+    /// A runner without an agent. The toolchains are this user's, but the cache is the test's.
+    pub fn start_with_toolchains(&self, options: &str) -> Result<tokio::process::Child> {
+        let mut runner = tokio::process::Command::new(program::path("devart")?);
+        runner.args("agent run --capability coding --allow-untrusted --concurrency 2".split(' '));
+        runner
+            .args(options.split_whitespace())
+            .env("DEVART_ROOT", self.home.path("devart"))
+            .env("DATABASE_URL", self.postgres.url(DATABASE))
+            .env("DEVART_API_URL", &self.api.url)
+            .envs(["XDG_CACHE_HOME", "XDG_CONFIG_HOME"].map(|it| (it, self.home.path(it))));
+        Ok(runner.kill_on_drop(true).spawn()?)
+    }
+
     /// Adds the model, and a rule with these further options.
-    fn allow_assignments(&self, options: &str) -> Result<()> {
+    pub fn allow_assignments(&self, options: &str) -> Result<()> {
         self.sh(&format!(
             "devart model add gpt-6.1-terra --provider openai --budget 20/day
              devart github rules set 'acme/*' --event work --capability coding --assignable {options}"
@@ -188,7 +202,7 @@ impl Site {
         self.sql(approve).map(drop)
     }
 
-    fn sql(&self, sql: &str) -> Result<String> {
+    pub fn sql(&self, sql: &str) -> Result<String> {
         Ok(self.postgres.psql(DATABASE, sql)?.trim().to_owned())
     }
 

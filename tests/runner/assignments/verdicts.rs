@@ -105,7 +105,7 @@ async fn a_change_that_hides_tests_needs_approval_and_opens_as_a_draft() -> Resu
     site.approve_all()?;
     site.sh("devart assign '$ echo import os >>test_a.py'")?
         .ok();
-    site.until("select count(pull_number) = 4 from devart_private.issues")
+    site.until("select count(pull_number) = 4 from devart_private.coding_conversations")
         .await;
     let seen = site.github.seen();
     let pulls = seen
@@ -119,5 +119,27 @@ async fn a_change_that_hides_tests_needs_approval_and_opens_as_a_draft() -> Resu
         &ready[0].to_string(),
         &["devart verified", "Tests: 2 passed.", "repository's own"],
     );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn a_workflow_is_changed_only_under_the_rules_option_and_with_approval() -> Result<()> {
+    let path = ".github/workflows/ci.yml";
+    let files = json!({path: "uses: v4\n", ".github/devart.yml": "verify:\n  tests: 'true'\n"});
+    let site = site(files).await?;
+    site.allow_assignments("--no-approval")?;
+    let _runner = site.start_agent("")?;
+    let edit = format!("sed -i s/v4/v5/ {path}");
+    site.sh(&format!("devart assign '$ {edit}'"))?
+        .refused("--allow-workflows");
+
+    site.allow_assignments("--no-approval --allow-workflows")?;
+    assert_eq!(verification(&site, &edit, "").await?["status"], "passed");
+    site.approve_all()?;
+    site.until("select count(pull_number) = 1 from devart_private.coding_conversations")
+        .await;
+    let branch = site.git("for-each-ref --format=%(refname) refs/heads/devart")?;
+    assert_eq!(site.git(&format!("show {branch}:{path}"))?, "uses: v5");
     Ok(())
 }

@@ -134,9 +134,11 @@ async fn after_an_outage_of_a_day_the_next_turn_has_the_work() -> Result<()> {
     add_model(db, "smart", json!({"upstream": "mock:status=503"})).await?;
     team.label("It crashes.").await?;
     let first = team.task(1).await;
-    sqlx::query("update devart_private.issue_turns set outage_since = now() - interval '25 hours'")
-        .execute(db)
-        .await?;
+    sqlx::query(
+        "update devart_private.coding_turns set outage_since = now() - interval '25 hours'",
+    )
+    .execute(db)
+    .await?;
     let call = format!("--env=CALL={}chat('smart')", crate::runner::PRELUDE);
     let script = r#"
         if grep -q 'Go on'; then echo finished >>code; exit; fi

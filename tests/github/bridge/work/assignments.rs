@@ -244,7 +244,7 @@ async fn a_token_notices_a_reopening_an_archive_and_a_reused_name() -> Result<()
     for name in ["acme/app", "acme/new"] {
         work.read(&format!(
             "select devart_private.report_repositories(jsonb_build_array(jsonb_build_object(
-                 'id', repository::bigint, 'name', '{name}'))) is null from devart_private.issues"
+                 'id', repository::bigint, 'name', '{name}'))) is null from devart_private.coding_conversations"
         ))
         .await?;
     }

@@ -84,7 +84,7 @@ async fn an_app_without_a_url_takes_a_label_through_a_review_to_a_merge() -> Res
     let change = work.greeting(&second)?;
     work.publish(&second, &change).await?;
     work.act("merge", json!({"number": 2}))?;
-    work.until("select pull_state = 'merged' from devart_private.issues")
+    work.until("select pull_state = 'merged' from devart_private.coding_conversations")
         .await;
     assert_eq!(work.tree_of("main")?, change.tree);
     assert_eq!(work.pulls(&first).len(), 1);
@@ -145,7 +145,7 @@ async fn events_are_taken_oldest_first_and_once_by_restarted_and_concurrent_brid
         1
     );
     assert_eq!(
-        work.read("select count(*) from devart_private.issue_turns")
+        work.read("select count(*) from devart_private.coding_turns")
             .await?,
         1
     );

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{Work, assert_has};
 
-const LAST_TURN: &str = "from devart_private.issue_turns order by created_at desc limit 1";
+const LAST_TURN: &str = "from devart_private.coding_turns order by created_at desc limit 1";
 
 impl Work {
     /// Takes issue 1 to pull request 2, and returns its branch.

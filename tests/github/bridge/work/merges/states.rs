@@ -7,7 +7,7 @@ use super::{MERGE, Work};
 use crate::support::queue;
 
 const OPTIONS: &str = "needs_approval => false";
-const TURNS: &str = "array(select kind from devart_private.issue_turns order by created_at)";
+const TURNS: &str = "array(select kind from devart_private.coding_turns order by created_at)";
 
 #[tokio::test]
 async fn each_obstacle_is_named_and_prevents_the_merge() -> Result<()> {
@@ -80,7 +80,8 @@ async fn a_failed_check_and_a_request_for_changes_each_start_one_turn() -> Resul
         anyhow::Ok(())
     };
     let since = async |time: &str| {
-        let update = format!("update devart_private.issues set polled_since = {time}");
+        let update =
+            format!("update devart_private.coding_conversations set polled_since = {time}");
         let update = sqlx::query(sqlx::AssertSqlSafe(update));
         update.execute(&work.pool).await
     };
