@@ -8666,6 +8666,254 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1301_task_kinds.sql', 'a3eef3b878f2da80b956c29d3ecfa711ae73ef8d7e29cdadabef8b4ca25fa649');
 commit;
 
+-- ---- sql/incremental/1302_failure_causes.sql ----
+
+begin;
+-- A decline and a turn's failure have a typed cause, which rules read instead of the error's words.
+
+set local role devart_owner;
+
+alter table devart_private.declined_tasks add column cause text;
+update devart_private.declined_tasks d set cause = 'provider_unavailable'
+where d.reason ^@ 'the model''s provider is unavailable';
+
+alter table devart_private.issue_turns
+    add column failure_cause text,
+    -- The line of an invalid .github/devart.yml.
+    add column failure_line int;
+
+create table devart_private.timed_out_runs (
+    run_id uuid primary key references devart.workflow_runs (id) on delete cascade
+);
+insert into devart_private.timed_out_runs
+select r.id from devart.workflow_runs r where r.reason ^@ 'it ran for longer than timeout_seconds';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1302_failure_causes.sql', 'fa9aa2279f790d5f3a27e2934056d340cce92eefb9eb905d205c806088a15431');
+commit;
+
+-- ---- sql/incremental/1303_old_records.sql ----
+
+begin;
+-- Rewrites records in old formats, so that no function has to read them.
+
+set local role devart_owner;
+
+-- A request that was stored as two chains of parts becomes two lists.
+create function devart_private.chain_as_list(p_day date, p_owner_id uuid, p_last uuid)
+returns uuid[] language sql stable as $$
+    with recursive chain (digest, depth) as (
+        select p_last, 0
+        union all
+        select (
+            select m.previous from devart_private.model_messages m
+            where m.day = p_day and m.owner_id = p_owner_id and m.digest = c.digest), c.depth + 1
+        from chain c where c.digest is not null
+    )
+    select array(select c.digest from chain c where c.digest is not null order by c.depth desc)
+$$;
+update devart_private.model_bodies b
+set member_parts = devart_private.chain_as_list(b.day, o.id, b.members),
+    message_parts = devart_private.chain_as_list(b.day, o.id, b.messages)
+from devart.model_calls c, coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) o (id)
+where c.id = b.call_id and b.member_parts is null;
+drop function devart_private.chain_as_list;
+drop view if exists devart_private.stored_requests cascade;
+alter table devart_private.model_bodies drop column members, drop column messages;
+alter table devart_private.model_messages drop column previous;
+
+-- These were scheduled before run_at had a range. They stay scheduled, and can be edited again.
+update devart.tasks t set run_at = '2999-12-31 00:00+00'
+where t.status = 'SCHEDULED' and t.run_at >= '3000-01-01 00:00+00';
+
+-- The marker of such a review has the id of its message.
+update devart_private.outbox o
+set payload = o.payload || jsonb_build_object('review_id', o.id::text)
+where o.topic = 'github.review' and o.payload ->> 'review_id' is null;
+
+comment on column devart.model_calls.finish_reason is
+    'length, content_filter or tool_calls. Null for any other end, or if it was not recorded.';
+comment on column devart.task_templates.strict_for_each is
+    'Whether for_each fails on a field of text that is not JSON. False only for some old versions.';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1303_old_records.sql', '3701fb60b7b5a6d9e184d50917e0f1aaed4804442ed36f6a3f819d7c8751ec71');
+commit;
+
+-- ---- sql/incremental/1304_coding_conversations.sql ----
+
+begin;
+-- A conversation with a coding agent need not have an issue.
+
+set local role devart_owner;
+
+alter table devart_private.issues rename to coding_conversations;
+alter table devart_private.issue_turns rename to coding_turns;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1304_coding_conversations.sql', 'b22bb5d0aec83f9363125c5fcb223aa1af5b44bad1dfd7b959a871f018a43ba9');
+commit;
+
+-- ---- sql/incremental/1310_scripts.sql ----
+
+begin;
+-- Inferred commands, scripts, conditions, and the revisions of campaigns.
+
+set local role devart_owner;
+
+alter table devart_private.coding_turns
+    drop constraint issue_turns_kind_check,
+    add constraint issue_turns_kind_check check (kind in (
+        'label', 'comment', 'review', 'checks', 'revision', 'outdated', 'prompt', 'screening',
+        'redo', 'update')),
+    -- Not null once a runner has inferred the turn's commands: what they do not cover.
+    add column not_covered text[],
+    -- Whether it takes the assignment's newest instructions, instead of those of the earlier work.
+    add column is_afresh boolean,
+    -- The workflow version of the last revision that applies to it, or 0.
+    add column revision int,
+    add column runs_script boolean,
+    add column has_passed_condition boolean,
+    -- What has shown that no change is needed.
+    add column ruled_out_by text constraint issue_turns_ruled_out_by_check
+        check (ruled_out_by in ('only_if', 'goal', 'script', 'base')),
+    -- The runners that have claimed it, and cannot start a coding agent for it.
+    add column agentless_runners uuid[];
+
+alter table devart_private.assignments
+    add column is_screened boolean not null default false,
+    -- The turn of that screening, until its result is applied.
+    add column screening_id uuid;
+
+alter table devart_private.proposals
+    drop constraint proposals_state_check,
+    add constraint proposals_state_check check (state in (
+        'inspecting', 'pending', 'publishing',
+        'published', 'returned', 'outdated', 'rejected', 'refused', 'withdrawn', 'previewed')),
+    add column made_by text not null default 'agent' constraint proposals_made_by_check
+        check (made_by in ('script', 'agent', 'both')),
+    -- Whether it only merges the base, and neither a script nor an agent has worked in its turn.
+    add column is_plain_merge boolean not null default false,
+    -- The labels and reviewers of its pull request.
+    add column triage jsonb;
+
+-- It applies to the runs of the workflow's earlier versions.
+create table devart_private.campaign_revisions (
+    workflow_id uuid primary key references devart.workflows (id) on delete cascade,
+    -- Members of an assignment's payload, prompt, note and max_open. A null removes a member.
+    changes jsonb not null
+);
+
+-- The paid assignments of a campaign that have ended badly in a row.
+create table devart_private.campaign_failures (
+    project_id uuid not null references devart.projects (id) on delete cascade,
+    name text not null,
+    failures int not null constraint campaign_failures_failures_check check (failures >= 0),
+    rejected_at timestamptz,
+    primary key (project_id, name)
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1310_scripts.sql', '73fcbaa968ff736b82ed54b072c842a7fda1be205fa8192d7a3faf5f6937f425');
+commit;
+
+-- ---- sql/incremental/1320_merges.sql ----
+
+begin;
+-- The states of assignments' pull requests, and the requests and standing orders to merge them.
+
+set local role devart_owner;
+
+alter table devart.github_rules
+    add column mergeable boolean not null default false,
+    add column allows_workflows boolean not null default false;
+
+alter table devart_private.coding_conversations
+    drop column pull_etag,
+    -- Reviews and checks from before this time start no turn by polling. Null for no limit.
+    add column polled_since timestamptz default now();
+alter table devart_private.coding_conversations alter column polled_since drop default;
+
+-- What GitHub last said about an open pull request.
+create table devart_private.pull_readings (
+    issue_id uuid primary key constraint pull_readings_issue_id_fkey
+        references devart_private.coding_conversations (id) on delete cascade,
+    -- As the bridge reports them (services/github/src/pull_facts.rs and commit_checks.rs).
+    pull jsonb not null,
+    checks jsonb,
+    checks_due_at timestamptz not null default now(),
+    -- Whether devart published each commit of the pull request.
+    is_own boolean not null,
+    -- The last commit that devart had published.
+    last_commit text,
+    -- When devart first saw this head, or first saw that it was marked ready.
+    quiet_since timestamptz not null default now(),
+    was_ready boolean not null,
+    -- The reviews and the failed checks of this head that have asked for a turn.
+    announced jsonb not null default '[]',
+    -- Why the standing order does not go on with it.
+    order_problem text,
+    state text,
+    state_since timestamptz not null default now(),
+    read_at timestamptz not null default now()
+);
+
+create table devart_private.merge_orders (
+    id uuid primary key default devart.uuid_v7(),
+    project_id uuid not null,
+    -- The name of the campaign's workflow.
+    name text not null,
+    method text
+        constraint merge_orders_method_check check (method in ('squash', 'merge', 'rebase')),
+    -- As devart_private.actor() writes it, and the key of a service account.
+    ordered_by text not null,
+    service_key text,
+    created_at timestamptz not null default now(),
+    ended_at timestamptz,
+    -- Why it has ended, unless a user ended it.
+    reason text
+);
+create unique index merge_orders_standing_idx on devart_private.merge_orders (project_id, name)
+    where ended_at is null;
+create index merge_orders_name_idx on devart_private.merge_orders (project_id, name, id);
+
+create table devart_private.pull_actions (
+    id uuid primary key default devart.uuid_v7(),
+    issue_id uuid not null constraint pull_actions_issue_id_fkey
+        references devart_private.coding_conversations (id) on delete cascade,
+    action text not null constraint pull_actions_action_check
+        check (action in ('ready', 'update', 'merge', 'close')),
+    -- A request that was sent has an unknown outcome if no response has told it.
+    state text not null default 'queued' constraint pull_actions_state_check
+        check (state in ('queued', 'sent', 'enqueued', 'done', 'refused', 'unknown')),
+    error text,
+    -- The head that it is for.
+    head text,
+    method text,
+    -- As in merge_orders.
+    requested_by text not null,
+    service_key text,
+    order_id uuid,
+    -- Whether GitHub or a policy has had its say, so that an early repeat would end the same way.
+    is_attempted boolean not null default false,
+    -- A merge's call of merge_change.
+    call_id uuid,
+    -- Whether the bridge must go on reading the pull request after it is merged.
+    is_watched boolean not null default false,
+    merge_commit text,
+    created_at timestamptz not null default clock_timestamp(),
+    finished_at timestamptz
+);
+create index pull_actions_issue_idx on devart_private.pull_actions (issue_id, action, created_at);
+create unique index pull_actions_open_idx on devart_private.pull_actions (issue_id, action)
+    where state in ('queued', 'sent');
+create index pull_actions_watched_idx on devart_private.pull_actions (issue_id) where is_watched;
+
+-- The conversations that a user has closed through devart. Their work is not declined.
+create table devart_private.abandoned_issues (
+    issue_id uuid primary key constraint abandoned_issues_issue_id_fkey
+        references devart_private.coding_conversations (id) on delete cascade
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1320_merges.sql', '5a8068b1df07aa2cdedcdc1bea39cae737de7d6e8e19a1c6bb9f7268dc327869');
+commit;
+
 -- ---- sql/incremental/1300_obsolete.drops.sql ----
 
 begin;
@@ -9040,7 +9288,7 @@ drop function if exists devart_private.set_turn_commit(
 drop function if exists devart_private.set_turn_commit(
     uuid, text, text, boolean, text, boolean, text, jsonb, jsonb, text, text, text);
 drop function if exists
-    devart_private.identify_repository(devart_private.issue_turns, bigint, text);
+    devart_private.identify_repository(devart_private.coding_turns, bigint, text);
 drop function if exists devart.git_ticket(uuid);
 drop function if exists devart_private.state_of_issue(text, devart.task_status, text);
 drop function if exists devart.list_issues(text, uuid, int), devart.issue_totals();
@@ -9116,8 +9364,43 @@ drop function if exists
     devart_private.tasks_before_trust_change(), devart_private.hold_assignment(),
     devart_private.finish_model_call, devart_private.finish_model_calls,
     devart_private.bootstrap_admin, devart_private.fits_pattern;
+drop function if exists devart_private.names_outage, devart_private.public_cause,
+    devart_private.fail_endless_tasks, devart_private.fail_out_of_range_tasks,
+    devart_private.goal_of_issue, devart_private.report_task_failure_as, devart.decline_task,
+    devart_private.add_prompt_turn, devart_private.fail_turn, devart_private.objection_to_files;
+drop function if exists devart.task_checkout(uuid, uuid, boolean), devart.assignment_problems(text);
+drop function if exists devart.assign(
+    text, text, text, text, jsonb, numeric, devart.task_priority, uuid[], uuid[], boolean, boolean,
+    text, text, boolean);
+drop function if exists devart.propose_change(
+    uuid, uuid, text, text, jsonb, text, text, jsonb, text[], text, text, boolean, text, text);
+drop function if exists devart_private.set_turn_commit;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('1300_obsolete.drops.sql', '55385d9144b4f2fbb52b6088f024cb14d48b54f08091229151524dd37b8a3c03');
+insert into devart_private.migrations (name, sha256) values ('1300_obsolete.drops.sql', '331fae7c0c8c8286326eda391351b6535441f604d040baaa8e69c18dffa6b3ea');
+commit;
+
+-- ---- sql/incremental/1329_merges.drops.sql ----
+
+begin;
+-- Functions that have another signature or result since pull requests can be merged.
+
+drop function if exists devart.set_github_rule(
+    text, text, text, text[], devart.task_priority, devart.task_trust, text, numeric, boolean,
+    boolean, text[], boolean, boolean, text, text);
+drop function if exists devart_private.pulls_to_check(float8, int);
+drop function if exists devart_private.report_pull(uuid, text, timestamptz, text);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1329_merges.drops.sql', '3edb140813144276901b442d820f82fe1a93577a5ece75bccc51181a2d4306fe');
+commit;
+
+-- ---- sql/incremental/1330_equal_changes.drops.sql ----
+
+begin;
+-- digest_of_diff replaces it.
+
+drop function if exists devart_private.digest_of_changed_lines(jsonb);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1330_equal_changes.drops.sql', '6a0ee7b04b8e5c9ddd9e6cf099b52be3b96cf917fcd723b9cc2d90a0c3ac0d14');
 commit;
 
 -- ---- sql/idempotent/projects/current_project.sql ----
@@ -11788,7 +12071,7 @@ declare
     v_deleted constant name[] := '{
         alerts, budget_windows, budgets, erasures, group_roles, lanes, past_stops, pending_members,
         policies, policy_counts, policy_tests, project_members, project_retention, rate_limits,
-        slack_channels, stops, tool_connections, tool_rules, webhook_endpoints}';
+        merge_orders, slack_channels, stops, tool_connections, tool_rules, webhook_endpoints}';
     v_id uuid;
     v_table record;
     v_has_rows boolean;
@@ -12624,6 +12907,10 @@ set search_path = pg_catalog, pg_temp as $$
         "stops delete": "Ended stop or pause", "erasures insert": "Erased the data of",
         "recovery pause": "Paused restored work:", "recovery resume": "Resumed restored work:",
         "recovery release": "Released restored work:",
+        "pull_requests request": "Requested an action on", "pull_requests merge": "Merged",
+        "pull_requests ready": "Marked ready", "pull_requests close": "Closed",
+        "pull_requests enqueue": "Enqueued", "pull_requests fail": "Could not act on",
+        "campaigns close": "Closed campaign", "merge_orders update": "Ended merge order",
         "policy_counts reset": "Reset counts of policy",
         "tool_calls approve": "Approved a call of", "tool_calls reject": "Rejected a call of",
         "tool_calls revise": "Sent back a call of", "tool_calls confirm": "Confirmed a call of",
@@ -16405,7 +16692,8 @@ $$;
 -- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023 an
 -- argument is missing.
 create or replace function devart.decline_task(
-    task_id uuid, lease_token uuid, error text, for_now boolean default false
+    task_id uuid, lease_token uuid, error text, for_now boolean default false,
+    cause text default null
 )
 returns table (status text, run_at timestamptz) language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -16417,28 +16705,29 @@ begin
     elsif decline_task.for_now is null then
         perform devart_private.refuse_argument('for_now', 'must be given');
     end if;
+    perform devart_private.check_length('cause', decline_task.cause, 50);
     perform devart_private.lock_lease(decline_task.task_id, decline_task.lease_token);
     select t.* into v_task from devart.tasks t where t.id = decline_task.task_id;
     if cardinality(v_task.required_capabilities) > 0 and not decline_task.for_now then
         return query
         select f.status, f.run_at
-        from devart.report_task_failure(
-            decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
+        from devart.report_task_failure(decline_task.task_id, decline_task.lease_token,
+            decline_task.error, false, cause => decline_task.cause) f;
         return;
     end if;
     -- The reason may contain untrusted input, so it stays out of last_error, which agents read.
     -- offer_later sets the backoff.
-    insert into devart_private.declined_tasks (task_id, agent_id, until, attempt, reason)
-    values (v_task.id, v_task.agent_id, to_timestamp(0), v_task.attempt,
+    insert into devart_private.declined_tasks (task_id, agent_id, until, attempt, cause, reason)
+    values (v_task.id, v_task.agent_id, to_timestamp(0), v_task.attempt, decline_task.cause,
         left(substring(decline_task.error from '[^[:space:][:cntrl:]][^[:cntrl:]]*'), 500))
     on conflict on constraint declined_tasks_pkey
-        do update set attempt = excluded.attempt, reason = excluded.reason;
-    if devart_private.names_outage(decline_task.error) then
+        do update set attempt = excluded.attempt, cause = excluded.cause, reason = excluded.reason;
+    if decline_task.cause = 'provider_unavailable' then
         if devart_private.note_outage(v_task.id) then
             return query
             select f.status, f.run_at
-            from devart.report_task_failure(
-                decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
+            from devart.report_task_failure(decline_task.task_id, decline_task.lease_token,
+                decline_task.error, false, cause => decline_task.cause) f;
             return;
         end if;
     end if;
@@ -16877,23 +17166,25 @@ commit;
 -- ---- sql/idempotent/tasks/provider_outages.sql ----
 
 begin;
--- The wait of an issue's turn for its model's provider. The agent declines the turn with a reason
--- that names the outage, so the backoff is that of declined_tasks.sql.
+-- The typed causes of a turn's failure (pg_devart/core/src/coding/turn_report.rs), and its wait for
+-- its model's provider. The agent declines the turn with the cause provider_unavailable, so the
+-- backoff is that of declined_tasks.sql.
 
--- The runner writes these words (services/cli/runner/src/attempt/outage.rs).
-create or replace function devart_private.names_outage(p_reason text)
-returns boolean language sql immutable
+-- The caller has locked the task. Errors: 22023.
+create or replace function devart_private.note_cause(p_task_id uuid, p_cause text)
+returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    select p_reason ^@ 'the model''s provider is unavailable'
+    select devart_private.check_length('cause', p_cause, 50);
+    update devart_private.coding_turns u set failure_cause = p_cause where u.task_id = p_task_id;
 $$;
 
 -- When a turn stops waiting, or null unless it was last declined because of an outage.
 create or replace function devart_private.outage_deadline(p_task_id uuid)
 returns timestamptz language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select u.outage_since + interval '24 hours' from devart_private.issue_turns u
+    select u.outage_since + interval '24 hours' from devart_private.coding_turns u
     where u.task_id = p_task_id and (
-        select devart_private.names_outage(d.reason) from devart_private.declined_tasks d
+        select d.cause = 'provider_unavailable' from devart_private.declined_tasks d
         where d.task_id = p_task_id order by d.attempt desc nulls last limit 1)
 $$;
 
@@ -16902,7 +17193,7 @@ $$;
 create or replace function devart_private.note_outage(p_task_id uuid)
 returns boolean language sql
 set search_path = pg_catalog, pg_temp as $$
-    update devart_private.issue_turns u set outage_since = now()
+    update devart_private.coding_turns u set outage_since = now()
     where u.task_id = p_task_id and u.outage_since is null;
     select (devart_private.outage_deadline(p_task_id) < now()) is true;
 $$;
@@ -19277,7 +19568,7 @@ commit;
 -- ---- sql/idempotent/steps/why.sql ----
 
 begin;
--- devart.why: explains what a task is waiting for, since and until when, and what can advance it.
+-- The parts of devart.why (coding/why_task.sql): what a task in each status is waiting for.
 
 -- The line of an error that says what happened. That is the first line, unless the error is a bare
 -- Python traceback, which ends with the exception.
@@ -19590,24 +19881,6 @@ set search_path = pg_catalog, pg_temp as $$
     from (select) o left join devart.agents a on a.id = p_task.agent_id
 $$;
 
-create or replace function devart_private.why_assigned(p_task devart.tasks)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object(
-        'since', p_task.ready_at,
-        'movers', coalesce(devart_private.movers('task', c.turns), '[]')
-            || case when c.turns is null then '[{"kind": "people"}]' else '[]' end::jsonb,
-        'why', case when c.turns is not null then 'Waiting for its turn to finish.'
-            else format('Waiting for a merge of its pull request, or for a message: '
-                'devart assign --continue %s MESSAGE', p_task.id) end)
-    from (
-        select jsonb_agg(jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status))
-        from (select o.id, o.title, o.status from devart.tasks o
-              where o.parent_task_id = p_task.id
-                and o.status <> all (devart_private.finished_statuses())
-              order by o.id limit 10) t) c (turns)
-$$;
-
 create or replace function devart_private.why_waiting(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -19660,80 +19933,6 @@ set search_path = pg_catalog, pg_temp as $$
             else format(
                 'It was cancelled%s. You can retry it.',
                 ': ' || rtrim(devart_private.error_summary(p_task.last_error), '.')) end)
-$$;
-
--- Explains why a task is not done, to any caller who can see it. The result has these fields:
--- - why: a sentence. Also status, since and until.
--- - movers: what can advance the task. Each has a kind (agent, task, event, time, money or people),
---   and at most ten agents or tasks are listed.
--- - stops: the stops and pauses that apply to it.
--- - trust: whether it may contain untrusted input.
--- - approval_id: if an approval is pending.
--- - starved_since: if no online agent can claim it.
--- - concurrency: for an unfinished task with a concurrency key.
--- Errors: P0002 no such task, 42501.
-create or replace function devart.why(task_id uuid)
-returns jsonb language plpgsql stable security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_task devart.tasks;
-    v_stops jsonb;
-    v_why jsonb;
-begin
-    v_task := devart_private.visible_task(why.task_id);
-    v_why := case v_task.status
-        when 'TODO' then devart_private.why_todo(v_task)
-        when 'BLOCKED' then devart_private.why_blocked(v_task)
-        when 'SCHEDULED' then devart_private.why_scheduled(v_task)
-        when 'AWAITING_APPROVAL' then devart_private.why_awaiting_approval(v_task)
-        when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
-        when 'WAITING'
-            then case v_task.kind when 'assignment' then devart_private.why_assigned(v_task)
-                else devart_private.why_waiting(v_task) end
-        else devart_private.why_ended(v_task) end;
-    if v_task.conversation is not null then
-        v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
-    elsif v_task.concurrency_key is not null
-       and v_task.status <> all (devart_private.finished_statuses()) then
-        v_why := v_why || devart_private.why_concurrency(v_task);
-    end if;
-    if v_task.status = any (devart_private.finished_statuses()) then
-        v_why := v_why || jsonb_build_object(
-            'why', concat_ws(' ', v_why ->> 'why', devart_private.explain_verdict(v_task.id)));
-    end if;
-    v_why := v_why || jsonb_build_object(
-        'why', concat_ws(' ', v_why ->> 'why', devart_private.why_declined(v_task),
-            devart_private.why_outage(v_task)));
-    v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
-                    else devart_private.stops_of_task(v_task) end;
-    if v_stops <> '[]' then
-        v_why := v_why || jsonb_build_object(
-            'movers', '[{"kind": "people"}]'::jsonb || (v_why -> 'movers'),
-            'why', format('%s %s', devart_private.stops_in_words(v_stops), v_why ->> 'why'));
-    end if;
-    if v_task.status in ('TODO', 'IN_PROGRESS') then
-        v_why := v_why || coalesce((
-            select jsonb_build_object('approval_id', a.id, 'why', concat(
-                v_why ->> 'why', ' ', coalesce(
-                    'A call of ' || (a.detail ->> 'tool') || ' is waiting for approval.',
-                    'It waits for a user to say whether it does the same work as its record.')))
-            from devart.approvals a
-            where a.subject_id = v_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
-        ), '{}');
-    end if;
-    if v_task.attempt > 1 or v_task.replay_of is not null then
-        v_why := v_why || jsonb_build_object(
-            'replay_misses', devart_private.replay_misses(v_task.id),
-            'replay_changes', devart_private.replay_changes(v_task.id));
-    end if;
-    v_why := v_why || jsonb_build_object(
-        'denials', devart_private.denials_of_task(v_task),
-        'file_warnings', devart_private.file_warnings(v_task.id),
-        'unrecorded_tools', devart_private.unrecorded_tools(v_task.id));
-    return jsonb_build_object(
-            'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)
-        || jsonb_strip_nulls(v_why);
-end
 $$;
 
 -- Returns the stops and pauses that apply to a task.
@@ -24734,7 +24933,7 @@ begin
         from devart_private.stored_requests r where r.call_id = any (p_call_ids)
         union
         select u.day, u.owner_id, unnest((
-            select m.parts || m.previous from devart_private.model_messages m
+            select m.parts from devart_private.model_messages m
             where m.day = u.day and m.owner_id = u.owner_id and m.digest = u.digest))
         from used u where u.digest is not null
     )
@@ -30013,16 +30212,14 @@ set search_path = pg_catalog, pg_temp as $$
         then 'The provider rejected the request as invalid.' else p_error end
 $$;
 
--- The stored parts of a call's request. A body from before 0.6.0 has only the last part of each of
--- two chains, and model_messages.previous leads to the others.
+-- The stored parts of a call's request.
 create or replace view devart_private.stored_requests with (security_invoker) as
 select b.call_id, b.day,
     coalesce(b.conversation_id, c.task_id, c.agent_id, c.key_id, c.service_id) as owner_id,
-    coalesce(b.member_parts, array[b.members]) as members,
-    coalesce(b.message_parts, array[b.messages]) as messages, b.member_parts is null as is_chained
+    b.member_parts as members, b.message_parts as messages
 from devart_private.model_bodies b join devart.model_calls c on c.id = b.call_id;
 
--- Expands the groups or the chain in a list into the digests of its text parts, in order.
+-- Expands the groups in a list into the digests of its text parts, in order.
 create or replace function devart_private.expand_parts(
     p_request devart_private.stored_requests, p_list uuid[]
 )
@@ -30031,19 +30228,6 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_before uuid[];
 begin
-    if p_request.is_chained then
-        return array(
-            with recursive chain (digest, depth) as (
-                select p_list[1], 0
-                union all
-                select (
-                    select m.previous from devart_private.model_messages m
-                    where m.day = p_request.day and m.owner_id = p_request.owner_id
-                      and m.digest = c.digest), c.depth + 1
-                from chain c where c.digest is not null
-            )
-            select c.digest from chain c where c.digest is not null order by c.depth desc);
-    end if;
     while p_list is distinct from v_before loop
         v_before := p_list;
         p_list := array(
@@ -30127,11 +30311,9 @@ begin
         select m.* into v_part from devart_private.model_messages m
         where m.day = v_request.day and m.owner_id = v_request.owner_id and m.digest = v_next;
         excerpt := devart_private.excerpt(v_part.content, p_phrase);
-        v_stack := v_stack
-            || case when v_request.is_chained then array[v_part.previous] else v_part.parts end;
+        v_stack := v_stack || v_part.parts;
         -- The id of a group stands for the messages in it.
-        if v_request.is_chained or v_part.parts is not null
-           or v_next = any (v_request.members || v_request.messages) then
+        if v_part.parts is not null or v_next = any (v_request.members || v_request.messages) then
             part_ids := part_ids || v_next;
         end if;
     end loop;
@@ -34116,6 +34298,27 @@ set search_path = pg_catalog, pg_temp as $$
     where t.open_dependencies = 0 and t.status <> all (devart_private.finished_statuses())
 $$;
 
+-- The number of a campaign's places after a revision, or 0 while it holds after failures. Null if
+-- its template's max_parallel applies.
+create or replace function devart_private.revised_places(p_node devart.run_nodes)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select coalesce((
+            select 0 from devart_private.campaign_failures f
+            where (f.project_id, f.name) = (w.project_id, w.name) and f.failures >= 5
+        ), (
+            select (c.changes -> 'max_open')::int
+            from devart.workflows n join devart_private.campaign_revisions c on c.workflow_id = n.id
+            where (n.project_id, n.name) = (w.project_id, w.name) and n.version > w.version
+              and c.changes ? 'max_open'
+            order by n.version desc limit 1))
+        from devart.task_templates k join devart.workflows w on w.id = k.workflow_id
+        where k.id = p_node.template_id and k.assign is not null);
+end
+$$;
+
 -- Returns the explanation for a fan-out task that is waiting for its turn (max_parallel), or null
 -- for any other task.
 create or replace function devart_private.why_not_its_turn(p_task devart.tasks)
@@ -34127,7 +34330,7 @@ set search_path = pg_catalog, pg_temp as $$
             from (select t.id, t.title, t.status from devart_private.tasks_with_a_turn(n) t
                   where devart_private.may_see_task(t.id) limit 10) o), '[]')),
         'why', format('Waiting for its turn: of the %s tasks of %s, at most %s can run at once.',
-        n.items, k.key, k.max_parallel))
+        n.items, k.key, coalesce(devart_private.revised_places(n), k.max_parallel)))
     from devart.task_templates k
     join devart.run_nodes n on n.run_id = p_task.workflow_run_id and n.position = k.position
     where k.id = p_task.template_id and k.max_parallel is not null
@@ -34234,6 +34437,11 @@ declare
     v_first uuid := devart_private.next_in_turn(p_node, false);
     v_task_id uuid := devart_private.next_in_turn(p_node, true);
 begin
+    if devart_private.revised_places(p_node) is not null then
+        if devart_private.turns_left(p_node) < 1 then
+            return;
+        end if;
+    end if;
     if v_task_id is null then
         insert into devart_private.due_runs (run_id)
         select p_node.run_id where v_first is not null;
@@ -34319,7 +34527,8 @@ set search_path = pg_catalog, pg_temp
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     select least(
-        (select k.max_parallel from devart.task_templates k where k.id = p_node.template_id)
+        (select coalesce(devart_private.revised_places(p_node), k.max_parallel)
+         from devart.task_templates k where k.id = p_node.template_id)
             - count(*) filter (where not o.has_none),
         count(*) filter (where o.has_none and o.status = 'BLOCKED'))::int
     from (
@@ -36446,6 +36655,7 @@ begin
     loop
         continue when devart_private.lock_free_runs(array[v_run.id]) = '{}';
         if v_run.ends_at <= now() then
+            insert into devart_private.timed_out_runs values (v_run.id) on conflict do nothing;
             v_count := v_count + devart_private.fail_run(v_run.id, format(
                 'it ran for longer than timeout_seconds, which is %s', v_run.timeout_seconds))::int;
         else
@@ -39951,7 +40161,8 @@ begin
 end
 $$;
 
--- Binds the grants and approvals from before 0.8.0, which have no URL, to their server's.
+-- Binds the stored grants and approvals that have no URL to their server's. A migration cannot do
+-- that, because only the gateway knows the URL.
 create or replace function devart_private.adopt_server_url(p_server_id uuid, p_url_digest text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -49442,8 +49653,8 @@ begin
 end
 $$;
 
--- Counts the shown images and PDF pages in a result of short_files. Short forms that 0.8.0 saved
--- have no `pages`.
+-- Counts the shown images and PDF pages in a result of short_files. A stored short form may lack
+-- `pages`.
 create or replace function devart_private.count_media(
     p_task_id uuid, p_files jsonb, out images bigint, out pages bigint
 )
@@ -55595,7 +55806,7 @@ begin
         + devart_private.note_erased(p_erasure_id, 'tasks', array(
             select t.id from devart.tasks t where t.parent_task_id = any (p_ids)
             union all
-            select p.id from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+            select p.id from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
             join devart_private.assignments a on a.task_id = t.parent_task_id
             join devart.tasks p on p.id = a.task_id
             where u.task_id = any (p_ids) and (p.last_error = t.last_error
@@ -55690,7 +55901,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         where o.id = p_erasure.subject_id and c.id = any (p_call_ids)
     ), messages as materialized (
         -- Each message is read once, although every later turn has it too.
-        select m.digest, unnest(m.parts || m.previous) as part,
+        select m.digest, unnest(coalesce(m.parts, '{null}')) as part,
             m.content = (select e.sample from erased e)
             or (select bool_and(strpos(m.content, q) > 0) from unnest(p_erasure.quotes) q) as is_hit
         from devart_private.messages_of_calls(array(select c.id from calls c)) p
@@ -56128,7 +56339,7 @@ begin
     ('find tasks of the user', v_kind = 'user', 'devart.tasks', 'id', 'r.id < ($1).id', $sql$
         select devart_private.note_erased(($1).id, 'tasks', array_agg(r.id)) from {source} r
         where {batch} and r.workflow_run_id is null and ($1).subject_id in (r.created_by, (
-            select u.author from devart_private.issue_turns u where u.task_id = r.id))
+            select u.author from devart_private.coding_turns u where u.task_id = r.id))
           and $sql$ || v_project),
     -- A schedule's runs are the project's work, although they name the schedule's creator.
     ('find runs', v_kind in ('customer', 'user'), 'devart.workflow_runs', 'id', v_earlier, $sql$
@@ -57873,7 +58084,8 @@ create or replace function devart.set_github_rule(
     trust devart.task_trust default 'external', label text default null,
     budget_usd numeric default null, needs_approval boolean default true,
     checkout boolean default false, submodules text[] default null, ready boolean default false,
-    assignable boolean default false, base text default null, branch_prefix text default null
+    assignable boolean default false, base text default null, branch_prefix text default null,
+    mergeable boolean default false, allows_workflows boolean default false
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -57919,6 +58131,10 @@ begin
     elsif (assignable or num_nonnulls(base, branch_prefix) > 0) and v_event <> 'work' then
         perform devart_private.refuse_argument(
             'event', 'must be work for a rule that is assignable, or has a base or a prefix');
+    elsif mergeable and v_event <> 'work' then
+        perform devart_private.refuse_argument('mergeable', 'requires the event work');
+    elsif allows_workflows and v_event <> 'work' then
+        perform devart_private.refuse_argument('allows_workflows', 'requires the event work');
     elsif branch_prefix !~ '^[A-Za-z0-9._/-]{1,50}$'
           or not devart_private.is_branch_name(branch_prefix || 'devart') then
         perform devart_private.refuse_argument('branch_prefix',
@@ -57947,7 +58163,8 @@ begin
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
         repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
-        needs_approval, checkout, ready, assignable, base, branch_prefix, submodules)
+        needs_approval, checkout, ready, assignable, base, branch_prefix, mergeable,
+        allows_workflows, submodules)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
         coalesce(set_github_rule.priority,
@@ -57957,6 +58174,7 @@ begin
         set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
         set_github_rule.checkout is true, set_github_rule.ready is true,
         set_github_rule.assignable is true, set_github_rule.base, set_github_rule.branch_prefix,
+        set_github_rule.mergeable is true, set_github_rule.allows_workflows is true,
         array(select distinct lower(s) from unnest(set_github_rule.submodules) s order by 1))
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
@@ -57965,7 +58183,8 @@ begin
             needs_approval = excluded.needs_approval, checkout = excluded.checkout,
             submodules = excluded.submodules, ready = excluded.ready,
             assignable = excluded.assignable, base = excluded.base,
-            branch_prefix = excluded.branch_prefix, updated_at = now()
+            branch_prefix = excluded.branch_prefix, mergeable = excluded.mergeable,
+            allows_workflows = excluded.allows_workflows, updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then
@@ -58209,7 +58428,7 @@ begin
     if devart_private.is_archived(v_rule.project_id) then
         return devart_private.github_answer('ignored', 'the project of its rule is archived');
     elsif v_rule.id is null and exists (
-        select from devart_private.issues i
+        select from devart_private.coding_conversations i
         where i.repository = p_pull_request.repository and i.branch = p_about ->> 'head_ref'
           and i.number is null
     ) and not exists (
@@ -58299,15 +58518,16 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.github_links l
     where p_task_id is not null and l.task_id = p_before
        or p_run_id is not null and l.run_id = p_before;
-    insert into devart_private.issue_turns (
+    insert into devart_private.coding_turns (
         task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues, base_ref,
         base_commit, environment, submodules, merge_commit, merge_problem, pull_request_title,
-        withheld_message, has_given_environment, pull_base_ref, pull_base_commit)
+        withheld_message, has_given_environment, pull_base_ref, pull_base_commit, not_covered,
+        is_afresh, revision, runs_script)
     select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
         u.continues, u.base_ref, u.base_commit, u.environment, u.submodules, u.merge_commit,
         u.merge_problem, u.pull_request_title, u.withheld_message, u.has_given_environment,
-        u.pull_base_ref, u.pull_base_commit
-    from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
+        u.pull_base_ref, u.pull_base_commit, u.not_covered, u.is_afresh, u.revision, u.runs_script
+    from devart_private.coding_turns u where u.task_id = p_before and p_task_id is not null;
 $$;
 reset role;
 commit;
@@ -58343,6 +58563,13 @@ set max_parallel_workers_per_gather = 0 as $$
         where t.workflow_run_id = p_run_id and t.claimed_at is not null)
 $$;
 
+create or replace function devart_private.has_timed_out(p_task devart.tasks)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.status = 'FAILED'
+        and p_task.finished_at > p_task.claimed_at + make_interval(secs => p_task.timeout_seconds)
+$$;
+
 -- Returns the state of the linked task or run: waits (for an agent), asks (for approval), runs,
 -- done, skipped, failed, timed_out, cancelled, or gone (deleted).
 create or replace function devart_private.state_of_work(p_link devart_private.github_links)
@@ -58350,13 +58577,17 @@ returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_status text;
-    v_error text;
+    v_has_timed_out boolean;
 begin
     if p_link.task_id is not null then
-        select t.status, t.last_error into v_status, v_error
+        select t.status, devart_private.has_timed_out(t) into v_status, v_has_timed_out
         from devart.tasks t where t.id = p_link.task_id;
     else
-        select r.status, r.reason into v_status, v_error
+        select r.status, r.status = 'FAILED' and (
+            exists (select from devart_private.timed_out_runs o where o.run_id = r.id) or exists (
+                select from devart.tasks t
+                where t.workflow_run_id = r.id and devart_private.has_timed_out(t)))
+        into v_status, v_has_timed_out
         from devart.workflow_runs r where r.id = p_link.run_id;
     end if;
     return case
@@ -58368,9 +58599,7 @@ begin
         when v_status in ('DONE', 'COMPLETED') then 'done'
         when v_status = 'SKIPPED' then 'skipped'
         when v_status = 'CANCELLED' then 'cancelled'
-        -- Matches the message that time_out_tasks and time_out_runs write.
-        when v_status = 'FAILED' and v_error like '%ran for longer than timeout_seconds, which is%'
-            then 'timed_out'
+        when v_has_timed_out then 'timed_out'
         when v_status = 'FAILED' then 'failed'
         else 'waits' end;
 end
@@ -60214,15 +60443,134 @@ begin
         is_archived = excluded.is_archived, installation_id = excluded.installation_id,
         is_fork = excluded.is_fork, is_read_only = excluded.is_read_only;
     -- An old name stops redirecting when it is reused. A locked row is left to the next list.
-    update devart_private.issues i set name = g.name
+    update devart_private.coding_conversations i set name = g.name
     from devart_private.github_repositories g
     where g.id::text = i.repository and i.id = any (array(
         select o.id from devart_private.former_repository_names f
         join devart_private.github_repositories r on r.id = f.repository_id
-        join devart_private.issues o on o.repository = r.id::text
+        join devart_private.coding_conversations o on o.repository = r.id::text
         where lower(o.name) = f.name and lower(r.name) <> f.name
         for no key update of o skip locked));
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/instructions.sql ----
+
+begin;
+-- What an assignment is told to do: its payload and its prompt, with its campaign's revisions.
+
+-- The revisions that apply to a run. Each is named by the version of the workflow that it stored.
+create or replace function devart_private.revisions_of_run(p_run_id uuid)
+returns table (version int, changes jsonb) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select n.version, c.changes
+    from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
+    join devart.workflows n on (n.project_id, n.name) = (w.project_id, w.name)
+    join devart_private.campaign_revisions c on c.workflow_id = n.id
+    where r.id = p_run_id and n.version > w.version
+$$;
+
+-- The instructions of a conversation's assignment up to this revision, or with all of them. They
+-- have `revised` if a revision has changed the prompt or added a note. Null for an issue.
+create or replace function devart_private.instructions_of(p_issue_id uuid, p_revision int)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task constant devart.tasks := (
+        select t from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+        where a.issue_id = p_issue_id order by a.task_id desc limit 1);
+    v_all jsonb := v_task.payload || jsonb_build_object('prompt', v_task.description);
+    v_changes jsonb;
+begin
+    for v_changes in
+        select r.changes from devart_private.revisions_of_run(v_task.workflow_run_id) r
+        where r.version <= coalesce(p_revision, r.version) order by r.version
+    loop
+        v_all := v_all || (v_changes - 'note' - 'max_open') || jsonb_strip_nulls(jsonb_build_object(
+            'notes', coalesce(v_all -> 'notes', '[]') || (v_changes -> 'note'),
+            'revised', nullif(v_changes ?| '{prompt,note}', false)));
+    end loop;
+    return (select jsonb_object_agg(e.key, e.value) from jsonb_each(v_all) e
+        where e.value <> 'null');
+end
+$$;
+
+-- Until its commit is fixed, a turn has the newest.
+create or replace function devart_private.instructions_of_turn(p_turn devart_private.coding_turns)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.instructions_of(
+        p_turn.issue_id, case when p_turn.commit_id is not null
+            then coalesce(p_turn.revision, 0) end)
+$$;
+
+create or replace function devart_private.prompt_with_notes(p_prompt text, p_instructions jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(concat_ws(e'\n\n', p_prompt, (
+        select string_agg(n, e'\n\n') from jsonb_array_elements_text(p_instructions -> 'notes') n)),
+            '')
+$$;
+
+-- The last revision that changes the work itself, or 0.
+create or replace function devart_private.newest_revision(p_issue_id uuid)
+returns int language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(max(r.version), 0)
+    from devart_private.assignments a join devart.tasks t on t.id = a.task_id,
+        devart_private.revisions_of_run(t.workflow_run_id) r
+    where a.issue_id = p_issue_id and r.changes - 'max_open' <> '{}'
+$$;
+
+-- The revision with which a conversation's work was made. Null before any work. A turn that has
+-- failed or was cancelled counts only if there is no other.
+create or replace function devart_private.revision_of_work(p_issue_id uuid)
+returns int language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(u.revision, 0)
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
+    where u.issue_id = p_issue_id and (u.subject is not null and u.commit_id is not null
+        or t.status = 'FAILED' and (u.subject is not null or u.kind = 'screening'))
+    order by t.status in ('FAILED', 'CANCELLED') and (
+            select p.state from devart_private.proposals p where p.task_id = t.id
+            order by p.created_at desc limit 1) is distinct from 'returned',
+        u.created_at desc
+    limit 1
+$$;
+
+create or replace function devart_private.has_earlier_instructions(p_issue_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when n = 0 then false
+        else coalesce(devart_private.revision_of_work(p_issue_id) < n, false) end
+    from devart_private.newest_revision(p_issue_id) n
+$$;
+
+-- Null unless the conversation is that of an assignment without a prompt.
+create or replace function devart_private.why_no_model(p_issue_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select 'The assignment has no prompt, so it calls no model. To change its script or to add a '
+        'prompt: devart campaign revise NAME --redo'
+    from devart_private.instructions_of(p_issue_id, null) g where not g ? 'prompt'
+$$;
+
+-- When a turn starts its coding agent: first, if_needed, or never.
+create or replace function devart_private.agent_of_turn(
+    p_turn devart_private.coding_turns, p_instructions jsonb
+)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_instructions ? 'dry_run' or p_turn.kind = 'screening'
+            or not p_instructions ? 'prompt'
+                and (p_turn.is_afresh or p_turn.kind in ('update', 'outdated')) then 'never'
+        when p_turn.kind = 'update'
+            or p_turn.runs_script and (p_turn.is_afresh or p_turn.kind = 'outdated')
+                then 'if_needed'
+        else 'first' end
 $$;
 reset role;
 commit;
@@ -60238,7 +60586,7 @@ create or replace function devart_private.included_in_turns(p_issue_id uuid, p_c
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select array(
-        select unnest(u.included) from devart_private.issue_turns u
+        select unnest(u.included) from devart_private.coding_turns u
         where u.issue_id = p_issue_id and (u.checked_commit is null or u.checked_commit = p_commit))
 $$;
 
@@ -60248,12 +60596,12 @@ create or replace function devart_private.checks_have_used_their_turns(p_issue_i
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select '{checks,checks,checks}' = array(
-        select u.kind from devart_private.issue_turns u
+        select u.kind from devart_private.coding_turns u
         where u.issue_id = p_issue_id and u.subject is not null and not (
             u.commit_id is null
             and (select t.status from devart.tasks t where t.id = u.task_id) = 'CANCELLED'
             and exists (
-                select from devart_private.issue_turns e
+                select from devart_private.coding_turns e
                 where e.issue_id = p_issue_id and e.checked_commit = u.checked_commit
                   and e.created_at < u.created_at))
         order by u.created_at desc limit 3)
@@ -60303,11 +60651,23 @@ returns devart.tasks language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_mark constant text := devart_private.withheld_mark();
-    v_turn constant devart_private.issue_turns :=
-        (select u from devart_private.issue_turns u where u.task_id = p_task.id);
+    v_turn constant devart_private.coding_turns :=
+        (select u from devart_private.coding_turns u where u.task_id = p_task.id);
 begin
     p_task.description :=
         replace(p_task.description, v_mark, coalesce(v_turn.withheld_message, v_mark));
+    if v_turn.is_afresh and v_turn.kind <> 'screening' then
+        select devart_private.prompt_with_notes(case
+            when v_turn.kind = 'redo' then concat_ws(e'\n\n', 'The instructions were revised. The '
+                'earlier ones no longer hold, so undo any work that does not fit these:',
+                g ->> 'prompt')
+            -- An assignment that continues another has a user's message as its prompt.
+            when g ? 'revised' then concat_ws(e'\n\n', g ->> 'prompt', (
+                select nullif(p_task.description, g ->> 'prompt') from devart_private.assignments a
+                where a.issue_id = v_turn.issue_id and a.task_id < p_task.parent_task_id limit 1))
+            else p_task.description end, g)
+        into p_task.description from devart_private.instructions_of_turn(v_turn) g;
+    end if;
     p_task.result := coalesce(v_turn.withheld_result, p_task.result);
     p_task.last_error := coalesce((
         select e.value from jsonb_each_text(v_turn.withheld_errors) e
@@ -60331,20 +60691,20 @@ begin
     end if;
     if old.status = 'IN_PROGRESS' and new.last_error <> v_cause
        and new.last_error is distinct from old.last_error then
-        update devart_private.issue_turns u
+        update devart_private.coding_turns u
         set withheld_errors = coalesce(u.withheld_errors, '{}')
             || jsonb_build_object(old.attempt, new.last_error)
         where u.task_id = new.id;
         new.last_error := v_cause || e'\n' || v_mark;
     end if;
     if new.status = 'DONE' and old.status <> 'DONE' and new.result is not null then
-        update devart_private.issue_turns u set withheld_result = new.result
+        update devart_private.coding_turns u set withheld_result = new.result
         where u.task_id = new.id;
         new.result := case
             when old.status <> 'IN_PROGRESS'
                 then new.result || jsonb_build_object('summary', v_mark)
             when devart_private.reply_in(new.result) is null or exists (
-                select from devart_private.issue_turns u
+                select from devart_private.coding_turns u
                 where u.task_id = new.id and devart_private.answers_prompt(u)) then to_jsonb(v_mark)
             else jsonb_build_object(
                 'comment', jsonb_build_object('body', devart_private.reply_in(new.result))) end;
@@ -60352,14 +60712,13 @@ begin
     return new;
 end
 $$;
--- A fork or a replay of a turn has its repository, but no conversation.
 
 -- A request for changes has the code of each line that it comments on.
 create or replace function devart_private.withhold_note()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    update devart_private.issue_turns u set withheld_note = new.comment
+    update devart_private.coding_turns u set withheld_note = new.comment
     from devart.approvals a
     where new.is_revision and a.id = new.approval_id and u.task_id = a.subject_id
       and a.detail ? 'proposal_id' and devart_private.withholds_code(a.project_id);
@@ -60377,7 +60736,7 @@ create or replace function devart_private.whole_note(p_approval devart.approvals
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce((
-        select u.withheld_note from devart_private.issue_turns u
+        select u.withheld_note from devart_private.coding_turns u
         where u.task_id = p_approval.subject_id and p_approval.note = devart_private.withheld_mark()
     ), p_approval.note)
 $$;
@@ -60402,7 +60761,7 @@ begin
             'last_error', (case when v_has_output then v_whole else v_task end).last_error,
             'errors', coalesce(case when v_has_output then u.withheld_errors end, '{}'),
             'summary', p.body)
-        from devart_private.issue_turns u cross join devart_private.last_proposal(u.task_id) l
+        from devart_private.coding_turns u cross join devart_private.last_proposal(u.task_id) l
         left join devart_private.proposals p on p.id = l.id
         where u.task_id = v_task.id);
 end
@@ -60417,7 +60776,9 @@ begin;
 -- which checks its sender and gathers its text, and then calls start_issue_turn.
 
 -- The App may have been installed again since the conversation's last event.
-create or replace function devart_private.installation_of_issue(p_issue devart_private.issues)
+create or replace function devart_private.installation_of_issue(
+    p_issue devart_private.coding_conversations
+)
 returns bigint language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(max(n.id), p_issue.installation_id) from devart_private.github_installations o
@@ -60426,7 +60787,9 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Tells a conversation apart from the others of its repository.
-create or replace function devart_private.place_of_issue(p_issue devart_private.issues)
+create or replace function devart_private.place_of_issue(
+    p_issue devart_private.coding_conversations
+)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(p_issue.number::text, p_issue.branch)
@@ -60434,7 +60797,7 @@ $$;
 
 -- Queues a message about a conversation. Returns whether a bridge will get it.
 create or replace function devart_private.message_about_issue(
-    p_topic text, p_issue devart_private.issues, p_message jsonb
+    p_topic text, p_issue devart_private.coding_conversations, p_message jsonb
 )
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -60461,9 +60824,9 @@ $$;
 create or replace function devart_private.open_issue(
     p_project_id uuid, p_repository text, p_number int
 )
-returns devart_private.issues language sql stable
+returns devart_private.coding_conversations language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.issues i
+    select i.* from devart_private.coding_conversations i
     where i.repository = p_repository and i.number = p_number and i.project_id = p_project_id
       and coalesce(i.pull_state, 'open') = 'open'
     order by i.id desc limit 1
@@ -60471,7 +60834,7 @@ $$;
 
 -- The conversation whose pull request or branch an event is about, or null.
 create or replace function devart_private.issue_of_pull_event(p_payload jsonb)
-returns devart_private.issues language plpgsql stable
+returns devart_private.coding_conversations language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_repository constant text := devart_private.github_repository(p_payload);
@@ -60485,7 +60848,7 @@ declare
     ] || array(select jsonb_path_query(p_payload, '$.branches[*].name') #>> '{}');
 begin
     return (
-        select i from devart_private.issues i
+        select i from devart_private.coding_conversations i
         where i.repository = v_repository and (i.pull_number = v_number
             or i.branch = any (v_branches) and (i.pull_number = v_number) is not false)
         order by i.id desc limit 1);
@@ -60564,7 +60927,7 @@ declare
     v_is_on_issue constant boolean := v_request ->> 'issue' is not null;
     v_number constant int := devart_private.github_integer(
         coalesce(p_payload #> '{issue,number}', p_payload #> '{pull_request,number}'));
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_subject text;
     v_task_id uuid;
 begin
@@ -60598,7 +60961,7 @@ begin
     v_subject := devart_private.github_name(concat_ws(
         ' ', v_key, devart_private.place_of_issue(v_issue), v_request ->> 'kind',
         v_request ->> 'id'));
-    select u.task_id into v_task_id from devart_private.issue_turns u where u.subject = v_subject;
+    select u.task_id into v_task_id from devart_private.coding_turns u where u.subject = v_subject;
     if found and v_request ->> 'kind' <> 'checks' then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
     end if;
@@ -60612,7 +60975,7 @@ begin
             'at', coalesce(devart_private.github_moment(v_request -> 'at'), now()),
             'known', devart_private.included_in_turns(v_issue.id, v_request ->> 'head_sha'),
             'since', (
-                select max(u.event_at) from devart_private.issue_turns u
+                select max(u.event_at) from devart_private.coding_turns u
                 where u.issue_id = v_issue.id and u.kind in ('label', 'comment')
                   and u.is_on_issue = v_is_on_issue)))
         then 'waiting for the bridge to check it with GitHub'
@@ -60625,7 +60988,8 @@ create or replace function devart_private.follow_own_pull_request(p_payload json
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_pull_event(p_payload);
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_pull_event(p_payload);
     v_at constant timestamptz := coalesce(
         devart_private.github_moment(p_payload #> '{pull_request,updated_at}'), now());
     v_state constant text := case
@@ -60662,13 +61026,14 @@ begin
     if p_event = 'pull_request' then
         perform devart_private.follow_own_pull_request(p_payload);
     elsif p_event = 'repository' and v_action = 'renamed' then
-        update devart_private.issues i set name = coalesce(
+        update devart_private.coding_conversations i set name = coalesce(
             devart_private.github_full_name(p_payload #>> '{repository,full_name}'), i.name)
         where i.repository = v_key;
     elsif p_event in ('issues', 'repository') and v_action in ('closed', 'deleted', 'transferred')
     then
         v_open := array(
-            select u.task_id from devart_private.issues i, devart_private.open_turns(i.id) u
+            select u.task_id
+            from devart_private.coding_conversations i, devart_private.open_turns(i.id) u
             where i.repository = v_key and (p_event = 'repository'
                 or i.number = devart_private.github_integer(p_payload #> '{issue,number}'))
               -- A late event leaves the turns that followed the issue's reopening.
@@ -60692,16 +61057,17 @@ begin;
 -- The turns of a conversation: starting and cancelling them.
 
 create or replace function devart_private.issue_of_task(p_task_id uuid)
-returns devart_private.issues language sql stable
+returns devart_private.coding_conversations language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    select i.* from devart_private.coding_turns u
+    join devart_private.coding_conversations i on i.id = u.issue_id
     where u.task_id = p_task_id
 $$;
 
 create or replace function devart_private.open_turns(p_issue_id uuid)
-returns setof devart_private.issue_turns language sql stable
+returns setof devart_private.coding_turns language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select u.* from devart_private.issue_turns u
+    select u.* from devart_private.coding_turns u
     where u.issue_id = p_issue_id and u.subject is not null
       and (select t.status from devart.tasks t where t.id = u.task_id)
           <> all (devart_private.finished_statuses())
@@ -60716,7 +61082,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The work rule that covers a conversation now, or null.
-create or replace function devart_private.rule_of_issue(p_issue devart_private.issues)
+create or replace function devart_private.rule_of_issue(p_issue devart_private.coding_conversations)
 returns devart.github_rules language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select r.* from devart_private.rule_of_repository(p_issue.name, 'work') r
@@ -60750,30 +61116,34 @@ set search_path = pg_catalog, pg_temp as $$
         array(select u.task_id from devart_private.open_turns(p_issue_id) u),
         format('The pull request was %s.', p_state))
     where p_state <> 'open';
-    update devart_private.issues i
-    set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at), pull_etag = null,
+    update devart_private.coding_conversations i
+    set pull_state = p_state, pull_updated_at = coalesce(p_at, i.pull_updated_at),
         pull_closed_at = case when p_state = 'closed' then coalesce(i.pull_closed_at, now()) end
     where i.id = p_issue_id;
 $$;
 
-create or replace function devart_private.fail_turn(p_task_id uuid, p_error text)
+create or replace function devart_private.fail_turn(
+    p_task_id uuid, p_error text, p_cause text default null, p_line int default null
+)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
+    update devart_private.coding_turns u set failure_cause = p_cause, failure_line = p_line
+    where u.task_id = p_task_id and p_cause is not null;
     update devart.tasks t
     set status = 'FAILED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = left(p_error, 10000)
     where t.id = p_task_id and t.status <> all (devart_private.finished_statuses())
 $$;
 
--- Creates a turn. p_turn has its message, logs and pictures, and its columns of issue_turns.
+-- Creates a turn. p_turn has its message, logs and pictures, and its columns of coding_turns.
 create or replace function devart_private.insert_issue_turn(p_turn jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_turn devart_private.issue_turns :=
-        jsonb_populate_record(null::devart_private.issue_turns, p_turn);
-    v_issue constant devart_private.issues :=
-        (select i from devart_private.issues i where i.id = v_turn.issue_id);
+    v_turn devart_private.coding_turns :=
+        jsonb_populate_record(null::devart_private.coding_turns, p_turn);
+    v_issue constant devart_private.coding_conversations :=
+        (select i from devart_private.coding_conversations i where i.id = v_turn.issue_id);
     v_rule constant devart.github_rules := devart_private.rule_of_issue(v_issue);
     v_parent constant devart.tasks := (
         select a from devart_private.assignment_of_issue(v_issue.id) a
@@ -60803,14 +61173,14 @@ begin
     v_turn.created_at := clock_timestamp();
     v_turn.event_at := coalesce(v_turn.event_at, now());
     v_turn.is_on_issue := v_turn.is_on_issue is true;
-    insert into devart_private.issue_turns values (v_turn.*);
+    insert into devart_private.coding_turns values (v_turn.*);
     perform devart_private.attach_input(v_task, f)
     from unnest('{logs,pictures}'::text[]) k, jsonb_array_elements(nullif(p_turn -> k, 'null')) f;
     perform devart_private.inherit_inputs(v_turn);
     perform devart_private.copy_file(f, v_task.id) from (
         select distinct on (o.name) o.* from devart_private.assignments a
         join devart_private.files o on o.task_id = a.task_id and o.kind = 'input'
-        where a.issue_id = v_issue.id and o.name not in (
+        where a.issue_id = v_issue.id and v_turn.kind <> 'screening' and o.name not in (
             select h.name from devart_private.files h where h.task_id = v_task.id)
         order by o.name, a.task_id desc) s join devart_private.files f using (upload_id);
     -- A task with a parent does not get the project's default by itself.
@@ -60847,21 +61217,21 @@ $$;
 create or replace function devart_private.issue_for_request(
     p_rule devart.github_rules, p_event jsonb, p_title text
 )
-returns devart_private.issues language plpgsql
+returns devart_private.coding_conversations language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_key constant text := p_event ->> 'repository_key';
     v_number constant int := p_event ->> 'issue_number';
-    v_issue devart_private.issues :=
+    v_issue devart_private.coding_conversations :=
         devart_private.open_issue(p_rule.project_id, v_key, v_number);
 begin
     if p_event ->> 'issue' is null then
         return (
-            select i from devart_private.issues i
+            select i from devart_private.coding_conversations i
             where i.repository = v_key and i.branch = p_event ->> 'branch'
               and i.project_id = p_rule.project_id);
     elsif v_issue.id is null then
-        insert into devart_private.issues as i (
+        insert into devart_private.coding_conversations as i (
             project_id, repository, name, number, title, url, conversation, base, branch)
         values (
             p_rule.project_id, v_key, p_event ->> 'repository', v_number,
@@ -60881,7 +61251,7 @@ create or replace function devart_private.refuse_turn_request(p_event jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_place devart_private.issues;
+    v_place devart_private.coding_conversations;
 begin
     if p_event ->> 'branch' is not null then
         return devart_private.github_answer('ignored', 'its conversation was deleted');
@@ -60909,12 +61279,12 @@ declare
     v_rule constant devart.github_rules :=
         devart_private.rule_of_repository(p_event ->> 'repository', 'work');
     v_is_for_checks constant boolean := p_event ->> 'kind' = 'checks';
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_checks jsonb;
     v_task_id uuid;
 begin
     perform devart_private.lock_check_names(p_event ->> 'repository_key');
-    select u.task_id into v_task_id from devart_private.issue_turns u
+    select u.task_id into v_task_id from devart_private.coding_turns u
     where u.subject = p_event ->> 'id' and not p_event ? 'checks';
     if found then
         return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
@@ -60923,13 +61293,13 @@ begin
             'ignored', 'its rule was removed, or the project of its rule is archived');
     end if;
     -- A cancellation of the assignment then either precedes the turn or cancels it.
-    perform from devart_private.issues i, devart_private.assignment_of_issue(i.id) a
+    perform from devart_private.coding_conversations i, devart_private.assignment_of_issue(i.id) a
     join devart.tasks t on t.id = a.id
     where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
     for no key update of t;
     -- The bridge adds pull_state if devart has missed the end of the pull request.
     perform devart_private.set_pull_state(i.id, p_event ->> 'pull_state', null)
-    from devart_private.issues i
+    from devart_private.coding_conversations i
     where i.repository = p_event ->> 'repository_key' and i.branch = p_event ->> 'branch'
       and p_event ->> 'pull_state' in ('closed', 'merged') and i.pull_state = 'open';
     v_issue := devart_private.issue_for_request(v_rule, p_event, p_title);
@@ -60942,6 +61312,8 @@ begin
               not in ('WAITING', 'FAILED') then
         return devart_private.github_answer(
             'ignored', 'its assignment has ended: comment /devart to start a turn');
+    elsif devart_private.why_no_model(v_issue.id) is not null then
+        return devart_private.github_answer('ignored', devart_private.why_no_model(v_issue.id));
     elsif p_event ? 'checks' and v_checks is null then
         return devart_private.github_answer('ignored', 'each failed check already has a turn');
     elsif v_is_for_checks and devart_private.checks_have_used_their_turns(v_issue.id) then
@@ -60949,7 +61321,7 @@ begin
             'ignored', 'checks have started three turns in a row: comment /devart to continue');
     end if;
     perform devart_private.make_way_for_turn(v_issue.id, not v_is_for_checks);
-    update devart_private.issues i
+    update devart_private.coding_conversations i
     set name = p_event ->> 'repository', title = coalesce(p_title, i.title),
         installation_id = (p_event ->> 'installation_id')::bigint
     where i.id = v_issue.id;
@@ -61011,8 +61383,9 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if old.status = any (devart_private.finished_statuses()) and exists (
-        select from devart_private.issue_turns u
-        join devart_private.issue_turns l on l.issue_id = u.issue_id and l.created_at > u.created_at
+        select from devart_private.coding_turns u
+        join devart_private.coding_turns l on l.issue_id = u.issue_id
+            and l.created_at > u.created_at
         where u.task_id = new.id and l.commit_id is not null
           and ((devart_private.last_proposal(l.task_id)).id is not null
               or l.task_id in (select o.task_id from devart_private.open_turns(u.issue_id) o))
@@ -61036,9 +61409,11 @@ begin
         devart_private.concurrency_key_id(new.project_id, new.concurrency_key))
     where old.status in ('WAITING', 'AWAITING_APPROVAL')
       and new.status = any (devart_private.finished_statuses());
-    update devart_private.issue_turns u set outage_since = null
+    update devart_private.coding_turns u set outage_since = null
     where u.task_id = new.id and u.outage_since is not null
       and new.status not in ('TODO', 'SCHEDULED', 'IN_PROGRESS');
+    update devart_private.coding_turns u set failure_cause = null, failure_line = null
+    where u.task_id = new.id and u.failure_cause is not null and new.status <> 'FAILED';
     insert into devart_private.changed_assignments
     select a.task_id from devart_private.assignments a
     where a.task_id = new.parent_task_id
@@ -61066,7 +61441,7 @@ begin
         array_agg(d.issue_id) filter (where o.status in ('WAITING', 'FAILED'))
     into v_assigned, v_open from deleted d join old_tasks o on o.id = d.task_id;
     with deleted as (
-        delete from devart_private.issue_turns u
+        delete from devart_private.coding_turns u
         where u.task_id = any (array(select o.id from old_tasks o)) returning u.issue_id
     )
     select array_agg(d.issue_id) into v_ids from deleted d;
@@ -61078,9 +61453,9 @@ begin
     from unnest(v_open) i;
     insert into devart_private.changed_assignments
     select a.task_id from devart_private.assignments a where a.issue_id = any (v_ids);
-    delete from devart_private.issues i
+    delete from devart_private.coding_conversations i
     where i.id = any (v_ids || v_assigned)
-      and not exists (select from devart_private.issue_turns u where u.issue_id = i.id)
+      and not exists (select from devart_private.coding_turns u where u.issue_id = i.id)
       and not exists (select from devart_private.assignments a where a.issue_id = i.id);
     return null;
 end
@@ -61114,20 +61489,21 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The turn whose event on GitHub this one answers: itself, unless it only reworks a proposal.
-create or replace function devart_private.answered_turn(p_turn devart_private.issue_turns)
-returns devart_private.issue_turns language sql stable
+create or replace function devart_private.answered_turn(p_turn devart_private.coding_turns)
+returns devart_private.coding_turns language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select u.* from devart_private.issue_turns u
+    select u.* from devart_private.coding_turns u
     where u.issue_id = p_turn.issue_id and u.created_at <= p_turn.created_at
       and u.subject is not null and u.kind not in ('revision', 'outdated')
     order by u.created_at desc limit 1
 $$;
 
 -- Whether the request came from an assignment's user, so that GitHub has not seen it.
-create or replace function devart_private.answers_prompt(p_turn devart_private.issue_turns)
+create or replace function devart_private.answers_prompt(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce((devart_private.answered_turn(p_turn)).kind = 'prompt', false)
+    select coalesce(
+        (devart_private.answered_turn(p_turn)).kind in ('prompt', 'redo', 'update'), false)
 $$;
 
 -- Posts a finished turn's reply where the request was made. The reply to a prompt stays in devart,
@@ -61140,7 +61516,8 @@ set search_path = pg_catalog, pg_temp as $$
             case when a.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
         'thread_id', a.thread_id, 'commit', coalesce(p.commit_id, u.commit_id),
         'kind', 'devart/reply/' || p_task_id, 'body', r.body))
-    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    from devart_private.coding_turns u
+    join devart_private.coding_conversations i on i.id = u.issue_id
     left join devart_private.proposals p on p.id = (devart_private.last_proposal(p_task_id)).id
         and p.state = 'published' and p.commit_id = p_result ->> 'commit',
         devart_private.answered_turn(u) a, lateral (select case
@@ -61150,7 +61527,7 @@ set search_path = pg_catalog, pg_temp as $$
             when not p.opens_pull_request or left(p.reply, 20000) <> p.body then p.reply
         end) r (body)
     where u.task_id = p_task_id and u.subject is not null and r.body ~ '[^[:space:]]'
-      and (a.kind <> 'prompt' or p.id is not null)
+      and (not devart_private.answers_prompt(u) or p.id is not null)
 $$;
 reset role;
 commit;
@@ -61162,7 +61539,7 @@ begin;
 
 -- The entries that the bridge read from the default branch, numbered from 0. Each has a source for
 -- the proxy, or else a problem. The current rule decides, so removing a name ends access at once.
--- A public repository has a key of its own, so that an older bridge cannot fetch it with a token.
+-- A public repository has a key of its own, so that the bridge fetches it without a token.
 create or replace function devart_private.submodules_of_turn(p_task_id uuid)
 returns table (number bigint, path text, url text, source jsonb, problem text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -61170,7 +61547,8 @@ set search_path = pg_catalog, pg_temp as $$
         case when a.source is null then coalesce(s.problem, format(
             '%s is private or does not exist, so an admin must add --submodule %1$s to the work '
             'rule before devart fetches it.', s.repository)) end
-    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
+    from devart_private.coding_turns u
+    join devart_private.coding_conversations i on i.id = u.issue_id,
         devart_private.rule_of_issue(i) r,
         jsonb_array_elements(u.submodules) with ordinality e (entry, place),
         jsonb_to_record(e.entry)
@@ -61212,7 +61590,7 @@ $$;
 
 -- Gives a new turn the files of the turn before it. Its prompt repeats the earlier messages, so it
 -- needs their pictures. It needs the logs only if it continues that turn's work.
-create or replace function devart_private.inherit_inputs(p_turn devart_private.issue_turns)
+create or replace function devart_private.inherit_inputs(p_turn devart_private.coding_turns)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.copy_file(f, p_turn.task_id)
@@ -61220,7 +61598,7 @@ set search_path = pg_catalog, pg_temp as $$
     where (f.name ^@ 'picture-' or t.status <> 'DONE' and p_turn.kind <> 'checks')
       and f.name not in (select h.name from devart_private.files h where h.task_id = p_turn.task_id)
       and t.id = (
-        select u.task_id from devart_private.issue_turns u
+        select u.task_id from devart_private.coding_turns u
         where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
           and u.subject is not null
         order by u.created_at desc limit 1)
@@ -61234,28 +61612,6 @@ begin;
 -- The comment that shows the state of a conversation's turns: on its issue, or on the pull request
 -- of an assignment.
 
--- The cause of a failure that a maintainer can fix in the repository, or null. An error may contain
--- secrets, so only fixed words and a line number are taken from it.
-create or replace function devart_private.public_cause(p_error text)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(
-        '`.github/devart.yml` is invalid at line ' || substring(
-            p_error from '^The checkout failed: [.]github/devart[.]yml, line ([0-9]{1,5}):'),
-        '`.github/devart.yml` is ' || substring(p_error from
-            '^The checkout failed: [.]github/devart[.]yml is '
-            '(larger than 64 KiB|not a regular file)'),
-        '`' || m.parts[1] || '` in `.github/devart.yml` '
-            || coalesce(m.parts[2], 'failed'),
-        case when p_error ~ '^(setup|services) in the assignment''s environment failed'
-                then 'A script of the assignment''s environment failed'
-            when p_error ^@ '--setup failed' then 'The runner''s `--setup` failed'
-            when devart_private.names_outage(p_error)
-                then 'The model''s provider was still unavailable after a day' end)
-    from regexp_match(p_error, '^(setup|services) in [.]github/devart[.]yml failed'
-        '(?: [(]it (changed tracked files))?') m (parts)
-$$;
-
 -- An agent must claim a turn to decline it. So after a decline, an attempt counts as work only once
 -- it has lasted longer than the runner waits for a checkout. After an outage, the provider must
 -- also have answered.
@@ -61263,7 +61619,7 @@ create or replace function devart_private.may_be_declined_again(p_task devart.ta
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_task.status = 'IN_PROGRESS' and exists (
-            select from devart_private.issue_turns u where u.task_id = p_task.id and u.is_declined)
+            select from devart_private.coding_turns u where u.task_id = p_task.id and u.is_declined)
         and (p_task.claimed_at > now() - interval '30 seconds'
             or devart_private.outage_deadline(p_task.id) is not null and not exists (
                 select from devart.model_calls c
@@ -61277,47 +61633,26 @@ create or replace function devart_private.report_turn(p_task devart.tasks)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
-    v_state constant text := (devart_private.last_proposal(p_task.id)).state;
-    v_place constant text := case when v_issue.number is null then 'pull request' else 'issue' end;
+    v_issue constant devart_private.coding_conversations := devart_private.issue_of_task(p_task.id);
     v_is_declined constant boolean :=
         devart_private.is_declined(p_task) or devart_private.may_be_declined_again(p_task);
-    v_text constant text := case
-        when v_is_declined and devart_private.outage_deadline(p_task.id) is not null
-            then 'The model''s provider is unavailable. devart keeps trying for up to a day.'
-        when v_is_declined then format('This %s is waiting for an agent that can work on it. '
-            '`devart why %s` has the reason.', v_place, p_task.id)
-        when p_task.status = 'TODO' and p_task.attempt = 0
-            then format('devart has queued this %s.', v_place)
-        when p_task.status = 'IN_PROGRESS' then format('An agent is working on this %s.', v_place)
-        when v_state = 'pending' then 'The agent''s change is waiting for approval.'
-        when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
-        when v_state = 'published' then 'The agent''s change is published.'
-        when p_task.status = 'DONE' then 'The agent finished without a change.' || case
-            when (select u.continues from devart_private.issue_turns u
-                  where u.task_id = p_task.id) is null then ''
-            when not devart_private.has_only_replied(p_task)
-                then ' It dropped its earlier, unpublished change.'
-            else ' Comment `/devart` to continue with its earlier, unpublished change.' end
-        when p_task.status = 'FAILED'
-            then coalesce(devart_private.public_cause(p_task.last_error), 'The work failed')
-                || ', and devart has the details. Comment `/devart` to try again.'
-        when p_task.status <> 'CANCELLED' then null
-        when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
-        when v_state = 'rejected' then 'The agent''s change was not approved.'
-        else 'The work was cancelled.'
-    end || coalesce(' ' || devart_private.why_not_merged(p_task.id), '')
-        || coalesce((
-            select format(' devart could not fetch %s of the attachments, so describe in a comment '
-                'what the agent needs from them.', u.unfetched_attachments)
-            from devart_private.issue_turns u
-            where u.task_id = p_task.id and u.unfetched_attachments > 0), '')
-        || case when v_issue.number is null then ''
-            else coalesce(' Pull request: #' || v_issue.pull_number, '') end;
+    v_text constant text := (
+        select devart_private.compose_turn_report(jsonb_build_object(
+            'task_id', p_task.id, 'stage', case when p_task.status = 'TODO' and p_task.attempt = 0
+                then 'new' else lower(p_task.status::text) end,
+            'proposal', (devart_private.last_proposal(p_task.id)).state,
+            'is_declined', v_is_declined is true,
+            'awaits_provider', devart_private.outage_deadline(p_task.id) is not null,
+            'cause', u.failure_cause, 'line', u.failure_line, 'keeps_earlier_change',
+            case when u.continues is not null then devart_private.has_only_replied(p_task) end,
+            'conflict', devart_private.why_not_merged(p_task.id),
+            'unfetched_attachments', u.unfetched_attachments,
+            'has_issue', v_issue.number is not null, 'pull_number', v_issue.pull_number))
+        from devart_private.coding_turns u where u.task_id = p_task.id and u.kind <> 'screening');
 begin
-    update devart_private.issue_turns u set is_declined = v_is_declined
+    update devart_private.coding_turns u set is_declined = v_is_declined
     where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
-    update devart_private.issue_turns u set reported = v_text
+    update devart_private.coding_turns u set reported = v_text
     where u.task_id = p_task.id and v_text <> coalesce(u.reported, '')
       and not devart_private.answers_prompt(u) and not exists (
           select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
@@ -61340,7 +61675,7 @@ begin
     for v_task in
         select t.* from devart.tasks t
         where t.id = any (array(
-                select u.task_id from devart_private.issue_turns u where u.is_declined))
+                select u.task_id from devart_private.coding_turns u where u.is_declined))
           and t.status = 'IN_PROGRESS' and not devart_private.may_be_declined_again(t)
         order by t.id limit p_limit for no key update skip locked
     loop
@@ -61353,33 +61688,135 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/coding/ruling_out.sql ----
+
+begin;
+-- Why an assignment is not needed, and its screening while it waits for a place in its campaign.
+
+-- The core's Screening, or null.
+create or replace function devart_private.screening_of(
+    p_task devart.tasks, p_assignment devart_private.assignments
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_assignment.is_screened then (
+            select case when t.status = 'FAILED' then 'failed'
+                when t.status = 'DONE' and u.goal_on_base = 'met' then 'ruled_out' end
+            from devart.tasks t join devart_private.coding_turns u on u.task_id = t.id
+            where t.id = p_assignment.screening_id)
+        when p_assignment.key is not null then 'due' end
+    where p_task.status = 'BLOCKED' and p_task.payload ? 'screening' and not p_task.needs_approval
+$$;
+
+-- The turn has no subject, so it is no part of the conversation.
+create or replace function devart_private.start_screening(p_task_id uuid, p_issue_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turn_id constant uuid := devart_private.add_issue_turn(jsonb_build_object(
+        'issue_id', p_issue_id, 'kind', 'screening', 'is_afresh', true,
+        'message', 'Check whether the repository needs the change.'));
+begin
+    update devart_private.assignments a set is_screened = true, screening_id = v_turn_id
+    where a.task_id = p_task_id;
+end
+$$;
+
+create or replace function devart_private.why_ruled_out(p_ruled_out_by text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case p_ruled_out_by when 'only_if' then 'The condition is not met'
+        when 'script' then 'The script changed nothing'
+        when 'base' then 'The base branch already has the change'
+        else 'The goal is already met' end || ', so no change is needed.'
+$$;
+
+create or replace function devart_private.why_not_needed(p_issue_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.why_ruled_out(u.ruled_out_by) from devart_private.coding_turns u
+    where u.issue_id = p_issue_id and u.goal_on_base = 'met' order by u.created_at desc limit 1
+$$;
+
+create or replace function devart_private.is_known_needed(p_issue_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select u.goal_on_base = 'failed' from devart_private.coding_turns u
+        where u.issue_id = p_issue_id and u.goal_on_base is not null
+        order by u.created_at desc limit 1), false)
+$$;
+
+create or replace function devart_private.advice_on_conditions(p_run_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select 'The condition has ruled out every repository. If you expected changes, check that it '
+        'passes in a clone that needs one.'
+    from devart.tasks t join devart_private.assignments a on a.task_id = t.id
+    where t.workflow_run_id = p_run_id and t.payload ? 'only_if' and t.status <> 'FAILED'
+    having bool_and(exists (
+        select from devart_private.coding_turns u
+        where u.issue_id = a.issue_id and u.ruled_out_by = 'only_if'))
+$$;
+
+-- Ends a locked turn whose change the base branch has received in another way.
+create or replace function devart_private.end_as_not_needed(p_proposal_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task_id constant uuid :=
+        (select p.task_id from devart_private.proposals p where p.id = p_proposal_id);
+begin
+    perform devart_private.close_proposal(
+        p_proposal_id, 'withdrawn', devart_private.why_ruled_out('base'), false);
+    update devart_private.coding_turns u set goal_on_base = 'met', ruled_out_by = 'base'
+    where u.task_id = v_task_id;
+    update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/coding/goals.sql ----
 
 begin;
--- An assignment's goal in its turns: which agents may run it, and its status before any change.
+-- An assignment's goal and condition in its turns: which agents may run them, and their status
+-- before any change.
 
--- The payload of a conversation's assignment if that has a goal, and otherwise null.
-create or replace function devart_private.goal_of_issue(p_issue_id uuid)
-returns jsonb language sql stable
+-- Whether no turn of the conversation has left work for this one.
+create or replace function devart_private.has_no_earlier_work(p_turn devart_private.coding_turns)
+returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select a.payload from devart_private.assignment_of_issue(p_issue_id) a
-    where a.payload ->> 'goal' is not null
+    select p_turn.kind = 'screening' or p_turn.subject is not null and p_turn.continues is null
+        and i.pull_number is null and not exists (
+            select from devart_private.coding_turns u
+            join devart_private.proposals p on p.task_id = u.task_id where u.issue_id = i.id)
+    from devart_private.coding_conversations i where i.id = p_turn.issue_id
+$$;
+
+-- The command of the condition, unless the turn has passed it or is beyond it.
+create or replace function devart_private.condition_of_turn(p_turn devart_private.coding_turns)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.instructions_of_turn(p_turn) ->> 'only_if'
+    where p_turn.has_passed_condition is not true and (devart_private.has_no_earlier_work(p_turn)
+        or p_turn.kind = 'redo' and p_turn.is_on_branch is false)
 $$;
 
 -- Whether a turn has a goal, and its work could still be not needed, since none of it is on GitHub.
-create or replace function devart_private.may_be_unneeded(p_turn devart_private.issue_turns)
+create or replace function devart_private.may_be_unneeded(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_turn.subject is not null and p_turn.is_on_branch is not true and i.pull_number is null
-        and devart_private.goal_of_issue(i.id) is not null and not exists (
-            select from devart_private.issue_turns u
+        and devart_private.instructions_of_turn(p_turn) ? 'goal' and not exists (
+            select from devart_private.coding_turns u
             join devart_private.proposals p on p.task_id = u.task_id
             where u.issue_id = i.id and p.commit_id is not null)
-    from devart_private.issues i where i.id = p_turn.issue_id
+    from devart_private.coding_conversations i where i.id = p_turn.issue_id
 $$;
 
 -- Whether the bridge must read the base for this attempt. It may have been fixed since the last.
-create or replace function devart_private.awaits_base(p_turn devart_private.issue_turns)
+create or replace function devart_private.awaits_base(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_turn.commit_id is null or exists (
@@ -61388,106 +61825,291 @@ set search_path = pg_catalog, pg_temp as $$
           and devart_private.may_be_unneeded(p_turn))
 $$;
 
--- The goal as a turn's checkout has it, or null. A dry run never gets beyond the base. A turn with
--- earlier work has recheck_commit instead of checks_base, if the goal has not run on that head.
-create or replace function devart_private.goal_of_turn(p_turn devart_private.issue_turns)
+-- The goal as a turn's checkout has it, or null. A turn with earlier work has recheck_commit
+-- instead of checks_base, if the goal has not run on that head.
+create or replace function devart_private.goal_of_turn(p_turn devart_private.coding_turns)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
-        'command', g -> 'goal', 'variables', coalesce(nullif(g -> 'variables', 'null'), '{}'),
-        'is_required', i.pull_number is null, 'checks_base', c.checks_base,
+        'command', g -> 'goal', 'variables', coalesce(g -> 'variables', '{}'),
+        'is_required', i.pull_number is null or p_turn.kind = 'redo', 'checks_base', c.checks_base,
         'recheck_commit', case when not c.checks_base and devart_private.may_be_unneeded(p_turn)
             and not exists (
-                select from devart_private.issue_turns u
-                where u.issue_id = i.id and u.goal_commit = p_turn.base_head)
+                select from devart_private.coding_turns u
+                where u.issue_id = i.id and u.goal_commit = p_turn.base_head
+                  and coalesce(u.revision, 0) = coalesce(p_turn.revision, 0))
             then p_turn.base_head end)
-    from devart_private.issues i, devart_private.goal_of_issue(i.id) g, lateral (
-        select g @> '{"dry_run": true}'
-            or p_turn.subject is not null and p_turn.goal_on_base is distinct from 'failed'
-                and p_turn.continues is null and i.pull_number is null and not exists (
-                    select from devart_private.issue_turns u
-                    join devart_private.proposals p on p.task_id = u.task_id
-                    where u.issue_id = i.id)) c (checks_base)
-    where i.id = p_turn.issue_id and g is not null
+    from devart_private.coding_conversations i, devart_private.instructions_of_turn(p_turn) g,
+        lateral (
+        select g ? 'dry_run' and not g ? 'script' or p_turn.goal_on_base is distinct from 'failed'
+            and devart_private.has_no_earlier_work(p_turn)) c (checks_base)
+    where i.id = p_turn.issue_id and g ? 'goal'
+      and (p_turn.kind <> 'screening' or g ->> 'screening' = 'goal' or not g ? 'only_if')
 $$;
 
--- Declines a turn with a goal, unless its agent has announced under this lease that it runs goals.
--- Older runners and SDKs cannot do that themselves. Returns the reason, or null if it may go on.
+-- Declines a turn with a goal, a condition or a script, unless its agent has announced under this
+-- lease that it runs them. An SDK would ignore them. Returns the reason, or null if it may go on.
 create or replace function devart_private.decline_unless_goal_runs(
     p_task_id uuid, p_lease_token uuid
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_reason constant text := 'The assignment has a goal, which only `devart agent run` of '
-        '0.11.0 or later can run, and only in its sandbox. Start a runner without --no-sandbox.';
+    v_reason text;
 begin
-    if not exists (
-        select from devart_private.issue_turns u
-        where u.task_id = p_task_id and devart_private.goal_of_issue(u.issue_id) is not null
-          and u.goal_lease_digest is distinct from sha256(uuid_send(p_lease_token))
-    ) then
-        return null;
-    end if;
-    perform devart.decline_task(p_task_id, p_lease_token, v_reason, true);
+    select format('The assignment has %s, which only `devart agent run` can run, and only in its '
+            'sandbox. Start a runner without --no-sandbox.',
+        case when g ? 'script' then 'a script' when g ? 'goal' then 'a goal' else 'a condition' end)
+    into v_reason from devart_private.coding_turns u, devart_private.instructions_of_turn(u) g
+    where u.task_id = p_task_id and g ?| '{goal,only_if,script}'
+      and u.goal_lease_digest is distinct from sha256(uuid_send(p_lease_token));
+    perform devart.decline_task(p_task_id, p_lease_token, v_reason, true)
+    where v_reason is not null;
     return v_reason;
 end
 $$;
 
--- Takes the record of the goal's run before any change, and ends the turn unless an agent has work
--- to do. Errors: those of lock_lease, 22023 run, 42501 a task token, 55000 no such check is due.
+-- The core's Outcome of a run before any change, in which met means that no change is needed.
+-- Errors: 55000 no such check is due.
+create or replace function devart_private.judge_run_on_base(
+    p_turn devart_private.coding_turns, p_run jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_instructions constant jsonb := devart_private.instructions_of_turn(p_turn);
+    v_goal constant jsonb := devart_private.goal_of_turn(p_turn);
+    v_command constant text := case p_run ->> 'stage'
+        when 'only_if' then devart_private.condition_of_turn(p_turn)
+        when 'script' then case when p_turn.runs_script and not v_instructions ? 'goal'
+            and p_run @> '{"exit_code": 0}' and not p_run ? 'problem' then '' end
+        else case when v_goal @> '{"checks_base": true}' or v_goal ->> 'recheck_commit' is not null
+            then v_goal ->> 'command' end end;
+    v_outcome jsonb;
+begin
+    if p_turn.commit_id is null or v_command is null then
+        perform devart_private.refuse_argument(
+            'task_id', 'The task''s checkout has no goal to check on the base.', '55000');
+    elsif p_run ->> 'stage' = 'script' then
+        return '{"status": "met"}';
+    end if;
+    v_outcome := devart_private.judge_goal(jsonb_build_object('command', v_command, 'run', p_run));
+    return case
+        when v_outcome ->> 'status' <> 'broken' and p_run ->> 'stage' = 'only_if' then
+            jsonb_build_object('status',
+                case v_outcome ->> 'status' when 'met' then 'failed' else 'met' end)
+        -- The turn's work is paid for, and its own verification judges the goal.
+        when v_outcome ->> 'status' = 'broken' and v_goal ->> 'recheck_commit' is not null
+            then '{"status": "failed"}'
+        else v_outcome end;
+end
+$$;
+
+-- Takes the record of a run before any change: the condition, the goal, or a script that changed
+-- nothing. It ends the turn unless there is work to do.
+-- Errors: those of lock_lease, 22023 run, 42501 a task token, 55000 no such check is due.
 create or replace function devart.report_goal(task_id uuid, lease_token uuid, run jsonb)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_turn devart_private.issue_turns;
+    v_turn devart_private.coding_turns;
     v_goal jsonb;
-    v_recheck text;
+    v_is_condition boolean;
     v_outcome jsonb;
+    v_status text;
     v_message text;
-    v_ends boolean := true;
+    v_ends boolean;
 begin
     perform devart_private.lock_lease(task_id, lease_token);
     if devart.my_task_id() is not null then
         perform devart_private.refuse_argument(
             'run', 'needs the agent''s key instead of a task token', '42501');
     end if;
-    select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
-    v_goal := devart_private.goal_of_turn(v_turn);
-    v_recheck := v_goal ->> 'recheck_commit';
-    if v_turn.commit_id is null
-       or v_recheck is null and (v_goal @> '{"checks_base": true}') is not true then
-        perform devart_private.refuse_argument(
-            'task_id', 'The task''s checkout has no goal to check on the base.', '55000');
-    end if;
+    select u.* into v_turn from devart_private.coding_turns u where u.task_id = task_id;
     run := coalesce(jsonb_strip_nulls(run), 'null');
     perform devart_private.check_proposed_json('run', run, devart_private.schema_of_run());
-    v_outcome := devart_private.judge_goal(
-        jsonb_build_object('command', v_goal -> 'command', 'run', run));
-    -- The turn's work is paid for, and its own verification judges the goal.
-    if v_recheck is not null and v_outcome ->> 'status' = 'broken' then
-        v_outcome := '{"status": "failed"}';
-    end if;
-    update devart_private.issue_turns u
-    set goal_on_base = nullif(v_outcome ->> 'status', 'broken'), goal_commit = case
-        when v_outcome ->> 'status' = 'failed' then coalesce(v_recheck, u.commit_id) end
+    v_outcome := devart_private.judge_run_on_base(v_turn, run);
+    v_goal := devart_private.goal_of_turn(v_turn);
+    v_status := v_outcome ->> 'status';
+    v_is_condition := run ->> 'stage' = 'only_if';
+    select v_status <> 'failed' or (v_turn.kind = 'screening' or g ? 'dry_run' and not g ? 'script')
+        and (not v_is_condition or v_goal is null)
+    into v_ends from devart_private.instructions_of_turn(v_turn) g;
+    update devart_private.coding_turns u
+    set has_passed_condition = u.has_passed_condition or v_is_condition and v_status = 'failed',
+        goal_on_base = case when v_ends or not v_is_condition then nullif(v_status, 'broken') end,
+        ruled_out_by = case when v_status = 'met' then run ->> 'stage' end,
+        goal_commit = case when v_status = 'failed' and not v_is_condition
+            then coalesce(v_goal ->> 'recheck_commit', u.commit_id) end
     where u.task_id = task_id;
-    if v_outcome ->> 'status' = 'broken' then
-        v_message := format('The goal is broken: %s.', left(v_outcome ->> 'cause', 1000));
+    v_message := case
+        when v_status = 'broken' then format('The %s is broken: %s.',
+            case when v_is_condition then 'condition' else 'goal' end,
+            left(v_outcome ->> 'cause', 1000))
+        when v_status = 'met' then devart_private.why_ruled_out(run ->> 'stage')
+        when v_is_condition then 'The condition is met, so a change may be needed.'
+        else 'The goal is not met, so a change is needed.' end;
+    if v_status = 'broken' then
         perform devart.report_task_failure(task_id, lease_token,
             concat_ws(e'\n', v_message, nullif(right(run ->> 'output', 2000), '')), false);
-    else
-        v_message := case when v_outcome ->> 'status' = 'met'
-            then 'The goal is already met, so no change is needed.'
-            else 'The goal is not met, so a change is needed.' end;
-        v_ends := v_outcome ->> 'status' = 'met'
-            or devart_private.goal_of_issue(v_turn.issue_id) @> '{"dry_run": true}';
-        perform devart.complete_task(task_id, lease_token, to_jsonb(v_message)) where v_ends;
+    elsif v_ends then
+        perform devart.complete_task(task_id, lease_token, to_jsonb(v_message));
     end if;
-    return jsonb_build_object(
-        'status', v_outcome -> 'status', 'message', v_message, 'ends_turn', v_ends);
+    return jsonb_build_object('status', v_status, 'message', v_message, 'ends_turn', v_ends);
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/turn_plans.sql ----
+
+begin;
+-- The part of a turn's checkout that follows from its assignment: who makes the change, and whose
+-- commands verify it.
+
+-- Every turn counts as untrusted input, so the trust of its assignment decides.
+create or replace function devart_private.may_change_workflows(
+    p_issue devart_private.coding_conversations
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (devart_private.rule_of_issue(p_issue)).allows_workflows is true
+        and coalesce(bool_and(t.trust = 'internal'), false)
+    from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+    where a.issue_id = p_issue.id
+$$;
+
+-- Fixes a turn's revision, its environment and whether it runs the script, once it has its commit.
+-- A script runs on the base's files, so that turn continues no patch.
+create or replace function devart_private.fix_instructions(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turn devart_private.coding_turns :=
+        (select u from devart_private.coding_turns u where u.task_id = p_task_id);
+    v_earlier constant devart_private.coding_turns := (
+        select u from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
+        where u.issue_id = v_turn.issue_id and u.subject is not null and u.commit_id is not null
+          and u.created_at < v_turn.created_at and (t.status = 'DONE' or t.id = v_turn.continues)
+        order by u.created_at desc limit 1);
+    v_instructions jsonb;
+begin
+    v_turn.revision := case when v_turn.is_afresh or v_earlier.task_id is null
+        then devart_private.newest_revision(v_turn.issue_id)
+            else coalesce(v_earlier.revision, 0) end;
+    v_instructions := devart_private.instructions_of_turn(v_turn);
+    v_turn.runs_script := v_instructions ? 'script' and v_turn.kind <> 'screening' and (
+        v_turn.kind = 'redo' or v_turn.is_on_branch is not true and (
+            v_turn.continues is null or v_turn.revision <> coalesce(v_earlier.revision, 0)
+            or (v_turn.kind = 'outdated' or v_turn.is_afresh is true) and exists (
+                select from devart_private.proposals p
+                where p.task_id = v_turn.continues and p.made_by = 'script')));
+    update devart_private.coding_turns u
+    set revision = v_turn.revision, runs_script = v_turn.runs_script,
+        continues = case when v_turn.runs_script is not true then u.continues end,
+        merge_commit = case when v_turn.runs_script is not true then u.merge_commit end,
+        environment = coalesce(u.environment, v_instructions -> 'environment'),
+        has_given_environment = u.environment is null and v_instructions ? 'environment'
+    where u.task_id = p_task_id;
+end
+$$;
+
+-- Stores what the agent that holds this lease has announced, and returns the turn.
+create or replace function devart_private.note_features(
+    p_turn devart_private.coding_turns, p_agent_id uuid, p_lease_token uuid, p_runs_goals boolean,
+    p_features text[]
+)
+returns devart_private.coding_turns language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_instructions constant jsonb := devart_private.instructions_of_turn(p_turn);
+    v_is_able constant boolean := p_runs_goals is true
+        and ('scripts' = any (p_features) or not v_instructions ?| '{only_if,script}') is true;
+    v_old constant devart_private.coding_turns := p_turn;
+begin
+    if v_is_able and v_instructions ?| '{goal,only_if,script}' then
+        p_turn.goal_lease_digest := sha256(uuid_send(p_lease_token));
+    end if;
+    if 'no_agent' = any (p_features) or not v_is_able and v_instructions ? 'script' then
+        p_turn.agentless_runners :=
+            array_remove(p_turn.agentless_runners, p_agent_id) || p_agent_id;
+    end if;
+    update devart_private.coding_turns u
+    set goal_lease_digest = p_turn.goal_lease_digest, agentless_runners = p_turn.agentless_runners
+    where u.task_id = p_turn.task_id and p_turn is distinct from v_old;
+    return p_turn;
+end
+$$;
+
+-- A change that needs no approval must not count on commands that nobody has seen.
+create or replace function devart_private.may_infer_commands(p_turn devart_private.coding_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select i.number is null and p_turn.subject is not null and p_turn.commit_id is not null
+        and p_turn.environment is null and p_turn.not_covered is null
+        and (devart_private.rule_of_issue(i)).needs_approval is true
+    from devart_private.coding_conversations i where i.id = p_turn.issue_id
+$$;
+
+-- p_inferred has the environment, which is null if no command works, and not_covered. The first
+-- report stands. Errors: 22023, 42501 a task token.
+create or replace function devart_private.store_inferred_commands(
+    p_turn devart_private.coding_turns, p_inferred jsonb
+)
+returns devart_private.coding_turns language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart.my_task_id() is not null then
+        perform devart_private.refuse_argument(
+            'inferred', 'needs the agent''s key instead of a task token', '42501');
+    end if;
+    perform devart_private.check_proposed_json('inferred', p_inferred, '{
+        "type": "object", "required": ["not_covered"], "additionalProperties": false,
+            "properties": {
+            "environment": {}, "not_covered": {
+                "type": "array", "maxItems": 50,
+                "items": {"type": "string", "maxLength": 2000}}}}');
+    if devart_private.may_infer_commands(p_turn) then
+        update devart_private.coding_turns u
+        set environment = devart_private.checked_environment(
+                nullif(p_inferred -> 'environment', 'null'), 'inferred.environment'),
+            not_covered = array(select jsonb_array_elements_text(p_inferred -> 'not_covered'))
+        where u.task_id = p_turn.task_id returning u.* into p_turn;
+    end if;
+    return p_turn;
+end
+$$;
+
+create or replace function devart_private.plan_of_turn(
+    p_task devart.tasks, p_turn devart_private.coding_turns,
+    p_issue devart_private.coding_conversations
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('plan', jsonb_build_object(
+        'only_if', devart_private.condition_of_turn(p_turn),
+        'script', case when p_turn.runs_script then g -> 'script' end,
+        'variables', coalesce(g -> 'variables', '{}'),
+        'agent', coalesce(devart_private.agent_of_turn(p_turn, g), 'first'),
+        'replaces_change', p_turn.runs_script is true and p_turn.is_on_branch is true,
+        'title', case when p_turn.kind = 'redo' then g -> 'pr_title' end,
+        'may_infer', devart_private.may_infer_commands(p_turn),
+        'is_inferred', p_turn.not_covered is not null,
+        'may_change_workflows', devart_private.may_change_workflows(p_issue),
+        'awaits_agent', exists (
+            select from devart_private.declined_tasks d
+            where d.task_id = p_task.id and d.cause = 'needs_agent'),
+        'has_other_agent', p_turn.agentless_runners is not null and exists (
+            select from devart.agents a
+            where a.project_id = p_task.project_id and a.status in ('IDLE', 'BUSY')
+              and a.capabilities @> p_task.required_capabilities
+              and (a.takes_general_tasks or p_task.required_capabilities <> '{}')
+              and a.id <> all (p_turn.agentless_runners) and not exists (
+                  select from devart_private.declined_tasks d
+                  where d.task_id = p_task.id and d.agent_id = a.id and d.attempt is not null
+                    and d.cause is null))))
+    from devart_private.instructions_of_turn(p_turn) g
 $$;
 reset role;
 commit;
@@ -61547,7 +62169,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select 'A user must resolve the conflicts with the base branch, because '
         || u.merge_problem || '.'
-    from devart_private.issue_turns u where u.task_id = p_task_id
+    from devart_private.coding_turns u where u.task_id = p_task_id
 $$;
 
 -- The proposal that a turn revises. Turns between them may have failed before they proposed.
@@ -61558,14 +62180,14 @@ set search_path = pg_catalog, pg_temp as $$
         select p_task_id, null::uuid
         union
         select u.continues, (devart_private.last_proposal(u.continues)).id
-        from earlier e join devart_private.issue_turns u on u.task_id = e.task_id
+        from earlier e join devart_private.coding_turns u on u.task_id = e.task_id
         where e.proposal_id is null
     )
     select e.proposal_id from earlier e where e.proposal_id is not null
 $$;
 
 -- The texts of the proposal that a turn continues, which an approver may have edited.
-create or replace function devart_private.continued_texts(p_turn devart_private.issue_turns)
+create or replace function devart_private.continued_texts(p_turn devart_private.coding_turns)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select concat_ws(e'\n\n', '## The unpublished change that you continue',
@@ -61581,7 +62203,7 @@ $$;
 
 -- The first turn has the issue, so it stays when a long conversation is shortened.
 create or replace function devart_private.prompt_of_turn(
-    p_task devart.tasks, p_turn devart_private.issue_turns, p_has_patch boolean
+    p_task devart.tasks, p_turn devart_private.coding_turns, p_has_patch boolean
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -61589,7 +62211,7 @@ set search_path = pg_catalog, pg_temp as $$
         select row_number() over (order by u.created_at) as place,
             concat_ws(e'\n\n', t.description, '### Outcome', devart_private.outcome_of_turn(t))
                 as text
-        from devart_private.issue_turns u join devart.tasks s on s.id = u.task_id,
+        from devart_private.coding_turns u join devart.tasks s on s.id = u.task_id,
             devart_private.whole_turn(s) t
         where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
           and u.subject is not null
@@ -61624,17 +62246,17 @@ create or replace function devart_private.has_only_replied(p_task devart.tasks)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.reply_in(p_task.result) is not null or u.merge_commit is not null
-    from devart_private.issue_turns u where u.task_id = p_task.id
+    from devart_private.coding_turns u where u.task_id = p_task.id
 $$;
 
 -- The turn whose patch this one starts with: the last that made a change, if that change was sent
 -- back or cut short. A turn that only replied leaves it to the next one.
-create or replace function devart_private.turn_to_continue(p_turn devart_private.issue_turns)
+create or replace function devart_private.turn_to_continue(p_turn devart_private.coding_turns)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.state in ('returned', 'outdated')
-        or devart_private.was_cut_short(t) and p_turn.kind <> 'checks' then t.id end
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+        or devart_private.was_cut_short(t) and p_turn.kind not in ('checks', 'update') then t.id end
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
       and u.subject is not null and (p.state <> 'withdrawn'
@@ -61649,15 +62271,18 @@ create or replace function devart_private.merge_in_patch(p_task_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when p.id is null then u.merge_commit else p.merge_commit end
-    from devart_private.issue_turns u
+    from devart_private.coding_turns u
     left join devart_private.proposals p on p.id = (devart_private.last_proposal(p_task_id)).id
     where u.task_id = p_task_id
 $$;
 
--- Without runs_goals, a turn with a goal is declined, and the result has only the reason, as
--- `declined`. Errors: those of lock_lease.
+-- features has `scripts` for a runner that runs scripts and conditions, and `no_agent` for one
+-- without a coding agent. A turn that needs more than is announced is declined, and the result has
+-- only the reason, as `declined`. inferred fixes the commands of a turn that has may_infer.
+-- Errors: those of lock_lease and store_inferred_commands.
 create or replace function devart.task_checkout(
-    task_id uuid, lease_token uuid, runs_goals boolean default false
+    task_id uuid, lease_token uuid, runs_goals boolean default false, features text[] default '{}',
+    inferred jsonb default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -61665,16 +62290,15 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task devart.tasks;
     v_checkout jsonb;
-    v_turn devart_private.issue_turns;
-    v_issue devart_private.issues;
+    v_turn devart_private.coding_turns;
+    v_issue devart_private.coding_conversations;
     v_patch jsonb;
-    v_goal jsonb;
     v_declined text;
     v_awaits_bridge boolean;
 begin
     perform devart_private.lock_lease(task_id, lease_token);
     select t.* into v_task from devart.tasks t where t.id = task_id;
-    select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
+    select u.* into v_turn from devart_private.coding_turns u where u.task_id = task_id;
     v_checkout := (devart_private.repository_of_task(v_task) - 'installation_id')
         || devart_private.proposal_limits() || jsonb_build_object(
             'is_turn', v_turn.task_id is not null, 'can_propose', v_turn.subject is not null);
@@ -61682,15 +62306,13 @@ begin
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
     end if;
-    v_goal := devart_private.goal_of_turn(v_turn);
-    if v_goal is not null then
-        update devart_private.issue_turns u set goal_lease_digest = sha256(uuid_send(lease_token))
-        where u.task_id = task_id and runs_goals
-          and u.goal_lease_digest is distinct from sha256(uuid_send(lease_token));
-        v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
-        if v_declined is not null then
-            return jsonb_build_object('declined', v_declined);
-        end if;
+    v_turn :=
+        devart_private.note_features(v_turn, v_task.agent_id, lease_token, runs_goals, features);
+    v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
+    if v_declined is not null then
+        return jsonb_build_object('declined', v_declined);
+    elsif inferred is not null then
+        v_turn := devart_private.store_inferred_commands(v_turn, inferred);
     end if;
     v_issue := devart_private.issue_of_task(task_id);
     v_awaits_bridge := devart_private.awaits_base(v_turn);
@@ -61702,7 +62324,9 @@ begin
     ) then
         if not devart_private.message_about_issue(
             'github.checkout', v_issue, jsonb_build_object(
-                'id', task_id, 'base', v_issue.base, 'inherited_merge',
+                'id', task_id, 'base', v_issue.base, 'kind', v_turn.kind,
+                'may_change_workflows', devart_private.may_change_workflows(v_issue),
+                'inherited_merge',
                 devart_private.merge_in_patch(devart_private.turn_to_continue(v_turn)))
         ) then
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
@@ -61710,16 +62334,16 @@ begin
     end if;
     select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id,
         'merge_commit', devart_private.merge_in_patch(u.task_id))
-    into v_patch from devart_private.issue_turns u, devart_private.patch_of_turn(u.task_id) f
+    into v_patch from devart_private.coding_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
-    return v_checkout || jsonb_build_object(
+    return v_checkout || devart_private.plan_of_turn(v_task, v_turn, v_issue) || jsonb_build_object(
         'commit', case when not v_awaits_bridge then v_turn.commit_id end,
         'branch', v_issue.branch, 'issue_number', v_issue.number,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
         'has_given_environment', v_turn.has_given_environment is true,
-        'goal', v_goal,
+        'goal', devart_private.goal_of_turn(v_turn),
         'environment', v_turn.environment, 'submodules', array(
             select jsonb_build_object('path', s.path, 'url', s.url, 'problem', s.problem)
             from devart_private.submodules_of_turn(task_id) s order by s.number),
@@ -61731,12 +62355,12 @@ $$;
 -- Stores the id and the current name that GitHub has for a turn's repository, since a name can
 -- redirect or be reused. Returns why the turn must not use that repository, or null.
 create or replace function devart_private.identify_repository(
-    p_turn devart_private.issue_turns, p_id bigint, p_name text, p_needs_rule boolean default true
+    p_turn devart_private.coding_turns, p_id bigint, p_name text, p_needs_rule boolean default true
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue devart_private.issues := devart_private.issue_of_task(p_turn.task_id);
+    v_issue devart_private.coding_conversations := devart_private.issue_of_task(p_turn.task_id);
     v_old_name constant text := v_issue.name;
     v_rule devart.github_rules;
 begin
@@ -61757,7 +62381,7 @@ begin
             case when v_issue.number is null then 'allows assignments in ' else 'covers ' end,
             p_name, '.');
     end if;
-    update devart_private.issues i set repository = p_id, name = p_name
+    update devart_private.coding_conversations i set repository = p_id, name = p_name
     where i.id = v_issue.id and i.number is null;
     return null;
 end
@@ -61772,26 +62396,24 @@ create or replace function devart_private.set_turn_commit(
     submodules jsonb default null, merge_commit text default null, merge_problem text default null,
     pull_request_title text default null, repository_id bigint default null,
     repository_name text default null, pull_base_ref text default null,
-    pull_base_commit text default null
+    pull_base_commit text default null, cause text default null, line int default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_turn devart_private.issue_turns;
-    v_given jsonb;
+    v_turn devart_private.coding_turns;
 begin
     perform devart_private.lock_task_trees(array[task_id]);
-    select u.* into v_turn from devart_private.issue_turns u
+    select u.* into v_turn from devart_private.coding_turns u
     where u.task_id = task_id and devart_private.awaits_base(u);
     if not found then
         return;
     elsif commit_id is not null and problem is null then
         problem := devart_private.identify_repository(v_turn, repository_id, repository_name);
     end if;
-    v_given := (devart_private.assignment_of_issue(v_turn.issue_id)).payload -> 'environment';
     -- A response that comes after its attempt serves the next one.
-    update devart_private.issue_turns u
+    update devart_private.coding_turns u
     set base_head = base_commit, base_read_attempt = t.attempt + (t.status <> 'IN_PROGRESS')::int
     from devart.tasks t
     where u.task_id = task_id and t.id = task_id and commit_id is not null and problem is null;
@@ -61799,16 +62421,22 @@ begin
         perform devart_private.cancel_turns(
             array[task_id], 'The issue or its pull request is closed.');
     elsif commit_id is null or problem is not null then
-        perform devart_private.fail_turn(task_id, concat('The checkout failed: ', problem));
+        perform devart_private.fail_turn(
+            task_id, concat('The checkout failed: ', problem), cause, line);
     elsif v_turn.checked_commit <> commit_id then
         perform devart_private.cancel_turns(
             array[task_id], 'The commit whose checks failed is no longer the head.');
+    elsif v_turn.kind = 'redo' and is_on_branch and not exists (
+        select from devart_private.coding_turns u
+        join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = v_turn.issue_id and p.commit_id = commit_id
+    ) then
+        perform devart_private.cancel_turns(array[task_id], 'A user has changed the branch.');
     elsif v_turn.commit_id is null
           or devart_private.goal_of_turn(v_turn) @> '{"checks_base": true}' then
-        update devart_private.issue_turns u
+        update devart_private.coding_turns u
         set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
-            base_commit = base_commit, environment = coalesce(environment, v_given),
-            has_given_environment = environment is null and v_given is not null,
+            base_commit = base_commit, environment = environment, not_covered = null,
             pull_base_ref = pull_base_ref, pull_base_commit = pull_base_commit,
             submodules = submodules,
             merge_commit = merge_commit, merge_problem = merge_problem,
@@ -61818,6 +62446,7 @@ begin
                     devart_private.merge_in_patch(c) m
                 where m is null or m = merge_commit)
         where u.task_id = task_id;
+        perform devart_private.fix_instructions(task_id);
     end if;
 end
 $$;
@@ -61935,12 +62564,16 @@ create or replace function devart_private.return_to_new_turn(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_task(
+    v_issue constant devart_private.coding_conversations := devart_private.issue_of_task(
         (select p.task_id from devart_private.proposals p where p.id = p_id));
 begin
     if (devart_private.rule_of_issue(v_issue)).id is null then
         perform devart_private.end_proposal(p_id, 'refused',
             p_reason || ' No turn follows, because the repository no longer has a work rule.');
+        return;
+    elsif p_kind = 'revision' and devart_private.why_no_model(v_issue.id) is not null then
+        perform devart_private.end_proposal(
+            p_id, 'refused', p_reason || ' ' || devart_private.why_no_model(v_issue.id));
         return;
     end if;
     perform devart_private.end_proposal(
@@ -61948,6 +62581,19 @@ begin
         p_reason || ' A new turn continues with this change.');
     perform devart_private.add_issue_turn(jsonb_build_object(
         'issue_id', v_issue.id, 'kind', p_kind, 'subject', p_id, 'message', p_message));
+end
+$$;
+
+-- Ends the turn of a dry run, whose diff stays to be read.
+create or replace function devart_private.end_as_preview(p_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = p_id);
+begin
+    perform devart_private.close_proposal(p_id, 'previewed', null, false);
+    update devart_private.coding_turns u set goal_on_base = 'failed' where u.task_id = v_task_id;
+    update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
 end
 $$;
 reset role;
@@ -61964,7 +62610,7 @@ returns numeric language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     with recursive work (id) as (
-        select u.task_id from devart_private.issue_turns u
+        select u.task_id from devart_private.coding_turns u
         where u.issue_id = p_issue_id and u.subject is not null
         union
         select t.id from work w join devart.tasks t on t.parent_task_id = w.id
@@ -62009,7 +62655,7 @@ returns table (id uuid, status devart.task_status, turns bigint, first_at timest
 language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select t.id, t.status, count(*) over (), min(u.created_at) over ()
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and u.subject is not null
     order by case when t.status <> all (devart_private.finished_statuses())
         then u.created_at end, u.created_at desc
@@ -62050,7 +62696,7 @@ begin
         devart_private.cost_of_issue(i.id), least(c.first_at, a.created_at),
         -- A retry can move an assignment to a new conversation.
         coalesce(a.id, (select t.parent_task_id from devart.tasks t where t.id = c.id))
-    from devart_private.issues i cross join devart_private.assignment_of_issue(i.id) a
+    from devart_private.coding_conversations i cross join devart_private.assignment_of_issue(i.id) a
     left join devart_private.current_turn_of_issue(i.id) c on true
     where i.project_id = v_project_id and devart_private.sees_project(v_project_id)
       and coalesce(c.id, a.id) is not null and (i.number is not null or with_assignments)
@@ -62075,11 +62721,11 @@ set search_path = pg_catalog, pg_temp as $$
         select i.name, count(*) as issues, count(i.pull_number) as pull_requests,
             count(*) filter (where i.pull_state = 'merged') as merged,
             sum(devart_private.cost_of_issue(i.id)) as usd
-        from devart_private.issues i
+        from devart_private.coding_conversations i
         where i.project_id = (select devart.current_project())
           and (select devart_private.sees_project(devart.current_project()))
           and (i.number is not null or with_assignments) and exists (
-              select from devart_private.issue_turns u
+              select from devart_private.coding_turns u
               where u.issue_id = i.id and u.subject is not null)
           and not devart_private.had_no_work(devart_private.assignment_of_issue(i.id))
         group by i.name) s
@@ -62112,13 +62758,27 @@ returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb '{"type": "object", "required": ["stage", "name", "command", "seconds"],
         "additionalProperties": false, "properties": {
-            "stage": {"enum": ["setup", "services", "verify", "goal"]},
+            "stage": {"enum": ["setup", "services", "verify", "goal", "only_if", "script"]},
             "name": {"type": "string"}, "command": {"type": "string"},
             "exit_code": {"type": "integer", "minimum": -2147483648, "maximum": 2147483647},
             "problem": {"type": "string"},
             "seconds": {"type": "number", "minimum": 0, "maximum": 1000000000},
             "output": {"type": "string", "maxLength": 16384},
-            "output_file": {"type": "string", "pattern": "^proposal[.]output-[0-9a-z.-]{1,99}$"}}}'
+            "output_file": {"type": "string", "pattern": "^proposal[.]output-[0-9a-z.-]{1,99}$"},
+            "tests": {"type": "object", "additionalProperties": false, "properties": {
+                "passed": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "failed": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "skipped": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "new_failures": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "missing": {"type": "integer", "minimum": 0, "maximum": 1000000000},
+                "has_unnamed_passes": {"type": "boolean"}, "is_compared": {"type": "boolean"},
+                "has_unnamed_failures": {"type": "boolean"},
+                "missing_names": {"type": "array", "items": {"type": "string"}},
+                "failures": {"type": "array", "items": {
+                    "type": "object", "required": ["name", "message", "is_new"],
+                    "additionalProperties": false, "properties": {
+                        "name": {"type": "string"}, "message": {"type": "string"},
+                        "is_new": {"type": "boolean"}}}}}}}}'
 $$;
 
 -- Returns the record to store, without its null fields. Errors: 22023, 42501 a task token.
@@ -62158,25 +62818,29 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce((
         select jsonb_build_object('earlier_commands', array(
             select r - 'output_file' from jsonb_array_elements(f.runs) r))
-        from devart_private.issue_turns own
-        join devart_private.issue_turns u
+        from devart_private.coding_turns own
+        join devart_private.coding_turns u
             on u.issue_id = own.issue_id and u.environment is not distinct from own.environment
         join devart_private.proposals e on e.task_id = u.task_id,
             coalesce(e.verification -> 'earlier_commands', e.verification -> 'commands') f (runs)
         where own.task_id = p_new.task_id and p_new.verification ? 'commands'
           and e.tree = p_new.tree and e.files = p_new.files and exists (
               select from jsonb_array_elements(f.runs) r
-              where (r ? 'problem' or r -> 'exit_code' is distinct from '0')
+              where (r ? 'problem' or r -> 'exit_code' is distinct from '0'
+                    or r #> '{tests,failed}' > '0')
                 and (r ->> 'stage' <> 'goal' or e.opens_pull_request))
         order by e.created_at desc limit 1), '{}') || p_new.verification
 $$;
 
--- Whose commands a turn runs: those of the repository or of the assignment. Null without any.
+-- Whose commands a turn runs: repository, assignment or inferred. Null without any.
 create or replace function devart_private.commands_from(p_task_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when u.has_given_environment then 'assignment' else 'repository' end
-    from devart_private.issue_turns u where u.task_id = p_task_id and u.environment is not null
+    select case when u.not_covered is not null then 'inferred'
+        when u.has_given_environment then 'assignment' else 'repository' end
+    from devart_private.coding_turns u where u.task_id = p_task_id and u.environment is not null
+      and (u.has_given_environment is not true
+          or jsonb_strip_nulls(u.environment) not in ('{}', '{"verify": []}'))
 $$;
 
 -- The Verdict of pg_devart/core/src/coding/verification.rs.
@@ -62186,6 +62850,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.judge_verification(jsonb_build_object(
         'environment', u.environment, 'record', p.verification, 'tree', p.tree,
         'source', case when u.has_given_environment then 'assignment'
+            when u.not_covered <> '{}' then 'inferred'
             when i.base is null then 'default_branch' else 'base_branch' end,
         -- The bridge stores the diff only after it has derived the same tree from the files.
         'is_tree_confirmed', p.diff is not null,
@@ -62196,11 +62861,22 @@ set search_path = pg_catalog, pg_temp as $$
             where f.status <> 'added'),
         'added_paths', jsonb_path_query_array(
             coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
+        'removed_paths', array(
+            select coalesce(f.previous_path, f.path)
+            from devart_private.coding_turns o
+            join devart_private.proposals e on e.task_id = o.task_id,
+                jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
+            where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed') and (e.id = p.id
+                or e.state = 'published' and e.created_at < p.created_at
+                    and u.runs_script is not true)),
+        'edited_manifests', jsonb_path_query_array(
+            coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
         'goal', (
-            select jsonb_build_object('command', g -> 'goal', 'is_required', p.opens_pull_request)
-            from devart_private.goal_of_issue(i.id) g where g is not null)))
-    from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
-    join devart_private.issues i on i.id = u.issue_id
+            select jsonb_build_object(
+                'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
+            from devart_private.instructions_of_turn(u) g where g ? 'goal')))
+    from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
+    join devart_private.coding_conversations i on i.id = u.issue_id
     where p.id = p_id
 $$;
 
@@ -62209,7 +62885,8 @@ create or replace function devart_private.verification_runs(
 )
 returns jsonb language sql immutable strict
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(jsonb_agg(r.run || jsonb_build_object(
+    select coalesce(jsonb_agg(
+        r.run #- '{tests,failures}' #- '{tests,missing_names}' || jsonb_build_object(
         'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
         'output', case when p_has_output then coalesce(r.run ->> 'output', '') end
     ) order by r.place), '[]')
@@ -62224,11 +62901,11 @@ create or replace function devart_private.goal_in_verification(
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_verdict || jsonb_build_object(
-        'command', devart_private.goal_of_issue(u.issue_id) -> 'goal',
+        'command', devart_private.instructions_of_turn(u) -> 'goal',
         'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
         'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
         case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
-    from devart_private.issue_turns u, lateral (
+    from devart_private.coding_turns u, lateral (
         select case when p_verdict ->> 'status' <> 'not_run' then p_record #> '{commands,-1}' end
     ) r (run)
     where u.task_id = p_task_id and p_verdict <> 'null'
@@ -62240,7 +62917,18 @@ create or replace function devart_private.verification_of(
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.verdict - 'is_required' - 'has_record' - 'is_verified' || jsonb_build_object(
+    select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
+        'failed_tests', jsonb_path_query_array(
+            coalesce(case when p_has_output then v.record end, '{}'),
+                '$.commands.tests.failures[*]'),
+        'missing_tests', jsonb_path_query_array(
+            coalesce(case when p_has_output then v.record end, '{}'),
+            '$.commands.tests.missing_names[*]'),
+        'not_covered', array(
+            select case when p_has_output then n
+                else regexp_replace(n, e'(\n|, most often because of ).*', '') end
+            from devart_private.coding_turns u, unnest(u.not_covered) n
+            where u.task_id = p.task_id),
         'goal', devart_private.goal_in_verification(
             p.task_id, w.verdict -> 'goal', v.record, p_has_output),
         'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
@@ -62269,12 +62957,15 @@ set search_path = pg_catalog, pg_temp as $$
         'Verification ', case when p_verification -> 'is_flaky' = 'true' then 'flaky'
             else p_verification ->> 'status' end,
         ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
-        case when (p_verification -> 'also_fails_without_change')::boolean
+        ' ' || (p_verification ->> 'summary'),
+        case when p_verification
+                @> '{"also_fails_without_change": true, "has_no_new_failures": false}'
             then ' It also fails without this change, so devart cannot tell whether the change '
                 'broke more.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
-        case when p_verification ->> 'commands_from' = 'assignment'
-            then ' The requester chose these commands.' end))
+        case p_verification ->> 'commands_from'
+            when 'assignment' then ' The requester chose these commands.'
+            when 'inferred' then ' devart inferred these commands.' end))
         || case p_verification #>> '{goal,status}' when 'met' then ' The goal is met.'
             when 'failed' then ' The goal is not met.'
             when 'not_run' then ' The goal was not checked.' else '' end
@@ -62284,7 +62975,7 @@ set search_path = pg_catalog, pg_temp as $$
                 || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
     where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
-       or c.run ->> 'problem' is not null
+       or c.run ->> 'problem' is not null or c.run #> '{tests,failed}' > '0'
 $$;
 reset role;
 commit;
@@ -62348,7 +63039,8 @@ begin
         when i.pull_number is null then left(i.title, 200)
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
     into p_new.title
-    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    from devart_private.coding_turns u
+    join devart_private.coding_conversations i on i.id = u.issue_id
     where u.task_id = p_new.task_id;
     p_new.pull_request_title := coalesce(p_new.pull_request_title, v_old.pull_request_title);
     p_new.reply := left(
@@ -62356,7 +63048,7 @@ begin
     p_new.reply := case when p_new.reply ~ '[^[:space:]]' then p_new.reply end;
     -- The earlier reply stays with its summary, unless an approver may have objected to it.
     if p_replaces_body is not true and v_old.reply is not null and not exists (
-        select from devart_private.issue_turns u
+        select from devart_private.coding_turns u
         where u.issue_id = (devart_private.issue_of_task(p_new.task_id)).id
           and u.kind = 'revision' and u.created_at > v_old.created_at
     ) then
@@ -62370,13 +63062,49 @@ begin
 end
 $$;
 
+-- Applies the assignment's own texts to a change that opens a pull request, or is done again. An
+-- approver's edit of the earlier proposal stands.
+create or replace function devart_private.with_given_texts(p_new devart_private.proposals)
+returns devart_private.proposals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_given constant jsonb := (
+        select devart_private.instructions_of_turn(u)
+        from devart_private.coding_turns u
+        join devart_private.coding_conversations i on i.id = u.issue_id
+        where u.task_id = p_new.task_id and (i.pull_number is null or u.kind = 'redo'));
+begin
+    p_new.triage := nullif(jsonb_strip_nulls(jsonb_build_object(
+        'labels', v_given -> 'labels', 'reviewers', v_given -> 'reviewers')), '{}');
+    if exists (
+        select from devart_private.proposals p, devart_private.coding_turns u
+        where p.id = (select devart_private.revised_proposal(p_new.task_id))
+          and p.edited_by is not null and u.task_id = p_new.task_id and u.kind <> 'redo'
+    ) then
+        return p_new;
+    elsif v_given ? 'pr_title' then
+        p_new.title := v_given ->> 'pr_title';
+        p_new.pull_request_title := p_new.title;
+        p_new.commit_message := left(
+            p_new.title || coalesce(substring(p_new.commit_message from e'\n.*'), ''), 5000);
+    end if;
+    if not coalesce(p_new.body, '') ^@ (v_given ->> 'pr_body') then
+        p_new.reply := nullif(p_new.reply, p_new.body);
+        p_new.body :=
+            left(concat_ws(e'\n\n', v_given ->> 'pr_body', nullif(p_new.body, '')), 20000);
+    end if;
+    return p_new;
+end
+$$;
+
 -- Covers everything of the proposal that is published.
 create or replace function devart_private.digest_of_proposal(p_it devart_private.proposals)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select encode(sha256(sha256(p_it.blobs) || convert_to(jsonb_build_array(
         p_it.parent, p_it.merge_commit, p_it.tree, p_it.files, p_it.title, p_it.body,
-        p_it.commit_message, p_it.pull_request_title, p_it.reply)::text, 'UTF8')), 'hex')
+        p_it.commit_message, p_it.pull_request_title, p_it.reply, p_it.triage)::text, 'UTF8')),
+            'hex')
 $$;
 reset role;
 commit;
@@ -62519,7 +63247,9 @@ end
 $$;
 
 -- Why a change cannot be published, or null. The bridge checks what depends on the parent's files.
-create or replace function devart_private.objection_to_files(p_files jsonb, p_bytes bigint)
+create or replace function devart_private.objection_to_files(
+    p_files jsonb, p_bytes bigint, p_allows_workflows boolean
+)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select format('It has %s files and %s, and the limits are %s files and %s.',
@@ -62532,6 +63262,7 @@ set search_path = pg_catalog, pg_temp as $$
     from jsonb_array_elements(p_files) f, coalesce(case
         when f ->> 'path' ~* '(^|/)([.]{0,2}|[.]git)(/|$)' then 'is not a valid path'
         when f ->> 'path' ~* '^[.]github(/workflows(/|$)|$)'
+            and not (p_allows_workflows and f ->> 'path' ^@ '.github/workflows/')
             then 'affects GitHub''s workflows, which an agent may not change'
         when f ->> 'mode' = '160000' or lower(f ->> 'path') = '.gitmodules'
             then 'changes a submodule or is a nested repository, which devart cannot publish'
@@ -62540,13 +63271,15 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
+-- made_by is who has worked in this turn: agent, script, both, or nobody for a plain merge.
 -- Errors: those of begin_wait, 22023 an argument, 55000 the task is no turn of an issue, 42501 a
 -- verification from a task token.
 create or replace function devart.propose_change(
     task_id uuid, lease_token uuid, parent text, tree text, files jsonb, title text default null,
     body text default null, verification jsonb default null, left_out text[] default null,
     commit_message text default null, pull_request_title text default null,
-    replaces_body boolean default false, reply text default null, merge_commit text default null
+    replaces_body boolean default false, reply text default null, merge_commit text default null,
+    made_by text default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -62567,6 +63300,8 @@ begin
         v_new.verification := devart_private.checked_verification(verification);
         perform devart_private.check_proposed_texts(title, pull_request_title, commit_message);
         v_new := devart_private.with_all_texts(v_new, replaces_body);
+        v_new := devart_private.with_given_texts(v_new);
+        v_new := devart_private.with_maker(v_new, coalesce(made_by, 'agent'));
         perform devart_private.check_proposed_change(v_new);
         v_new.verification := devart_private.with_earlier_failure(v_new);
         v_new.left_out := devart_private.all_left_out(v_new);
@@ -62583,8 +63318,8 @@ create or replace function devart_private.check_proposed_change(p_new devart_pri
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_turn constant devart_private.issue_turns :=
-        (select u from devart_private.issue_turns u where u.task_id = p_new.task_id);
+    v_turn constant devart_private.coding_turns :=
+        (select u from devart_private.coding_turns u where u.task_id = p_new.task_id);
 begin
     if v_turn.subject is null then
         perform devart_private.refuse_argument('task_id',
@@ -62604,6 +63339,30 @@ begin
     perform devart_private.check_proposed_files(p_new.files);
     perform devart_private.check_proposed_json('left_out', to_jsonb(p_new.left_out),
         '{"maxItems": 100, "items": {"type": "string", "maxLength": 4096}}');
+end
+$$;
+
+-- Who has made the change, together with the earlier work that it continues. Errors: 22023.
+create or replace function devart_private.with_maker(p_new devart_private.proposals, p_made_by text)
+returns devart_private.proposals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turn constant devart_private.coding_turns :=
+        (select u from devart_private.coding_turns u where u.task_id = p_new.task_id);
+    v_earlier constant text := (
+        select p.made_by from devart_private.coding_turns u
+        join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = v_turn.issue_id and v_turn.runs_script is not true
+          and (p.state = 'published' or p.task_id = v_turn.continues)
+        order by p.created_at desc limit 1);
+begin
+    perform devart_private.refuse_argument('made_by', 'must be agent, script, both or nobody')
+    where p_made_by not in ('agent', 'script', 'both', 'nobody');
+    p_new.is_plain_merge := p_made_by = 'nobody' and v_turn.kind = 'update'
+        and v_turn.continues is null and p_new.merge_commit is not null;
+    p_new.made_by := case when p_made_by = 'nobody' then coalesce(v_earlier, 'script')
+        when p_made_by <> v_earlier then 'both' else p_made_by end;
+    return p_new;
 end
 $$;
 
@@ -62653,15 +63412,18 @@ begin
     insert into devart_private.proposals as p (
         task_id, agent_id, lease_digest, parent, merge_commit, tree, files, blobs, title,
         pull_request_title, commit_message, body, reply, verification, left_out, digest,
-        opens_pull_request, patch_file_id)
+        opens_pull_request, patch_file_id, made_by, is_plain_merge, triage)
     select t.id, t.agent_id, sha256(uuid_send(p_lease_token)), p_new.parent, p_new.merge_commit,
         p_new.tree, p_new.files, p_new.blobs, p_new.title, p_new.pull_request_title,
         p_new.commit_message, p_new.body, p_new.reply, p_new.verification, p_new.left_out,
         devart_private.digest_of_proposal(p_new),
-        (devart_private.issue_of_task(t.id)).pull_number is null, devart_private.patch_of_turn(t.id)
+        (devart_private.issue_of_task(t.id)).pull_number is null,
+            devart_private.patch_of_turn(t.id),
+        p_new.made_by, p_new.is_plain_merge, p_new.triage
     from devart.tasks t where t.id = p_new.task_id
     returning p.id into v_id;
-    v_objection := devart_private.objection_to_files(p_new.files, octet_length(p_new.blobs));
+    v_objection := devart_private.objection_to_files(p_new.files, octet_length(p_new.blobs),
+        devart_private.may_change_workflows(devart_private.issue_of_task(p_new.task_id)));
     if v_objection is not null then
         perform devart_private.end_proposal(
             v_id, 'refused', 'The change was refused. ' || v_objection);
@@ -62732,18 +63494,57 @@ set search_path = pg_catalog, pg_temp as $$
     select p_verdict @> '{"goal": {"is_required": true}}' and p_verdict #>> '{goal,status}' <> 'met'
 $$;
 
+create or replace function devart_private.changes_workflows(p_proposal_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.proposals p, jsonb_array_elements(p.files) f
+        where p.id = p_proposal_id and f ->> 'path' ~* '^[.]github/workflows(/|$)')
+$$;
+
+-- The approval that still covers a merge of the base, or null. Each of the pull request's files has
+-- its approved content, and the verdict and the goal are no worse.
+create or replace function devart_private.carried_approval(p_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with published as materialized (
+        select e.id, e.files, e.approval_id, e.commit_id, e.created_at
+        from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
+        join devart_private.coding_turns u on u.issue_id = i.id
+        join devart_private.proposals e on e.task_id = u.task_id and e.state = 'published'
+        where p.id = p_id and p.is_plain_merge and p.dropped_paths = '{}' and p.edited_by is null
+    ), approved as (
+        select distinct on (f ->> 'path') f from published e, jsonb_array_elements(e.files) f
+        order by f ->> 'path', e.created_at desc
+    )
+    select l.approval_id
+    from devart_private.proposals p,
+        (select * from published e order by e.created_at desc limit 1) l,
+        devart_private.verdict_of_proposal(p.id) v, devart_private.verdict_of_proposal(l.id) o
+    where p.id = p_id and p.parent = l.commit_id
+      and not exists (select from published e where e.approval_id is null)
+      and not exists (select jsonb_array_elements(p.files) except select a.f from approved a)
+      and (v -> 'is_verified' = 'true' or o -> 'is_verified' = 'false'
+          and v ->> 'status' = o ->> 'status'
+          and (v ->> 'status' <> 'failed' or v -> 'has_no_new_failures' = 'true')
+          and v -> 'is_flaky' = 'false'
+          and (v #> '{tests,missing}') is not distinct from (o #> '{tests,missing}'))
+      and (v #>> '{goal,status}' = 'met'
+          or v #>> '{goal,status}' is not distinct from o #>> '{goal,status}')
+$$;
+
 -- Whether a user must approve it, whatever the policies say. An edit alone never publishes.
 create or replace function devart_private.proposal_needs_approval(p_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select (devart_private.rule_of_issue(i)).needs_approval is not false
-        or p.edited_by is not null
-        or (v -> 'is_required')::boolean and v ->> 'status' <> 'passed'
-        or devart_private.misses_goal(v) or (v -> 'is_flaky')::boolean
-        or devart_private.commands_from(p.task_id) is not distinct from 'assignment'
-        or exists (
-            select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-            where a.issue_id = i.id and t.trust = 'external')
+    select devart_private.carried_approval(p_id) is null and (
+            (devart_private.rule_of_issue(i)).needs_approval is not false
+            or p.edited_by is not null or v @> '{"is_required": true, "is_verified": false}'
+            or devart_private.misses_goal(v) or (v -> 'is_flaky')::boolean
+            or coalesce(devart_private.commands_from(p.task_id), 'repository') <> 'repository'
+            or devart_private.changes_workflows(p_id) or exists (
+                select from devart_private.assignments a join devart.tasks t on t.id = a.task_id
+                where a.issue_id = i.id and t.trust = 'external'))
         or devart_private.restored_at(p.task_id) is not null
         or devart_private.ends_in_doubt(p.task_id)
     from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i,
@@ -62760,6 +63561,7 @@ set search_path = pg_catalog, pg_temp as $$
         'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
         'verification_text', devart_private.verification_in_words(v), 'goal', v #> '{goal,status}',
         'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
+        'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
         'files', jsonb_array_length(p.diff),
         'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
         'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
@@ -62788,8 +63590,11 @@ begin
         v_request.subject, p_call.task_id, v_request.digest, v_request.action, v_request.key,
         concat('Publish a change to ', p_call.arguments::jsonb ->> 'repository',
             '. The push runs its code in CI, with the repository''s secrets.',
+            case when devart_private.changes_workflows(p_id)
+                then ' It changes the repository''s workflows.' end,
             case when devart_private.ends_in_doubt(p_call.task_id)
-                then ' The agent did not make a tool call that it had asked about.' end),
+                then ' The agent did not make a tool call that it had asked about.' end,
+            devart_private.merge_notice_for((devart_private.issue_of_task(p_call.task_id)).id)),
         v_request.quorum, p_call.agent_id,
         v_request.detail || jsonb_build_object(
             'proposal_id', p_id, 'proposal', devart_private.proposal_in_short(p_id)),
@@ -62810,7 +63615,8 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_call devart.tool_calls := devart_private.call_of_proposal(p_id);
-    v_issue constant devart_private.issues := devart_private.issue_of_task(v_call.task_id);
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_task(v_call.task_id);
     v_verdicts constant jsonb := devart_private.lock_counts(
         v_call.project_id, devart_private.policy_verdicts(
             v_call, devart_private.policies_for(v_call), clock_timestamp()));
@@ -62835,7 +63641,9 @@ begin
         v_call.approval_id := p_approval.id;
         v_call.id := devart_private.record_tool_call(v_call, 'run', 'running') ->> 'call_id';
         perform devart_private.count_tool_call(v_call.id, null, v_verdicts);
-        update devart_private.proposals p set state = 'publishing', call_id = v_call.id
+        update devart_private.proposals p
+        set state = 'publishing', call_id = v_call.id,
+            approval_id = coalesce(p.approval_id, devart_private.carried_approval(p_id))
         where p.id = p_id;
         perform devart_private.move_proposal_wait(v_call.task_id, null);
         perform devart_private.send_proposal('github.publish', p_id, v_call.task_id);
@@ -62843,7 +63651,7 @@ begin
         perform devart_private.end_proposal(
             p_id, 'refused', devart_private.deny_tool_call(v_call) ->> 'error');
     elsif exists (
-        select from devart_private.open_turns(v_issue.id) u, devart_private.issue_turns own
+        select from devart_private.open_turns(v_issue.id) u, devart_private.coding_turns own
         where own.task_id = v_call.task_id and u.created_at > own.created_at
           and u.kind <> 'checks' and u.commit_id is null
     ) then
@@ -62941,19 +63749,22 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'has_passed', v @> '{"status": "passed", "is_flaky": false}', 'is_flaky', v -> 'is_flaky',
+        'is_verified', v -> 'is_verified', 'summary', v -> 'summary',
+        'has_no_new_failures', v -> 'has_no_new_failures', 'commands_from', v -> 'commands_from',
         'also_fails_without_change', v -> 'also_fails_without_change',
         -- The line replaces that of the earlier commits, whose edits are still there.
         'edited_tests', array(
             select distinct t from devart_private.proposals own
-            join devart_private.issue_turns u
+            join devart_private.coding_turns u
                 on u.issue_id = (devart_private.issue_of_task(own.task_id)).id
             join devart_private.proposals e on e.task_id = u.task_id, jsonb_array_elements_text(
                 devart_private.verdict_of_proposal(e.id) -> 'edited_tests') t
-            where own.id = p_id and (e.id = p_id or e.state = 'published') order by t),
+            where own.id = p_id and (e.id = p_id or e.state = 'published')
+              and v -> 'ran_same_tests' = 'false' order by t),
         'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
-            && @.exit_code == 0 && @.problem == null).name'),
-        'failed', jsonb_path_query_array(
-            v, '$.commands[*] ? (!(@.exit_code == 0) || @.problem != null).name'))
+            && @.exit_code == 0 && @.problem == null && !(@.tests.failed > 0)).name'),
+        'failed', jsonb_path_query_array(v, '$.commands[*] ? (!(@.exit_code == 0)
+            || @.problem != null || @.tests.failed > 0).name'))
     from devart_private.verification_of(p_id) v where v ->> 'status' in ('passed', 'failed')
 $$;
 
@@ -62979,15 +63790,18 @@ begin
                 from devart.tasks t, devart_private.rival_proposals(t.parent_task_id) r
                 where t.id = p.task_id and i.pull_number is null),
             'is_ready', (devart_private.rule_of_issue(i)).ready is true
-                and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false',
+                and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false'
+                and not v @> '{"is_required": true, "is_verified": false}',
+            'triage', coalesce(p.triage, '{}'), 'replaces_text', u.kind = 'redo',
+            'may_change_workflows', devart_private.may_change_workflows(i),
             'reviewer', (
-                select f.sender from devart_private.issue_turns f
+                select f.sender from devart_private.coding_turns f
                 where f.issue_id = i.id and f.is_on_issue and f.subject is not null
                 order by f.created_at limit 1)),
         coalesce(p.blobs, '')
     from devart_private.proposals p
-    join devart_private.issue_turns u on u.task_id = p.task_id
-    join devart_private.issues i on i.id = u.issue_id
+    join devart_private.coding_turns u on u.task_id = p.task_id
+    join devart_private.coding_conversations i on i.id = u.issue_id
     cross join devart_private.verdict_of_proposal(p.id) v
     where p.id = id and (p.state in ('inspecting', 'publishing')
         or p.state = 'withdrawn' and p.commit_id is not null);
@@ -63016,7 +63830,15 @@ begin
             select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
             from jsonb_array_elements(files) f) l)
     where p.id = id;
-    perform devart_private.decide_proposal(id, null);
+    if exists (
+        select from devart_private.proposals p
+        join devart_private.coding_turns u on u.task_id = p.task_id
+        where p.id = id and devart_private.instructions_of_turn(u) ? 'dry_run'
+    ) then
+        perform devart_private.end_as_preview(id);
+    else
+        perform devart_private.decide_proposal(id, null);
+    end if;
 end
 $$;
 
@@ -63030,7 +63852,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.identify_repository(
         u, confirm_repository.repository_id, confirm_repository.repository_name,
         p.state <> 'withdrawn')
-    from devart_private.proposals p join devart_private.issue_turns u on u.task_id = p.task_id
+    from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
     where p.id = confirm_repository.id
 $$;
 
@@ -63042,15 +63864,16 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
 begin
     select i.* into v_issue
     from devart_private.proposals p, devart_private.issue_of_task(p.task_id) own
-    join devart_private.issues i on i.repository = own.repository and i.project_id = own.project_id
+    join devart_private.coding_conversations i on i.repository = own.repository
+        and i.project_id = own.project_id
     where p.id = id and i.branch = branch and state in ('open', 'closed', 'merged');
     perform devart_private.lock_task_trees(
         array(select u.task_id from devart_private.open_turns(v_issue.id) u));
-    update devart_private.issues i set pull_number = pull_number, pull_url = pull_url
+    update devart_private.coding_conversations i set pull_number = pull_number, pull_url = pull_url
     where i.id = v_issue.id and coalesce(i.pull_number, pull_number) = pull_number
     returning i.* into v_issue;
     if found and (v_issue.pull_state is null or state <> 'open' and v_issue.pull_state <> 'merged')
@@ -63104,7 +63927,7 @@ begin
     if not found then
         return;
     end if;
-    update devart_private.issues i
+    update devart_private.coding_conversations i
     set pull_number = coalesce(pull_number, i.pull_number),
         pull_url = coalesce(pull_url, i.pull_url),
         pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
@@ -63121,7 +63944,8 @@ begin
 end
 $$;
 
--- outcome is refused, outdated (the branch is no longer at the parent) or closed.
+-- outcome is refused, outdated (the branch is no longer at the parent, or the base has changed one
+-- of its files), not_needed (the base has the change) or closed.
 create or replace function devart_private.abandon_proposal(
     id uuid, outcome text, problem text, is_pushed boolean
 )
@@ -63139,6 +63963,8 @@ begin
     elsif outcome = 'closed' then
         perform devart_private.end_proposal(
             id, 'withdrawn', 'The issue or its pull request is closed.', is_pushed);
+    elsif outcome = 'not_needed' then
+        perform devart_private.end_as_not_needed(id);
     elsif outcome is distinct from 'outdated' then
         perform devart_private.end_proposal(id, 'refused', concat(case
             when is_pushed is not true then 'The change was refused: '
@@ -63149,11 +63975,15 @@ begin
         from devart_private.proposals p where p.id = id;
     elsif exists (
         select from devart_private.proposals p
-        join devart_private.issue_turns u on u.task_id = p.task_id
-        where p.id = id and u.kind = 'checks'
+        join devart_private.coding_turns u on u.task_id = p.task_id
+        where p.id = id and (u.kind = 'checks' or u.kind in ('update', 'redo') and u.is_on_branch)
     ) then
         perform devart_private.end_proposal(
-            id, 'withdrawn', 'The commit whose checks failed is no longer the head.');
+            id, 'withdrawn', case u.kind
+                when 'checks' then 'The commit whose checks failed is no longer the head.'
+                else 'A user has changed the branch.' end)
+        from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
+        where p.id = id;
     else
         perform devart_private.return_to_new_turn(id, 'outdated', 'The branch has changed.',
             'The branch changed before your change was published. Adapt your change to its new '
@@ -63169,7 +63999,7 @@ commit;
 begin;
 -- Conversations and proposals as users see them.
 
-create or replace function devart_private.issue_json(p_issue devart_private.issues)
+create or replace function devart_private.issue_json(p_issue devart_private.coding_conversations)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
@@ -63182,7 +64012,7 @@ set search_path = pg_catalog, pg_temp as $$
             'task_id', t.id, 'kind', u.kind, 'sender', u.sender, 'status', t.status,
             'created_at', t.created_at, 'cost_usd', coalesce(c.total_usd, 0),
             'proposal_id', p.id, 'proposal_state', p.state) order by u.created_at), '[]'))
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     cross join devart_private.last_proposal(t.id) p
     left join devart.task_costs(t.id) c on true
     where u.issue_id = p_issue.id and u.subject is not null
@@ -63193,7 +64023,7 @@ create or replace function devart.task_issue(task_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues :=
+    v_issue constant devart_private.coding_conversations :=
         devart_private.issue_of_task((devart_private.visible_task(task_id)).id);
 begin
     return case when v_issue.id is not null then devart_private.issue_json(v_issue) end;
@@ -63232,18 +64062,18 @@ create or replace function devart_private.requests_answered(p_task_id uuid)
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select array(
-        select m from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+        select m from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id,
             coalesce((devart_private.whole_turn(t)).description::text, '') m
         where u.issue_id = own.issue_id and u.subject is not null
           and u.created_at <= own.created_at and u.created_at > (
               select coalesce(max(e.created_at) filter (where s.status = 'DONE' or exists (
                   select from devart_private.proposals p
                   where p.task_id = e.task_id and p.approval_id is not null)), min(e.created_at))
-              from devart_private.issue_turns e join devart.tasks s on s.id = e.task_id
+              from devart_private.coding_turns e join devart.tasks s on s.id = e.task_id
               where e.issue_id = own.issue_id and e.subject is not null
                 and e.created_at < own.created_at)
         order by u.created_at)
-    from devart_private.issue_turns own where own.task_id = p_task_id
+    from devart_private.coding_turns own where own.task_id = p_task_id
 $$;
 
 -- A change is as private as a task's files, except that those who can approve it can read it.
@@ -63254,7 +64084,7 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_task_id constant uuid := devart_private.task_of_visible_proposal(id);
-    v_issue constant devart_private.issues := devart_private.issue_of_task(v_task_id);
+    v_issue constant devart_private.coding_conversations := devart_private.issue_of_task(v_task_id);
 begin
     if devart_private.is_api_caller() and not devart.may_write('people') then
         perform devart.check_content_access(v_task_id);
@@ -63264,7 +64094,7 @@ begin
             'id', p.id, 'task_id', t.id, 'state', p.state, 'error', p.error, 'title', p.title,
             'body', p.body, 'message', (devart_private.whole_turn(t)).description, 'issue_text', (
                 select (devart_private.whole_turn(f)).description
-                from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
+                from devart_private.coding_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
             'requests', devart_private.requests_answered(t.id),
             'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,
@@ -63277,6 +64107,9 @@ begin
             'left_out', p.left_out, 'commit_message', p.commit_message, 'reply', p.reply,
             'pull_request_title', p.pull_request_title, 'edited_by', p.edited_by,
             'merge_commit', p.merge_commit, 'dropped_paths', p.dropped_paths,
+            'made_by', p.made_by, 'changes_workflows', devart_private.changes_workflows(p.id),
+            'labels', coalesce(p.triage -> 'labels', '[]'),
+            'reviewers', coalesce(p.triage -> 'reviewers', '[]'),
             'changed_paths', devart_private.paths_changed_since(p.task_id, p.files),
             'issue', devart_private.issue_json(v_issue), 'files', p.diff)
         from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = id);
@@ -63313,7 +64146,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
             select coalesce(f.spelling, f.name) from devart_private.former_repository_names f
             where f.repository_id = p_repository::bigint
             union
-            select o.payload ->> 'repository' from devart_private.issues i
+            select o.payload ->> 'repository' from devart_private.coding_conversations i
             join devart_private.assignments a on a.issue_id = i.id
             join devart.tasks o on o.id = a.task_id where i.repository = p_repository
         ) m (name), coalesce(t.payload ->> 'repository') w (name), lateral (values
@@ -63355,7 +64188,7 @@ create or replace function devart_private.identify_assignments(p_task_ids uuid[]
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     with identified as (
-        update devart_private.issues i
+        update devart_private.coding_conversations i
         set repository = g.id, name = g.name, installation_id = g.installation_id,
             base = coalesce(i.base, r.base)
         from devart_private.assignments a, devart_private.github_repositories g,
@@ -63383,7 +64216,7 @@ set max_parallel_workers_per_gather = 0 as $$
         then format('Pull request #%s is already open for this work.', i.pull_number)
         else format('Assignment %s is already open for this work.', o.task_id) end
     from devart_private.assignments o join devart.tasks t on t.id = o.task_id
-    join devart_private.issues i on i.id = o.issue_id
+    join devart_private.coding_conversations i on i.id = o.issue_id
     where o.key = p_assignment.key and o.issue_id <> p_assignment.issue_id
       and (i.pull_state = 'open' or not p_assignment.is_started
           and t.status <> all (devart_private.finished_statuses())
@@ -63400,7 +64233,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select (devart_private.taken_key(a)).reason from devart.tasks t
     join devart_private.assignments a on a.task_id = t.parent_task_id
-    join devart_private.issues i on i.id = a.issue_id
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where t.id = p_task_id and a.key is not null and i.pull_number is null
 $$;
 
@@ -63412,8 +64245,8 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     select p.id, i.branch from devart_private.assignments a
     join devart_private.assignments o on o.key = a.key and o.issue_id <> a.issue_id
-    join devart_private.issues i on i.id = o.issue_id
-    join devart_private.issue_turns u on u.issue_id = i.id
+    join devart_private.coding_conversations i on i.id = o.issue_id
+    join devart_private.coding_turns u on u.issue_id = i.id
     join devart_private.proposals p on p.task_id = u.task_id
     where a.task_id = p_task_id and i.pull_number is null and p.commit_id is not null
 $$;
@@ -63465,7 +64298,8 @@ begin
     if new.pull_state = 'closed' then
         perform devart_private.decline_key(
             a.key, concat('Pull request', ' #' || new.pull_number, ' for this work was closed.'))
-        from devart_private.assignments a where a.issue_id = new.id;
+        from devart_private.assignments a
+        where a.issue_id = new.id and not devart_private.is_abandoned(new.id);
     else
         delete from devart_private.declined_keys d using devart_private.assignments a
         where a.issue_id = new.id and d.key = a.key;
@@ -63474,7 +64308,7 @@ begin
 end
 $$;
 create or replace trigger issues_follow_pull_with_key after update of pull_state
-    on devart_private.issues
+    on devart_private.coding_conversations
     for each row when (new.number is null and new.pull_state is distinct from old.pull_state)
     execute function devart_private.follow_pull_with_key();
 
@@ -63486,7 +64320,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.decline_key(old.key, format(
         'Pull request #%s for this work was open when its assignment was deleted.', i.pull_number))
-    from devart_private.issues i where i.id = old.issue_id and i.pull_state = 'open';
+    from devart_private.coding_conversations i where i.id = old.issue_id and i.pull_state = 'open';
     return old;
 end
 $$;
@@ -63503,9 +64337,10 @@ begin;
 -- that: it would lock the assignment after the turn, and see the gap between two turns.
 
 create or replace function devart_private.issue_of_assignment(p_task_id uuid)
-returns devart_private.issues language sql stable
+returns devart_private.coding_conversations language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    select i.* from devart_private.assignments a
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where a.task_id = p_task_id
 $$;
 
@@ -63514,7 +64349,7 @@ create or replace function devart_private.begin_conversation(
 )
 returns uuid language sql
 set search_path = pg_catalog, pg_temp as $$
-    insert into devart_private.issues (
+    insert into devart_private.coding_conversations (
         project_id, repository, name, title, base, conversation, branch)
     select p_project_id, lower(p_repository), p_repository, p_title, p_base,
         format('github:%s@task-%s', left(p_repository, 170), h),
@@ -63524,19 +64359,11 @@ set search_path = pg_catalog, pg_temp as $$
     returning id
 $$;
 
-create or replace function devart_private.add_prompt_turn(p_issue_id uuid, p_message text)
-returns uuid language sql
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.add_issue_turn(jsonb_build_object(
-        'issue_id', p_issue_id, 'kind', 'prompt', 'subject', gen_random_uuid(),
-        'message', p_message))
-$$;
-
 -- The turn that finished last.
 create or replace function devart_private.last_finished_turn(p_issue_id uuid)
 returns devart.tasks language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select t.* from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    select t.* from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and u.subject is not null
       and t.status = any (devart_private.finished_statuses())
     order by t.finished_at desc, u.created_at desc limit 1
@@ -63550,8 +64377,9 @@ set search_path = pg_catalog, pg_temp as $$
         'stage', case
             when p_task.status = 'WAITING' then case when a.is_started then 'started'
                 when exists (
-                    select from devart.tasks c join devart_private.issue_turns u on u.task_id = c.id
-                    where c.parent_task_id = p_task.id) then 'retried'
+                    select from devart.tasks c
+                    join devart_private.coding_turns u on u.task_id = c.id
+                    where c.parent_task_id = p_task.id and u.kind <> 'screening') then 'retried'
                 else 'new' end
             -- A reopened pull request starts no turns in a run that a user has cancelled.
             when p_task.result ->> 'outcome' = 'declined' then case
@@ -63562,7 +64390,10 @@ set search_path = pg_catalog, pg_temp as $$
             when p_task.status in ('DONE', 'FAILED', 'CANCELLED') then lower(p_task.status::text)
             when p_task.status = 'SKIPPED' then 'done' else 'held' end,
         'goal', case when p_task.payload ? 'dry_run' then 'dry_run'
-            when p_task.payload ? 'goal' then 'required' end,
+            when devart_private.instructions_of(
+                i.id, devart_private.revision_of_work(i.id)) ? 'goal'
+                then 'required' end,
+        'screening', devart_private.screening_of(p_task, a),
         'taken_key', case when a.key is not null then (devart_private.taken_key(a)).kind end,
         'pull_request', case when i.pull_state = 'open' and i.is_archived then 'archived'
             when i.pull_state = 'open' and i.is_pull_missing then 'missing'
@@ -63578,10 +64409,11 @@ set search_path = pg_catalog, pg_temp as $$
                     u.continues is not null and devart_private.has_only_replied(t)
                     or u.is_on_branch and i.pull_number is null) is true)
             from devart_private.last_finished_turn(i.id) t
-            join devart_private.issue_turns u on u.task_id = t.id
+            join devart_private.coding_turns u on u.task_id = t.id
             left join devart_private.proposals p
                 on p.id = (devart_private.last_proposal(t.id)).id)))
-    from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    from devart_private.assignments a
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where a.task_id = p_task.id
 $$;
 
@@ -63602,6 +64434,7 @@ create or replace function devart_private.end_assignment(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.count_campaign_failure(p_task, p_outcome);
     -- DONE and SKIPPED would start them.
     perform devart_private.cancel_unfinished(
         array(select d from devart_private.dependents(p_task.id) d where devart_private.waits(d)),
@@ -63620,7 +64453,7 @@ $$;
 
 -- Why an assignment cannot have a turn, or null. Those of a run are first checked here.
 create or replace function devart_private.why_not_started(
-    p_task devart.tasks, p_issue devart_private.issues
+    p_task devart.tasks, p_issue devart_private.coding_conversations
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -63641,7 +64474,7 @@ $$;
 
 -- Starts the first turn since the assignment was created or retried.
 create or replace function devart_private.start_assignment(
-    p_task devart.tasks, p_issue devart_private.issues, p_message text
+    p_task devart.tasks, p_issue devart_private.coding_conversations, p_message text
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -63649,8 +64482,9 @@ declare
     v_problem constant text := devart_private.why_not_started(p_task, p_issue);
 begin
     if v_problem is null then
-        perform devart_private.add_prompt_turn(
-            p_issue.id, coalesce(p_message, p_task.description, p_task.title));
+        perform devart_private.add_issue_turn(jsonb_build_object(
+            'issue_id', p_issue.id, 'kind', 'prompt', 'subject', gen_random_uuid(),
+            'is_afresh', true, 'message', coalesce(p_message, p_task.description, p_task.title)));
     else
         perform devart_private.end_assignment(p_task, null, v_problem);
     end if;
@@ -63660,7 +64494,7 @@ $$;
 -- Moves a conversation's assignments, and so their files, to one with a new branch. Its first turn
 -- gets all of the users' prompts, with the replies that they may refer to.
 create or replace function devart_private.restart_assignment(
-    p_task devart.tasks, p_old devart_private.issues
+    p_task devart.tasks, p_old devart_private.coding_conversations
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -63672,7 +64506,7 @@ declare
                 case when (devart_private.last_proposal(t.id)).id is null
                     then devart_private.reply_of_turn(w) end, 4000)),
             e'\n\n---\n\n' order by u.created_at)
-        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+        from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id,
             devart_private.whole_turn(t) w
         where u.issue_id = p_old.id and u.kind = 'prompt' and u.subject is not null);
 begin
@@ -63694,16 +64528,25 @@ create or replace function devart_private.advance_assignment(p_task devart.tasks
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_assignment(p_task.id);
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_assignment(p_task.id);
     v_step constant jsonb := devart_private.step_of_assignment(p_task);
-    v_turn constant devart.tasks := devart_private.last_finished_turn(v_issue.id);
+    v_turn constant devart.tasks := coalesce((
+        select t from devart_private.assignments a join devart.tasks t on t.id = a.screening_id
+        where a.task_id = p_task.id and p_task.status = 'BLOCKED'
+    ), devart_private.last_finished_turn(v_issue.id));
     v_why_taken constant text := (
         select (devart_private.taken_key(a)).reason from devart_private.assignments a
         where a.task_id = p_task.id and not a.is_started and a.key is not null);
 begin
     update devart_private.assignments a set is_started = true
     where a.task_id = p_task.id and p_task.status = 'WAITING' and not a.is_started;
+    update devart_private.assignments a set screening_id = null
+    where a.task_id = p_task.id and a.screening_id is not null and v_step ->> 'step' <> 'wait';
     case v_step ->> 'step'
+    when 'start_screening' then
+        perform devart_private.start_screening(p_task.id, v_issue.id)
+        where devart_private.why_not_started(p_task, v_issue) is null;
     when 'wait', 'needs_attention' then null;
     when 'start_turn' then perform devart_private.start_assignment(p_task, v_issue, null);
     when 'start_conversation' then perform devart_private.restart_assignment(p_task, v_issue);
@@ -63798,7 +64641,8 @@ create or replace function devart_private.follow_assignment()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue constant devart_private.issues := devart_private.issue_of_assignment(new.id);
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_assignment(new.id);
 begin
     if (new.payload, new.required_capabilities, new.service_id)
        is distinct from (old.payload, old.required_capabilities, old.service_id) then
@@ -63861,13 +64705,484 @@ create or replace trigger task_dependencies_on_assignment before insert on devar
 reset role;
 commit;
 
+-- ---- sql/idempotent/coding/campaign_failures.sql ----
+
+begin;
+-- A campaign gives out no more places after five paid assignments in a row have ended badly.
+
+create or replace function devart_private.why_campaign_holds(p_project_id uuid, p_name text)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format('Five paid assignments in a row have failed or were rejected, so no more start. '
+        'Correct the instructions, or continue without an option: devart campaign revise %s',
+        p_name)
+    from devart_private.campaign_failures f
+    where f.project_id = p_project_id and f.name = p_name and f.failures >= 5
+$$;
+
+-- Called before an assignment ends. Rejections within ten seconds are one decision.
+create or replace function devart_private.count_campaign_failure(
+    p_task devart.tasks, p_outcome text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.coding_conversations :=
+        devart_private.issue_of_assignment(p_task.id);
+    v_turn constant devart.tasks := devart_private.last_finished_turn(v_issue.id);
+    v_rejected_at constant timestamptz := case when p_outcome = 'declined'
+        and (devart_private.last_proposal(v_turn.id)).state = 'rejected'
+            then v_turn.finished_at end;
+    v_name constant text := (
+        select w.name from devart.task_templates k join devart.workflows w on w.id = k.workflow_id
+        where k.id = p_task.template_id and k.max_parallel is not null);
+    v_failures int;
+begin
+    if v_name is null or devart_private.cost_of_issue(v_issue.id) = 0 then
+        return;
+    elsif p_outcome = 'merged' then
+        delete from devart_private.campaign_failures f
+        where f.project_id = p_task.project_id and f.name = v_name and f.failures < 5;
+    elsif p_outcome is null or v_rejected_at is not null then
+        insert into devart_private.campaign_failures as f
+        values (p_task.project_id, v_name, 1, v_rejected_at)
+        on conflict (project_id, name) do update
+            set rejected_at = coalesce(v_rejected_at, f.rejected_at), failures = f.failures
+                + (abs(extract(epoch from v_rejected_at - f.rejected_at)) < 10 is not true)::int
+            where f.failures < 5
+        returning f.failures into v_failures;
+        perform devart_private.alert('campaign_held', 'campaign ' || v_name, jsonb_build_object(
+            'run_id', p_task.workflow_run_id, 'workflow', v_name, 'message',
+            format('Campaign %s: %s',
+                v_name, devart_private.why_campaign_holds(p_task.project_id, v_name))),
+            p_task.project_id)
+        where v_failures = 5;
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/campaign_revisions.sql ----
+
+begin;
+-- Corrects a campaign: revises its instructions, sends work back, and merges the base into it.
+
+-- The workflow's only template with assign. Errors: 55000.
+create or replace function devart_private.revisable_template(p_workflow devart.workflows)
+returns devart.task_templates language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_argument('name', format('The workflow %s must have exactly one '
+        'template with assign to be revised. Change its file instead.', p_workflow.name), '55000')
+    from devart.task_templates k where k.workflow_id = p_workflow.id and k.assign is not null
+    having count(*) <> 1;
+    perform devart_private.refuse_argument('name', 'The assignments of this campaign need approval '
+        'to start, and that does not cover a revision. Close it, and start a new run.', '55000')
+    from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+    where (w.project_id, w.name) = (p_workflow.project_id, p_workflow.name)
+      and r.status in ('RUNNING', 'PAUSED') and exists (
+          select from devart.tasks t
+          where t.workflow_run_id = r.id and t.kind = 'assignment' and t.needs_approval);
+    return (
+        select k from devart.task_templates k
+        where k.workflow_id = p_workflow.id and k.assign is not null);
+end
+$$;
+
+-- A template of a workflow's definition with these changes.
+create or replace function devart_private.revised_template(p_template jsonb, p_changes jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_template || jsonb_strip_nulls(jsonb_build_object(
+        'max_parallel', p_changes -> 'max_open',
+        'assign', (p_template -> 'assign') || (p_changes - 'note' - 'max_open')
+            || jsonb_strip_nulls(jsonb_build_object(
+                -- A revision's prompt has no placeholders.
+                'prompt', replace(replace(
+                    p_changes ->> 'prompt', '{{', '{{ ''{{'' }}'), '{%', '{{ ''{%'' }}'),
+                'notes', coalesce(p_template #> '{assign,notes}', '[]') || (p_changes -> 'note')))))
+$$;
+
+-- changes has any of prompt, goal, only_if, script, environment, pr_title, pr_body, labels,
+-- reviewers, max_open and note. An empty text removes its member. It also ends the campaign's hold
+-- after failures. Errors: P0002, 22023, 23505 a concurrent change, 55000, 42501.
+create or replace function devart.revise_campaign(name text, changes jsonb)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_old devart.workflows;
+    v_new devart.workflows;
+    v_template devart.task_templates;
+begin
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.check_proposed_json('changes', coalesce(changes, 'null'), '{
+        "type": "object", "additionalProperties": false, "properties": {
+            "prompt": {"type": "string", "minLength": 1}, "goal": {}, "only_if": {}, "script": {},
+            "environment": {}, "pr_title": {}, "pr_body": {}, "labels": {}, "reviewers": {},
+            "max_open": {"type": "integer", "minimum": 1, "maximum": 10000},
+            "note": {"type": "string", "minLength": 1, "maxLength": 10000}}}');
+    select w.* into v_old from devart.workflows w
+    where w.project_id = (select devart.current_project()) and w.name = name
+    order by w.version desc limit 1;
+    if not found then
+        perform devart_private.refuse_argument(
+            'name', format('No campaign has the name %s.', left(name, 100)), 'P0002');
+    end if;
+    v_template := devart_private.revisable_template(v_old);
+    if changes ? 'prompt' and v_template.assign -> 'has_variable_prompt' = 'true' then
+        perform devart_private.refuse_argument('prompt', 'The campaign''s prompt has placeholders, '
+            'so it is part of each assignment''s key. Add a note instead.', '55000');
+    elsif changes ? 'max_open' and v_template.max_parallel is null then
+        perform devart_private.refuse_argument(
+            'max_open', 'The campaign has no limit, so all of its assignments have begun.',
+            '55000');
+    elsif changes ? 'note'
+        and coalesce(changes ->> 'prompt', v_template.assign ->> 'prompt') is null
+    then
+        perform devart_private.refuse_argument('note', 'needs a prompt', '55000');
+    end if;
+    select coalesce(jsonb_object_agg(e.key, nullif(e.value, '""')), '{}') into changes
+    from jsonb_each(changes) e;
+    v_new := devart.create_workflow(jsonb_set(v_old.definition - 'version', '{templates}', (
+        select jsonb_agg(case when t.value ->> 'assign' is null then t.value
+            else devart_private.revised_template(t.value, changes) end order by t.ordinality)
+        from jsonb_array_elements(v_old.definition -> 'templates') with ordinality t
+    )), false, v_old.id);
+    -- The stored template has the environment in its normal form.
+    insert into devart_private.campaign_revisions
+    select v_new.id, changes || case when changes ->> 'environment' is null then '{}'
+        else jsonb_build_object('environment', jsonb_strip_nulls(k.assign -> 'environment')) end
+    from devart.task_templates k
+    where k.workflow_id = v_new.id and k.assign is not null and changes <> '{}'
+    on conflict (workflow_id) do update
+        set changes = campaign_revisions.changes || (excluded.changes - 'note');
+    delete from devart_private.campaign_failures f
+    where f.project_id = v_new.project_id and f.name = name;
+    insert into devart_private.due_runs (run_id)
+    select r.id from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+    where w.project_id = v_new.project_id and w.name = name and r.status in ('RUNNING', 'PAUSED');
+    return jsonb_build_object('revision', v_new.version, 'message', case
+        when v_new.id = v_old.id then 'The instructions are unchanged, and the campaign continues.'
+        else format('Work that has not begun follows the revision. It is also stored as version %s '
+            'of the workflow %s, which later runs and schedules use.', v_new.version, name) end);
+end
+$$;
+
+-- Why a conversation cannot get a turn within its assignment's run and budget, or null.
+create or replace function devart_private.why_no_further_turn(
+    p_issue devart_private.coding_conversations
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_issue.pull_state = 'merged' then 'Its pull request was merged.'
+        when t.status is distinct from 'WAITING'
+            then format('The assignment is not open. To resume it: devart task retry %s', t.id)
+        when (devart_private.rule_of_issue(p_issue)).assignable is not true
+            then format('No work rule of this project allows assignments in %s.', p_issue.name) end
+    from devart_private.assignment_of_issue(p_issue.id) t
+$$;
+
+-- Starts the turn that merges the base into a pull request. Returns why it cannot, or null. The
+-- caller has locked the assignment.
+create or replace function devart_private.start_update(p_issue_id uuid)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_problem constant text := (
+        select case when i.pull_state is distinct from 'open' then 'It has no open pull request.'
+            when exists (select from devart_private.open_turns(i.id)) then 'It has an open turn.'
+            else devart_private.why_no_further_turn(i) end
+        from devart_private.coding_conversations i where i.id = p_issue_id);
+begin
+    perform devart_private.add_issue_turn(jsonb_build_object(
+        'issue_id', p_issue_id, 'kind', 'update', 'subject', gen_random_uuid(), 'message',
+        'devart has merged the base branch into the pull request. Resolve any conflict, fix any '
+        'failure that the merge has caused, and change nothing else.'))
+    where v_problem is null;
+    return v_problem;
+end
+$$;
+
+-- Work that was rejected or closed is sent back only with declined. Errors: P0002, 42501.
+create or replace function devart.redo_assignment(
+    id uuid, declined boolean default false, dry_run boolean default false
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_task devart.tasks;
+    v_issue devart_private.coding_conversations;
+    v_is_retry boolean;
+    v_problem text;
+begin
+    perform devart_private.require_supervisor('tasks');
+    select t.* into v_task from devart.tasks t
+    where t.id = id and t.kind = 'assignment' and devart_private.in_project(t.project_id)
+    for no key update;
+    if not found then
+        perform devart_private.refuse_argument(
+            'id', format('No assignment has the id %s.', id), 'P0002');
+    end if;
+    perform devart_private.require_active_project(v_task.project_id);
+    v_issue := devart_private.issue_of_assignment(id);
+    v_is_retry := v_task.status = 'FAILED' or v_task.result ->> 'outcome' = 'declined';
+    v_problem := case
+        when not devart_private.has_earlier_instructions(v_issue.id)
+            then 'It has no work with earlier instructions.'
+        when v_task.needs_approval then 'Its approval to start does not cover a revision.'
+        when v_task.result ->> 'outcome' = 'declined' and declined is not true
+            then 'It was declined. To propose it again, name its repository with --repo.'
+        when v_is_retry then null
+        when exists (
+            select from devart_private.open_turns(v_issue.id) u
+            where u.is_afresh and u.commit_id is null) then 'It has already been sent back.'
+        when devart_private.pull_status(v_issue) ->> 'state' = 'changed_by_user'
+            then 'A user has changed its branch.'
+        when exists (
+            select from devart_private.open_turns(v_issue.id) u
+            where (devart_private.last_proposal(u.task_id)).state = 'publishing')
+            then 'Its change is being published. Try again afterwards.'
+        else devart_private.why_no_further_turn(v_issue) end;
+    if v_problem is null and dry_run is not true and v_is_retry then
+        begin
+            perform devart.retry_task(id);
+        exception when object_not_in_prerequisite_state then
+            v_problem := sqlerrm;
+        end;
+    elsif v_problem is null and dry_run is not true then
+        perform devart_private.make_way_for_turn(v_issue.id, true);
+        perform devart_private.cancel_turns(
+            array(select u.task_id from devart_private.open_turns(v_issue.id) u),
+            'The instructions were revised.');
+        perform devart_private.add_issue_turn(jsonb_build_object(
+            'issue_id', v_issue.id, 'kind', 'redo', 'subject', gen_random_uuid(), 'is_afresh', true,
+            'message', 'Do the work again with the revised instructions.'));
+    end if;
+    return jsonb_build_object('accepted', v_problem is null,
+        'message', coalesce(v_problem, 'It starts again with the revised instructions.'));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/pull_states.sql ----
+
+begin;
+-- The state of an assignment's open pull request, and the facts for a decision about its merge. The
+-- core decides both (pg_devart/core/src/coding/pull_state.rs and merge.rs).
+
+-- The proposals for which devart has made a commit. The branch may not have the last one yet.
+create or replace function devart_private.commits_of_issue(p_issue_id uuid)
+returns table (
+    id uuid, commit_id text, parent text, state text, approval_id uuid, is_on_branch boolean,
+    base_ref text, created_at timestamptz
+)
+language plpgsql stable rows 5
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
+    select p.id, p.commit_id, p.parent, p.state, p.approval_id, u.is_on_branch, u.base_ref,
+        p.created_at
+    from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
+    where u.issue_id = p_issue_id and p.commit_id <> p.parent and p.call_id is not null;
+end
+$$;
+
+-- The proposals whose commits lead from the base to this head, newest first. Null if any commit on
+-- that way is not devart's. A commit's id covers its parents, so GitHub need not be asked.
+create or replace function devart_private.proposals_up_to(p_issue_id uuid, p_head text)
+returns uuid[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive made as (
+        select * from devart_private.commits_of_issue(p_issue_id)
+    ), line (ids, parent, is_on_branch) as (
+        select array[m.id], m.parent, m.is_on_branch from made m where m.commit_id = p_head
+        union all
+        select l.ids || m.id, m.parent, m.is_on_branch
+        from line l join made m on m.commit_id = l.parent
+        where l.is_on_branch and m.id <> all (l.ids)
+    )
+    select l.ids from line l where not l.is_on_branch order by l.ids desc limit 1
+$$;
+
+create or replace function devart_private.last_published_commit(p_issue_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select c.commit_id from devart_private.commits_of_issue(p_issue_id) c
+    where c.state = 'published' order by c.created_at desc limit 1
+$$;
+
+create or replace function devart_private.last_pull_action(p_issue_id uuid, p_action text)
+returns devart_private.pull_actions language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.* from devart_private.pull_actions a
+    where a.issue_id = p_issue_id and a.action = p_action order by a.created_at desc limit 1
+$$;
+
+-- The core's pull_state::Facts.
+create or replace function devart_private.pull_state_facts(
+    p_issue devart_private.coding_conversations
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reading devart_private.pull_readings;
+    v_made record;
+begin
+    select r.* into v_reading from devart_private.pull_readings r where r.issue_id = p_issue.id;
+    select (array_agg(c.base_ref order by c.created_at))[1] as base,
+        (array_agg(c.commit_id order by c.created_at desc)
+            filter (where c.state = 'published'))[1] as last_commit
+    into v_made from devart_private.commits_of_issue(p_issue.id) c;
+    return jsonb_build_object(
+        'pull', case when not p_issue.is_pull_missing
+            and v_reading.last_commit is not distinct from v_made.last_commit
+            then v_reading.pull end,
+        'checks', v_reading.checks, 'base', v_made.base, 'is_own', v_reading.is_own is true,
+        'quiet_seconds', coalesce(extract(epoch from v_reading.read_at - v_reading.quiet_since), 0),
+        'has_open_turn', exists (select from devart_private.open_turns(p_issue.id)),
+        'checks_have_used_their_turns', case when v_reading.checks -> 'failed' <> '[]'
+            then devart_private.checks_have_used_their_turns(p_issue.id) else false end,
+        'is_merging', exists (
+            select from devart_private.pull_actions a
+            where a.issue_id = p_issue.id and a.action = 'merge'
+              and a.state in ('queued', 'sent')));
+end
+$$;
+
+-- What became of devart's last attempts, as far as they are about the current head.
+create or replace function devart_private.failed_pull_actions(
+    p_reading devart_private.pull_readings, p_issue_id uuid
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select string_agg(case
+            when a.state = 'enqueued' and p_reading.pull -> 'is_queued' = 'false'
+                then 'GitHub has removed it from the merge queue.'
+            when a.state not in ('refused', 'unknown') then null
+            when a.action = 'merge' and a.state = 'unknown'
+                then 'The outcome of the last merge is unknown: ' || a.error
+            when a.action = 'merge' then 'The last merge was refused: ' || a.error
+            when a.action = 'close' then 'devart could not close it: ' || a.error
+            when a.action = 'ready' and p_reading.pull -> 'is_draft' = 'true'
+                then 'devart could not mark it ready: ' || a.error end, ' ' order by a.action)
+        from (
+            select distinct on (l.action) l.* from devart_private.pull_actions l
+            where l.issue_id = p_issue_id order by l.action, l.created_at desc) a
+        where a.action = 'close' or a.head = p_reading.pull ->> 'head');
+end
+$$;
+
+-- The core's Status with `since`, or null unless an assignment's pull request is open.
+create or replace function devart_private.pull_status(p_issue devart_private.coding_conversations)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reading devart_private.pull_readings;
+    v_status jsonb;
+begin
+    if p_issue.pull_state is distinct from 'open' or p_issue.number is not null then
+        return null;
+    end if;
+    select r.* into v_reading from devart_private.pull_readings r where r.issue_id = p_issue.id;
+    v_status := devart_private.judge_pull(devart_private.pull_state_facts(p_issue));
+    return v_status || jsonb_build_object(
+        'reason', concat_ws(' ', case when p_issue.is_pull_missing
+                then 'GitHub no longer shows the pull request to devart.'
+                else v_status ->> 'reason' end,
+            devart_private.failed_pull_actions(v_reading, p_issue.id),
+            nullif(v_reading.order_problem, v_status ->> 'reason')),
+        'since', case
+            when v_status ->> 'state' = v_reading.state then v_reading.state_since
+            when v_status ->> 'state' = 'merging'
+                then (devart_private.last_pull_action(p_issue.id, 'merge')).created_at
+            else coalesce(v_reading.read_at, (
+                select max(c.created_at) from devart_private.commits_of_issue(p_issue.id) c),
+                now()) end);
+end
+$$;
+
+-- Whether an assignment has ended, or is about to be cancelled with its run.
+create or replace function devart_private.has_assignment_ended(p_issue_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.id is null or a.status = any (devart_private.finished_statuses()) or exists (
+        select from devart.workflow_runs r
+        where r.id = a.workflow_run_id and r.status = 'CANCELLED')
+    from (values (1)) one left join devart_private.assignment_of_issue(p_issue_id) a on true
+$$;
+
+-- The core's merge::Change. Until the pull request is read, it is about devart's last commit.
+create or replace function devart_private.change_to_merge(
+    p_issue devart_private.coding_conversations
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids constant uuid[] := devart_private.proposals_up_to(p_issue.id, coalesce(
+        devart_private.pull_state_facts(p_issue) #>> '{pull,head}',
+        devart_private.last_published_commit(p_issue.id)));
+    v_verdict constant jsonb := devart_private.verdict_of_proposal(v_ids[1]);
+begin
+    return jsonb_build_object(
+        'is_mergeable', (devart_private.rule_of_issue(p_issue)).mergeable is true,
+        'has_ended', devart_private.has_assignment_ended(p_issue.id),
+        'has_earlier_instructions', devart_private.has_earlier_instructions(p_issue.id) is true,
+        'misses_goal', (devart_private.instructions_of(p_issue.id, null) ? 'goal') is true
+            and v_verdict #>> '{goal,status}' is distinct from 'met',
+        'is_verified', (v_verdict -> 'is_verified' = 'true') is true,
+        'is_each_commit_approved', v_ids is not null and not exists (
+            select from devart_private.proposals p
+            where p.id = any (v_ids) and p.approval_id is null),
+        'changes_workflows', exists (
+            select from unnest(v_ids) p (id) where devart_private.changes_workflows(p.id)));
+end
+$$;
+
+-- The core's merge::Step. p_order_id is null for a user's request. p_is_queued says that the
+-- question is about the merge that is queued.
+create or replace function devart_private.merge_step(
+    p_issue devart_private.coding_conversations, p_method text, p_order_id uuid,
+    p_is_queued boolean default false
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.judge_merge(jsonb_build_object(
+        'state', devart_private.pull_state_facts(p_issue)
+            || case when p_is_queued then jsonb '{"is_merging": false}' else '{}' end,
+        'change', devart_private.change_to_merge(p_issue), 'method', p_method,
+        'order', (
+            select jsonb_build_object(
+                'was_ready', (bool_or(r.was_ready) or bool_or(a.action = 'ready'
+                    and (a.state <> 'refused' or a.is_attempted))) is true,
+                'updates', count(*) filter (where a.action = 'update' and a.order_id = p_order_id),
+                'was_enqueued', bool_or(a.state = 'enqueued' and a.head = r.pull ->> 'head')
+                    is true,
+                'was_refused', bool_or(a.action = 'merge' and a.is_attempted
+                    and a.state in ('refused', 'unknown') and a.head = r.pull ->> 'head'
+                    and a.finished_at > now() - interval '1 hour') is true)
+            from devart_private.pull_readings r
+            left join devart_private.pull_actions a on a.issue_id = r.issue_id
+            where r.issue_id = p_issue.id having p_order_id is not null)))
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/coding/assignment_pulls.sql ----
 
 begin;
 -- The pull request of an assignment. The bridge asks GitHub about it at intervals, because there
 -- may be no webhook, or one may be lost.
 
-create or replace function devart_private.pull_request_json(p_issue devart_private.issues)
+create or replace function devart_private.pull_request_json(
+    p_issue devart_private.coding_conversations
+)
 returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
@@ -63875,8 +65190,8 @@ set search_path = pg_catalog, pg_temp as $$
     where p_issue.pull_number is not null
 $$;
 
--- Whether devart hears of reviews and failed checks. A webhook can exist without an App.
-create or replace function devart_private.gets_webhooks(p_issue devart_private.issues)
+-- Whether devart hears of comments and all reviews. A webhook can exist without an App.
+create or replace function devart_private.gets_webhooks(p_issue devart_private.coding_conversations)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select exists (select from devart_private.github_bridge b where b.credential = 'app')
@@ -63884,9 +65199,17 @@ set search_path = pg_catalog, pg_temp as $$
             select from devart_private.pull_requests p where p.repository = p_issue.repository)
 $$;
 
+-- Whether a user has closed the conversation through devart, and has not retried it since.
+create or replace function devart_private.is_abandoned(p_issue_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (select from devart_private.abandoned_issues a where a.issue_id = p_issue_id)
+        and devart_private.has_assignment_ended(p_issue_id)
+$$;
+
 -- Tells an open pull request that its assignment was cancelled, or was retried after that.
 create or replace function devart_private.report_assignment(
-    p_issue devart_private.issues, p_is_cancelled boolean
+    p_issue devart_private.coding_conversations, p_is_cancelled boolean
 )
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -63897,7 +65220,7 @@ set search_path = pg_catalog, pg_temp as $$
                 then ' A user with write access can still comment `/devart` to ask for a change.'
             end)
             else 'The assignment was cancelled, and has been resumed.' end))
-    where p_issue.pull_state = 'open'
+    where p_issue.pull_state = 'open' and not devart_private.is_abandoned(p_issue.id)
 $$;
 
 create or replace function devart_private.note_pull_state()
@@ -63910,38 +65233,38 @@ begin
 end
 $$;
 create or replace trigger issues_note_pull_state after update of pull_state, is_archived
-    on devart_private.issues
+    on devart_private.coding_conversations
     for each row when (new.number is null
         and (new.pull_state, new.is_archived) is distinct from (old.pull_state, old.is_archived))
     execute function devart_private.note_pull_state();
 
 -- For the bridge: the pull requests that it has not asked about for this many seconds. A closed one
--- can be reopened, so it is included for 30 days, and after the first day 30 times less often.
+-- can be reopened, so it is included for 30 days, and after the first day 30 times less often. A
+-- merged one is included while devart's own merge of it is watched.
 create or replace function devart_private.pulls_to_check(seconds float8, max_rows int)
 returns table (
-    id uuid, repository text, repository_key text, installation_id bigint, pull_number int,
-    etag text
+    id uuid, repository text, repository_key text, installation_id bigint, pull_number int
 )
 language sql security definer
 set search_path = pg_catalog, pg_temp as $$
-    update devart_private.issues i set pull_checked_at = now()
+    update devart_private.coding_conversations i set pull_checked_at = now()
     where i.id = any (array(
-        select o.id from devart_private.issues o
+        select o.id from devart_private.coding_conversations o
         where o.number is null and o.pull_number is not null and (o.pull_state = 'open'
             or o.pull_state = 'closed' and o.pull_closed_at > now() - interval '30 days'
-                and exists (select from devart_private.assignments a where a.issue_id = o.id))
+                and exists (select from devart_private.assignments a where a.issue_id = o.id)
+            or o.pull_state = 'merged' and o.id = any (array(
+                select a.issue_id from devart_private.pull_actions a
+                where a.is_watched and a.created_at > now() - interval '30 days')))
           and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds
               * case when o.pull_closed_at < now() - interval '1 day' then 30 else 1 end)
         order by o.pull_checked_at nulls first limit max_rows for no key update skip locked))
-    returning i.id, i.name, i.repository, devart_private.installation_of_issue(i), i.pull_number,
-        i.pull_etag
+    returning i.id, i.name, i.repository, devart_private.installation_of_issue(i), i.pull_number
 $$;
 
 -- For the bridge. state is open, closed, merged, archived if it is open in an archived repository,
 -- or missing if GitHub does not show it.
-create or replace function devart_private.report_pull(
-    id uuid, state text, updated_at timestamptz, etag text
-)
+create or replace function devart_private.report_pull(id uuid, state text, updated_at timestamptz)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -63952,16 +65275,875 @@ begin
     perform devart_private.cancel_turns(array(
         select u.task_id from devart_private.open_turns(id) u), 'The repository was archived.')
     where state = 'archived';
-    perform devart_private.set_pull_state(id, v_state, updated_at) from devart_private.issues i
+    perform devart_private.set_pull_state(id, v_state, updated_at)
+    from devart_private.coding_conversations i
     where i.id = id and i.number is null and i.pull_state is distinct from 'merged'
       and (v_state = 'merged' or v_state <> i.pull_state
           and (i.pull_updated_at > updated_at) is not true);
-    update devart_private.issues i
+    update devart_private.coding_conversations i
     set is_pull_missing = state is not distinct from 'missing',
-        is_archived = case when v_state is null then i.is_archived else state = 'archived' end,
-        -- After a response that was not applied, a 304 would hide the state.
-        pull_etag = case when i.pull_state = v_state then left(etag, 200) end
+        is_archived = case when v_state is null then i.is_archived else state = 'archived' end
     where i.id = id and i.number is null;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/pull_actions.sql ----
+
+begin;
+-- Requests to mark an assignment's pull request ready, or to update, merge or close it. The bridge
+-- carries them out (pull_action_delivery.sql).
+
+-- Locks a conversation's assignments and turns, which protects its reading and its actions.
+create or replace function devart_private.lock_conversation(p_issue_id uuid)
+returns devart_private.coding_conversations language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_task_trees(array(
+        select a.task_id from devart_private.assignments a where a.issue_id = p_issue_id
+        union
+        select u.task_id from devart_private.open_turns(p_issue_id) u));
+    return (select i from devart_private.coding_conversations i where i.id = p_issue_id);
+end
+$$;
+
+-- The key with which a service account calls, or null.
+create or replace function devart_private.my_service_key()
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when devart.my_account_id() is not null
+        then current_setting('request.jwt.claims')::jsonb ->> 'service_key_id' end
+$$;
+
+-- Whether an earlier caller would still pass require_supervisor('tasks') in this project.
+create or replace function devart_private.is_still_supervisor(
+    p_project_id uuid, p_actor text, p_service_key text
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_actor ^@ 'user:' then
+        return devart_private.role_in(p_project_id, substr(p_actor, 6)::uuid) <= 'supervisor'
+            is true;
+    end if;
+    return p_actor ^@ 'role:' or exists (
+        select from devart_private.service_account_keys k
+        join devart.service_accounts a on a.id = k.account_id
+        where k.key_id = p_service_key and a.project_id = p_project_id and a.role <= 'supervisor'
+          and 'tasks' = any (a.scopes) and k.revoked_at is null
+          and (k.expires_at > now()) is not false and (k.issued_by is null
+              or devart_private.role_in(a.project_id, k.issued_by) <= 'supervisor'));
+end
+$$;
+
+-- The stop or pause that covers a conversation's assignment, or null. If there is none, a stop that
+-- commits before this transaction makes it fail.
+create or replace function devart_private.why_stopped(p_issue_id uuid)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.begin_action(
+        null, (devart_private.assignment_of_issue(p_issue_id)).id);
+    return null;
+exception when object_not_in_prerequisite_state then
+    return upper(left(sqlerrm, 1)) || rtrim(substr(sqlerrm, 2), '.') || '.';
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_merge_method(p_method text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.refuse_argument('method', 'must be squash, merge or rebase')
+    where p_method not in ('squash', 'merge', 'rebase')
+$$;
+
+-- p_event is request, or the action once it has happened.
+create or replace function devart_private.audit_pull_action(
+    p_action devart_private.pull_actions, p_event text, p_reason text default null
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
+    select p_action.requested_by, p_event, 'pull_requests', p_action.id::text,
+        jsonb_strip_nulls(jsonb_build_object(
+            'name', concat(i.name, '#' || i.pull_number), 'head', p_action.head,
+            'action', nullif(p_action.action, p_event), 'method', p_action.method,
+            'order', p_action.order_id, 'reason', p_reason,
+            'task_id', (devart_private.assignment_of_issue(i.id)).id)),
+        i.project_id
+    from devart_private.coding_conversations i where i.id = p_action.issue_id
+$$;
+
+-- Starts an update, or hands another action to the bridge. Returns why it cannot, or null. p_order
+-- has a null id for the caller's own request. The caller has locked the conversation.
+create or replace function devart_private.queue_pull_action(
+    p_issue devart_private.coding_conversations, p_action text, p_method text,
+    p_order devart_private.merge_orders
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id constant uuid := devart.uuid_v7();
+    v_problem text;
+    v_action devart_private.pull_actions;
+begin
+    if (devart_private.last_pull_action(p_issue.id, p_action)).state in ('queued', 'sent') then
+        return null;
+    elsif p_action = 'update' then
+        v_problem := devart_private.start_update(p_issue.id);
+    elsif not devart_private.message_about_issue(
+        'github.pull', p_issue, jsonb_build_object('id', v_id)
+    ) then
+        v_problem := devart_private.why_github_is_unavailable();
+    end if;
+    if v_problem is not null then
+        return v_problem;
+    end if;
+    insert into devart_private.pull_actions as a (
+        id, issue_id, action, state, head, method, requested_by, service_key, order_id)
+    values (
+        v_id, p_issue.id, p_action, case p_action when 'update' then 'done' else 'queued' end,
+        (select r.pull ->> 'head' from devart_private.pull_readings r
+         where r.issue_id = p_issue.id),
+        case p_action when 'merge' then p_method end,
+        coalesce(p_order.ordered_by, devart_private.actor()),
+        case when p_order.id is null then devart_private.my_service_key()
+            else p_order.service_key end,
+        p_order.id)
+    returning a.* into v_action;
+    perform devart_private.audit_pull_action(v_action, 'request');
+    return null;
+end
+$$;
+
+-- Why a pull request must not be marked ready or updated, or null.
+create or replace function devart_private.why_left_alone(
+    p_issue devart_private.coding_conversations
+)
+returns text language sql
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when (devart_private.rule_of_issue(p_issue)).id is null
+            then format('No work rule of this project covers %s.', p_issue.name)
+        when devart_private.has_assignment_ended(p_issue.id)
+            then 'Its assignment was cancelled, or has ended.'
+        else devart_private.why_stopped(p_issue.id) end
+$$;
+
+-- Why a user's request is refused, or null.
+create or replace function devart_private.why_action_is_refused(
+    p_issue devart_private.coding_conversations, p_action text, p_method text
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_facts constant jsonb := devart_private.pull_state_facts(p_issue);
+    v_step jsonb;
+begin
+    if p_issue.pull_state = 'merged' then
+        return 'Its pull request is merged.';
+    elsif p_action = 'close' then
+        return case when p_issue.pull_state = 'closed'
+                and not devart_private.is_abandoned(p_issue.id) then 'Its pull request is closed.'
+            when devart_private.has_assignment_ended(p_issue.id) and not exists (
+                select from devart_private.commits_of_issue(p_issue.id))
+                and p_issue.pull_number is null
+                then 'It has ended, and has no branch or pull request.'
+            when p_issue.pull_state = 'closed'
+                and (devart_private.last_pull_action(p_issue.id, 'close')).state = 'done'
+                then 'Its pull request is closed.' end;
+    elsif p_issue.pull_state is distinct from 'open' then
+        return 'It has no open pull request.';
+    elsif p_action = 'merge' then
+        v_step := devart_private.merge_step(p_issue, p_method, null, true);
+        return case when v_step ->> 'step' = 'merge' then devart_private.why_stopped(p_issue.id)
+            else v_step ->> 'detail' end;
+    end if;
+    return case
+        when p_action = 'ready' and v_facts #> '{pull,is_draft}' = 'false' then 'It is not a draft.'
+        when p_action = 'update' and 'true' in (v_facts #> '{pull,is_queued}',
+            v_facts -> 'is_merging') then 'It is being merged.'
+        else devart_private.why_left_alone(p_issue) end;
+end
+$$;
+
+-- Cancels a conversation's work, and queues the closing of what it has on GitHub.
+create or replace function devart_private.close_conversation(
+    p_issue devart_private.coding_conversations
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_problem constant text := case when p_issue.pull_number is not null
+        or exists (select from devart_private.commits_of_issue(p_issue.id))
+        then devart_private.queue_pull_action(p_issue, 'close', null, null) end;
+begin
+    if v_problem is null then
+        insert into devart_private.abandoned_issues values (p_issue.id) on conflict do nothing;
+        perform devart_private.cancel_unfinished(
+            array(select a.task_id from devart_private.assignments a where a.issue_id = p_issue.id),
+            'A user has closed it.');
+        perform devart_private.cancel_turns(
+            array(select u.task_id from devart_private.open_turns(p_issue.id) u),
+            'A user has closed its assignment.');
+    end if;
+    return v_problem;
+end
+$$;
+
+-- Returns why the action is refused, or null. A dry run does the same and undoes it.
+create or replace function devart_private.try_pull_action(
+    p_issue devart_private.coding_conversations, p_action text, p_method text, p_is_dry_run boolean
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_problem text := devart_private.why_action_is_refused(p_issue, p_action, p_method);
+begin
+    if v_problem is null then
+        v_problem := case p_action when 'close' then devart_private.close_conversation(p_issue)
+            else devart_private.queue_pull_action(p_issue, p_action, p_method, null) end;
+    end if;
+    if p_is_dry_run then
+        raise sqlstate 'DV0DR';
+    end if;
+    return v_problem;
+exception when sqlstate 'DV0DR' then
+    return v_problem;
+end
+$$;
+
+-- A refusal because of the assignment's state is a result. Errors: P0002, 22023, 42501.
+create or replace function devart.act_on_assignment(
+    id uuid, action text, method text default null, dry_run boolean default false
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_issue devart_private.coding_conversations := devart_private.issue_of_assignment(id);
+    v_problem text;
+begin
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.check_merge_method(method);
+    if (action in ('ready', 'update', 'merge', 'close')) is not true then
+        perform devart_private.refuse_argument('action', 'must be ready, update, merge or close');
+    elsif method is not null and action <> 'merge' then
+        perform devart_private.refuse_argument('method', 'applies only to the action merge');
+    elsif v_issue.id is null or not devart_private.in_project(v_issue.project_id) then
+        perform devart_private.refuse_argument(
+            'id', format('No assignment has the id %s.', id), 'P0002');
+    end if;
+    v_issue := devart_private.lock_conversation(v_issue.id);
+    v_problem := devart_private.try_pull_action(v_issue, action, method, dry_run is true);
+    -- The refusal may rest on an old reading, for example from before a permission was given.
+    update devart_private.pull_readings r set checks_due_at = now()
+    where r.issue_id = v_issue.id and v_problem is not null and action = 'merge';
+    return jsonb_build_object('accepted', v_problem is null, 'message', coalesce(v_problem, format(
+        case action
+            when 'ready' then 'devart will mark #%s ready for review.'
+            when 'update' then 'A turn will merge the base into #%s.'
+            when 'merge' then 'devart will merge #%s.'
+            else case when v_issue.pull_number is null then 'devart will cancel the assignment.'
+                else 'devart will cancel the assignment and close #%s.' end end,
+        v_issue.pull_number)));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/merge_orders.sql ----
+
+begin;
+-- A campaign's standing order to merge its pull requests when they are ready. The order takes its
+-- next step with a pull request each time the bridge has read that.
+
+create or replace trigger merge_orders_audit after insert or update on devart_private.merge_orders
+    for each row execute function devart_private.audit();
+
+-- The last order of a conversation's campaign, which may have ended.
+create or replace function devart_private.last_order_for(p_issue_id uuid)
+returns devart_private.merge_orders language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select o.* from devart_private.assignment_of_issue(p_issue_id) a
+    join devart.workflow_runs r on r.id = a.workflow_run_id
+    join devart.workflows w on w.id = r.workflow_id
+    join devart_private.merge_orders o on (o.project_id, o.name) = (w.project_id, w.name::text)
+    order by o.ended_at is not null, o.id desc limit 1
+$$;
+
+create or replace function devart_private.merge_order_of(p_project_id uuid, p_name text)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'method', o.method, 'ordered_by', devart_private.actor_name(o.ordered_by),
+        'since', o.created_at)
+    from devart_private.merge_orders o
+    where o.project_id = p_project_id and o.name = p_name and o.ended_at is null
+$$;
+
+-- The conversations of all runs of the workflows with this name.
+create or replace function devart_private.conversations_named(p_project_id uuid, p_name text)
+returns setof devart_private.coding_conversations language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select i.* from devart_private.coding_conversations i where i.id in (
+        select a.issue_id from devart.workflows w
+        join devart.workflow_runs r on r.workflow_id = w.id
+        join devart.tasks t on t.workflow_run_id = r.id
+        join devart_private.assignments a on a.task_id = t.id
+        where w.project_id = p_project_id and w.name = p_name)
+$$;
+
+create or replace function devart_private.merge_notice()
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select ' A standing order also merges it, once it is verified and its checks pass.'
+$$;
+
+-- The sentence that a conversation's approval requests end with, or null.
+create or replace function devart_private.merge_notice_for(p_issue_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.merge_notice() from devart_private.last_order_for(p_issue_id) o
+    where o.id is not null and o.ended_at is null
+$$;
+
+-- Adds the notice to the campaign's pending requests, or removes it. It skips one that is being
+-- decided.
+create or replace function devart_private.renew_merge_notices(p_project_id uuid, p_name text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.approvals a
+    set summary = concat(replace(a.summary, devart_private.merge_notice(), ''),
+        case when devart_private.merge_order_of(p_project_id, p_name) is not null
+            then devart_private.merge_notice() end)
+    where a.id = any (array(
+        select o.id from devart_private.conversations_named(p_project_id, p_name) i
+        join devart_private.coding_turns u on u.issue_id = i.id
+        join devart_private.proposals p on p.task_id = u.task_id and p.state = 'pending'
+        join devart.approvals o on o.id = p.approval_id and o.status = 'PENDING'
+        for no key update of o skip locked))
+$$;
+
+-- p_reason is null if a user ends it. The merges that it has queued are refused before they are
+-- sent.
+create or replace function devart_private.end_merge_order(
+    p_project_id uuid, p_name text, p_reason text
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.merge_orders o set ended_at = now(), reason = left(p_reason, 1000)
+    where o.project_id = p_project_id and o.name = p_name and o.ended_at is null;
+    if not found then
+        return false;
+    end if;
+    perform devart_private.renew_merge_notices(p_project_id, p_name);
+    return true;
+end
+$$;
+
+-- Takes the order's next step with a pull request. Returns why it takes none, if a user should
+-- know. The caller has locked the conversation.
+create or replace function devart_private.advance_merge_order(
+    p_issue devart_private.coding_conversations
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_order devart_private.merge_orders := devart_private.last_order_for(p_issue.id);
+    v_step jsonb;
+begin
+    if v_order.id is not null and v_order.ended_at is null
+       and not devart_private.is_still_supervisor(
+           v_order.project_id, v_order.ordered_by, v_order.service_key) then
+        perform devart_private.end_merge_order(
+            v_order.project_id, v_order.name, 'Its author is no longer a supervisor.');
+        v_order := devart_private.last_order_for(p_issue.id);
+    end if;
+    if v_order.id is null or v_order.ended_at is not null then
+        return 'The standing order to merge has ended. ' || v_order.reason;
+    end if;
+    v_step := devart_private.merge_step(p_issue, v_order.method, v_order.id);
+    return case v_step ->> 'step'
+        when 'wait' then null
+        when 'never' then v_step ->> 'detail'
+        else coalesce(devart_private.why_stopped(p_issue.id), devart_private.queue_pull_action(
+            p_issue, replace(v_step ->> 'step', 'mark_', ''), v_order.method, v_order)) end;
+end
+$$;
+
+-- Refuses a caller who may not manage the campaign, and returns its project. Errors: P0002, 42501.
+create or replace function devart_private.require_campaign_manager(p_name text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_supervisor('tasks');
+    if not exists (
+        select from devart.workflows w join devart.task_templates k on k.workflow_id = w.id
+        where w.project_id = (select devart.current_project()) and w.name = p_name
+          and k.assign is not null
+    ) then
+        perform devart_private.refuse_argument(
+            'name', format('No campaign has the name %s.', left(p_name, 200)), 'P0002');
+    end if;
+    return devart.current_project();
+end
+$$;
+
+-- A new order replaces the standing one. A dry run returns the order that stands now.
+-- Errors: P0002, 22023, 55000 the project is archived, 42501.
+create or replace function devart.order_merges(
+    name text, method text default null, stop boolean default false, dry_run boolean default false
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+#variable_conflict use_variable
+declare
+    v_project_id constant uuid := devart_private.require_campaign_manager(name);
+    v_id constant uuid := devart.uuid_v7();
+begin
+    perform devart_private.check_merge_method(method);
+    perform devart_private.require_active_project(v_project_id) where stop is not true;
+    if dry_run is not true then
+        perform devart_private.take_lock(
+            hashtextextended(concat('devart merge order ', v_project_id, name), 0));
+        perform devart_private.end_merge_order(v_project_id, name, null);
+    end if;
+    if dry_run is not true and stop is not true then
+        insert into devart_private.merge_orders (
+            id, project_id, name, method, ordered_by, service_key)
+        values (
+            v_id, v_project_id, name, method, devart_private.actor(),
+            devart_private.my_service_key());
+        perform devart_private.renew_merge_notices(v_project_id, name);
+    end if;
+    return jsonb_build_object(
+        'order', devart_private.merge_order_of(v_project_id, name), 'never', array(
+            select jsonb_build_object('repository', i.name, 'reason', s -> 'detail')
+            from (
+                select c from devart_private.conversations_named(v_project_id, name) c
+                where stop is not true and c.pull_state = 'open' offset 0) o (issue),
+                lateral (select (o.issue).*) i, devart_private.merge_step(o.issue, method, v_id) s
+            where s ->> 'step' = 'never' order by lower(i.name)));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/pull_action_delivery.sql ----
+
+begin;
+-- The bridge's calls while it marks a pull request ready, merges it or closes it. Each can be
+-- repeated. A merge is a call of the tool merge_change, which devart makes for the assignment.
+
+-- Gives an action and its call their outcome. The caller has locked the conversation.
+create or replace function devart_private.end_pull_action(p_id uuid, p_state text, p_error text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_action devart_private.pull_actions;
+begin
+    update devart_private.pull_actions a
+    set state = p_state, error = left(p_error, 1000), finished_at = now(),
+        is_watched = a.is_watched and p_state <> 'refused'
+    where a.id = p_id returning a.* into v_action;
+    update devart.tool_calls c
+    set outcome = case p_state when 'refused' then 'failed' when 'unknown' then 'unknown'
+            else 'succeeded' end,
+        error = v_action.error, had_no_effect = nullif(p_state = 'refused', false),
+        finished_at = clock_timestamp()
+    where c.id = v_action.call_id and c.outcome in ('running', 'unknown');
+    perform devart_private.release_counts(v_action.call_id) where p_state = 'refused';
+    perform devart_private.audit_pull_action(v_action, case p_state when 'done' then v_action.action
+        when 'enqueued' then 'enqueue' else 'fail' end, v_action.error);
+end
+$$;
+
+-- Returns null if there is nothing to do.
+create or replace function devart_private.pull_action_for_bridge(id uuid)
+returns jsonb language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'action', a.action, 'issue_id', i.id, 'repository_key', i.repository,
+        'pull_number', i.pull_number, 'branch', i.branch,
+        'own_heads', array(
+            select c.commit_id from devart_private.commits_of_issue(i.id) c
+            where devart_private.proposals_up_to(i.id, c.commit_id) is not null),
+        'is_resumed', a.action = 'close' and not devart_private.is_abandoned(i.id),
+        'awaits_publication', exists (
+            select from devart_private.commits_of_issue(i.id) c join devart_private.outbox o
+                on o.topic = 'github.publish' and o.payload ->> 'id' = c.id::text
+            where a.action = 'close' and o.buried_at is null))
+    from devart_private.pull_actions a
+    join devart_private.coding_conversations i on i.id = a.issue_id
+    where a.id = pull_action_for_bridge.id and a.state in ('queued', 'sent')
+$$;
+
+-- Records the call of merge_change. Returns why a policy refuses it, or null. No task can wait for
+-- an approval here, so a policy that asks refuses too.
+create or replace function devart_private.call_merge_change(
+    p_action devart_private.pull_actions, p_issue devart_private.coding_conversations
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task constant devart.tasks := devart_private.assignment_of_issue(p_issue.id);
+    v_call devart.tool_calls;
+    v_verdicts jsonb;
+begin
+    v_call.task_id := v_task.id;
+    v_call.attempt := v_task.attempt;
+    v_call.retry_count := v_task.retry_count;
+    v_call.project_id := v_task.project_id;
+    v_call.tool := 'merge_change';
+    v_call.effect := 'once';
+    v_call.occurrence := 1;
+    v_call.had_untrusted_input := true;
+    v_call.arguments := jsonb_build_object(
+        'repository', p_issue.name, 'pull_number', p_issue.pull_number, 'branch', p_issue.branch,
+        'base', devart_private.pull_state_facts(p_issue) -> 'base', 'commit', p_action.head,
+        'method', p_action.method, 'by_order', p_action.order_id is not null,
+        'verified', devart_private.change_to_merge(p_issue) -> 'is_verified', 'paths', array(
+            select distinct f ->> 'path'
+            from devart_private.proposals p, jsonb_array_elements(p.diff) f
+            where p.id = any (devart_private.proposals_up_to(p_issue.id, p_action.head))
+            order by 1))::text;
+    v_call.digest := devart_private.tool_digest(v_call);
+    v_verdicts := devart_private.lock_counts(v_call.project_id, devart_private.policy_verdicts(
+        v_call, devart_private.policies_for(v_call), clock_timestamp()));
+    v_call.policies := nullif(devart_private.objections_among(v_verdicts), '[]');
+    if v_call.policies is not null then
+        perform devart_private.deny_tool_call(v_call);
+        return (
+            select string_agg(concat('The policy ', o ->> 'name', case o ->> 'action'
+                when 'deny' then ' denies it.'
+                else ' asks for approval, which a merge cannot wait for.' end,
+                ' ' || (o ->> 'message')), ' ')
+            from jsonb_array_elements(v_call.policies) o);
+    end if;
+    v_call.id := devart_private.record_tool_call(v_call, 'run', 'running') ->> 'call_id';
+    perform devart_private.count_tool_call(v_call.id, null, v_verdicts);
+    update devart_private.pull_actions a set call_id = v_call.id where a.id = p_action.id;
+    return null;
+end
+$$;
+
+-- Why the author of a request can no longer have it carried out, or null.
+create or replace function devart_private.why_request_has_lapsed(
+    p_action devart_private.pull_actions, p_issue devart_private.coding_conversations
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    -- The end of an order waits for this transaction, or precedes it.
+    perform from devart_private.merge_orders o
+    where o.id = p_action.order_id and o.ended_at is null for share;
+    return case
+        when not found and p_action.order_id is not null then 'The standing order has ended.'
+        when not devart_private.is_still_supervisor(
+            p_issue.project_id, p_action.requested_by, p_action.service_key)
+            then 'The user who asked for it is no longer a supervisor.'
+        when p_issue.pull_state is distinct from 'open' then 'The pull request is not open.'
+        else devart_private.why_left_alone(p_issue) end;
+end
+$$;
+
+-- Called right before a request to mark ready or to merge, with what GitHub has just said. Returns
+-- the head and the method to send, or null if the action has ended instead.
+create or replace function devart_private.begin_pull_action(id uuid, facts jsonb, checks jsonb)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_issue devart_private.coding_conversations := devart_private.lock_conversation(
+        (select a.issue_id from devart_private.pull_actions a where a.id = id));
+    v_action devart_private.pull_actions;
+    v_step jsonb;
+    v_problem text;
+begin
+    select a.* into v_action from devart_private.pull_actions a
+    where a.id = id and a.state in ('queued', 'sent') and a.action in ('ready', 'merge');
+    if not found then
+        return null;
+    end if;
+    -- The repository may have moved to where another rule applies.
+    v_issue.name := facts ->> 'repository';
+    v_problem := case when facts ->> 'state' <> 'open' then 'The pull request is not open.'
+        else devart_private.why_request_has_lapsed(v_action, v_issue) end;
+    if v_problem is null and v_action.action = 'merge' then
+        perform devart_private.store_pull_facts(v_issue.id, facts);
+        perform devart_private.store_pull_checks(v_issue.id, checks);
+        v_step := devart_private.merge_step(v_issue, v_action.method, v_action.order_id, true);
+        v_problem := case
+            when facts ->> 'merge_state' = 'UNKNOWN'
+                then 'GitHub is still computing whether it can be merged.'
+            when v_step ->> 'step' <> 'merge' then coalesce(
+                v_step ->> 'detail', 'It is a draft, or needs an update.')
+            when facts ->> 'head' is distinct from v_action.head
+                then 'Its branch has a newer commit.' end;
+        v_action.method := v_step ->> 'detail';
+    end if;
+    update devart_private.pull_actions a set is_attempted = true
+    where a.id = id and v_problem is null;
+    if v_problem is null and v_action.action = 'merge' and v_action.call_id is null then
+        v_problem := devart_private.call_merge_change(v_action, v_issue);
+    end if;
+    if v_problem is not null then
+        perform devart_private.end_pull_action(
+            id, case v_action.state when 'sent' then 'unknown' else 'refused' end, v_problem);
+        return null;
+    end if;
+    update devart_private.pull_actions a
+    set state = 'sent', method = v_action.method, is_watched = a.action = 'merge' where a.id = id;
+    return jsonb_build_object('head', v_action.head, 'method', v_action.method);
+end
+$$;
+
+-- outcome is done, enqueued, refused, or failed if GitHub may have carried out a request. A merge
+-- is done only through report_pull_facts, which compares the merged head. A close passes the pull
+-- request that it has found by its branch.
+create or replace function devart_private.finish_pull_action(
+    id uuid, outcome text, problem text, pull_number int default null, pull_url text default null
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_issue constant devart_private.coding_conversations := devart_private.lock_conversation(
+        (select a.issue_id from devart_private.pull_actions a where a.id = id));
+    v_action devart_private.pull_actions;
+begin
+    select a.* into v_action from devart_private.pull_actions a
+    where a.id = id and a.state in ('queued', 'sent');
+    if not found then
+        return;
+    end if;
+    update devart_private.coding_conversations i
+    set pull_checked_at = null, pull_number = coalesce(i.pull_number, pull_number),
+        pull_url = coalesce(i.pull_url, pull_url),
+        pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
+    where i.id = v_issue.id;
+    perform devart_private.set_pull_state(v_issue.id, 'closed', null)
+    where v_action.action = 'close' and outcome = 'done' and pull_number is not null
+      and v_issue.pull_state is distinct from 'merged';
+    update devart_private.pull_actions a set is_attempted = true where a.id = id;
+    perform devart_private.end_pull_action(id, case
+        when outcome = 'done' and v_action.action <> 'merge' then 'done'
+        when outcome = 'enqueued' and v_action.state = 'sent' then 'enqueued'
+        when outcome <> 'refused' and v_action.state = 'sent' then 'unknown'
+        else 'refused' end, problem);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/pull_readings.sql ----
+
+begin;
+-- Stores what the bridge reads about an open pull request, and acts on it: a request for changes or
+-- a failed check asks for a turn, and the standing order takes its next step.
+
+-- Stores the bridge's facts. The checks are kept for as long as the head stays.
+create or replace function devart_private.store_pull_facts(p_issue_id uuid, p_pull jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old devart_private.pull_readings;
+    v_is_same_head boolean;
+begin
+    select r.* into v_old from devart_private.pull_readings r where r.issue_id = p_issue_id;
+    v_is_same_head := (v_old.pull -> 'head' = p_pull -> 'head') is true;
+    p_pull := p_pull - 'requests_for_changes';
+    -- GitHub computes it again after each push to the base. A merge never rests on the old value.
+    if v_is_same_head and p_pull ->> 'merge_state' = 'UNKNOWN' then
+        p_pull['merge_state'] := v_old.pull -> 'merge_state';
+    end if;
+    insert into devart_private.pull_readings as r (issue_id, pull, is_own, last_commit, was_ready)
+    values (
+        p_issue_id, p_pull,
+        -- A base that was rewound leaves its commits in the pull request.
+        cardinality(devart_private.proposals_up_to(p_issue_id, p_pull ->> 'head'))
+            >= (p_pull -> 'commits')::int is true,
+        devart_private.last_published_commit(p_issue_id),
+        p_pull -> 'is_draft' = 'false' or p_pull ->> 'ready_at' is not null)
+    on conflict (issue_id) do update
+    set pull = excluded.pull, is_own = excluded.is_own, last_commit = excluded.last_commit,
+        was_ready = r.was_ready or excluded.was_ready, read_at = now(),
+        checks = case when v_is_same_head then r.checks end,
+        announced = case when v_is_same_head then r.announced
+            else jsonb_path_query_array(r.announced, '$[*] ? (@ starts with "review ")') end,
+        checks_due_at = case when r.pull = excluded.pull then r.checks_due_at else now() end,
+        quiet_since = case when v_is_same_head
+            and (r.pull -> 'is_draft', r.pull -> 'ready_at', r.pull -> 'base')
+                = (p_pull -> 'is_draft', p_pull -> 'ready_at', p_pull -> 'base')
+            then r.quiet_since else now() end;
+end
+$$;
+
+-- A check can start or end without any other change, so the checks are read again: at each look in
+-- the first minutes, and then less and less often.
+create or replace function devart_private.store_pull_checks(p_issue_id uuid, p_checks jsonb)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.pull_readings r
+    set checks = p_checks, checks_due_at = now() + case
+        when now() < r.quiet_since + interval '10 minutes' then interval '0'
+        when p_checks -> 'running' <> '[]'
+            then least((now() - r.quiet_since) / 10, interval '10 minutes')
+        else least((now() - r.quiet_since) / 2, interval '6 hours') end
+    where r.issue_id = p_issue_id
+$$;
+
+-- Passes an event to request_turn in the form of its webhook, so that both have the same subject.
+create or replace function devart_private.announce_pull_event(
+    p_issue devart_private.coding_conversations, p_key text, p_at timestamptz, p_event text,
+    p_payload jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.pull_readings r set announced = r.announced || to_jsonb(p_key)
+    where r.issue_id = p_issue.id and not r.announced ? p_key
+      and (p_issue.polled_since is null or p_at >= p_issue.polled_since);
+    if found and not devart_private.has_assignment_ended(p_issue.id) then
+        perform devart_private.request_turn(null, p_event, p_payload || jsonb_build_object(
+            'repository', jsonb_build_object('id', p_issue.repository, 'full_name', p_issue.name),
+            'installation', jsonb_build_object('id', p_issue.installation_id),
+            'pull_request', jsonb_build_object('number', p_issue.pull_number)));
+    end if;
+end
+$$;
+
+-- The last step of each reading.
+create or replace function devart_private.follow_pull_reading(
+    p_issue devart_private.coding_conversations
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_problem constant text := devart_private.advance_merge_order(p_issue);
+    v_state constant text :=
+        devart_private.judge_pull(devart_private.pull_state_facts(p_issue)) ->> 'state';
+begin
+    update devart_private.pull_readings r
+    set order_problem = v_problem, state = v_state,
+        state_since = case when r.state = v_state then r.state_since else now() end
+    where r.issue_id = p_issue.id
+      and (r.order_problem, r.state) is distinct from (v_problem, v_state);
+end
+$$;
+
+-- Ends the merge that devart has sent, now that the pull request is merged. Returns the commit on
+-- the base whose checks the standing order depends on, or null.
+create or replace function devart_private.settle_merge(p_issue_id uuid, p_pull jsonb)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_merge devart_private.pull_actions;
+    v_is_own boolean;
+begin
+    select a.* into v_merge from devart_private.pull_actions a
+    where a.issue_id = p_issue_id and a.is_watched order by a.created_at desc limit 1;
+    v_is_own := v_merge.head = p_pull ->> 'head';
+    if v_merge.state <> 'done' then
+        perform devart_private.end_pull_action(
+            v_merge.id, case when v_is_own then 'done' else 'refused' end, case when not v_is_own
+                then format('GitHub has merged another head, %s.', p_pull ->> 'head') end);
+    end if;
+    update devart_private.pull_actions a
+    set merge_commit = p_pull ->> 'merge_commit',
+        is_watched = a.id = v_merge.id and v_is_own and a.finished_at > now() - interval '1 day'
+            and exists (
+                select from devart_private.last_order_for(p_issue_id) o
+                where o.id is not null and o.ended_at is null and a.order_id is not null)
+    where a.issue_id = p_issue_id and a.is_watched;
+    return (
+        select a.merge_commit from devart_private.pull_actions a
+        where a.id = v_merge.id and a.is_watched);
+end
+$$;
+
+-- For the bridge, after report_pull. Returns the commit whose checks it should report, or null.
+create or replace function devart_private.report_pull_facts(id uuid, facts jsonb)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_issue constant devart_private.coding_conversations := devart_private.lock_conversation(id);
+begin
+    if v_issue.pull_state = 'merged' and facts ->> 'state' = 'merged' then
+        return devart_private.settle_merge(id, facts);
+    elsif (v_issue.pull_state = 'open' and facts ->> 'state' = 'open') is not true
+          or v_issue.number is not null then
+        return null;
+    end if;
+    perform devart_private.store_pull_facts(id, facts);
+    perform devart_private.announce_pull_event(
+        v_issue, 'review ' || (r ->> 'id'), devart_private.github_moment(r -> 'submitted_at'),
+        'pull_request_review', jsonb_build_object(
+            'action', 'submitted', 'sender', r -> 'user',
+            'review', r || '{"state": "changes_requested"}'))
+    from jsonb_array_elements(facts -> 'requests_for_changes') r;
+    if exists (
+        select from devart_private.pull_readings r
+        where r.issue_id = id and r.checks_due_at <= now()
+    ) then
+        return facts ->> 'head';
+    end if;
+    perform devart_private.follow_pull_reading(v_issue);
+    return null;
+end
+$$;
+
+-- A failure on the base ends the standing order. Its checks get as long to start as any others.
+create or replace function devart_private.follow_base_checks(
+    p_issue devart_private.coding_conversations, p_commit text, p_checks jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_problem constant text := case when p_checks -> 'failures' <> '[]'
+        then format('Checks failed on the base after the merge of %s#%s.',
+            p_issue.name, p_issue.pull_number)
+        when p_checks ->> 'problem' is not null
+        then format('The base''s checks cannot be read after the merge of %s#%s.',
+            p_issue.name, p_issue.pull_number) end;
+begin
+    update devart_private.pull_actions a set is_watched = false
+    where a.issue_id = p_issue.id and a.is_watched and a.merge_commit = p_commit
+      and (v_problem is not null
+          or p_checks -> 'running' = '[]' and a.finished_at < now() - interval '5 minutes');
+    if found and v_problem is not null then
+        perform devart_private.end_merge_order(o.project_id, o.name, v_problem)
+        from devart_private.last_order_for(p_issue.id) o;
+    end if;
+end
+$$;
+
+-- For the bridge: the checks of the commit that report_pull_facts has named.
+create or replace function devart_private.report_pull_checks(id uuid, commit_id text, checks jsonb)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_issue constant devart_private.coding_conversations := devart_private.lock_conversation(id);
+begin
+    if v_issue.pull_state = 'merged' then
+        perform devart_private.follow_base_checks(v_issue, commit_id, checks);
+    elsif v_issue.pull_state = 'open' and exists (
+        select from devart_private.pull_readings r
+        where r.issue_id = id and r.pull ->> 'head' = commit_id
+    ) then
+        perform devart_private.store_pull_checks(id, checks);
+        perform devart_private.announce_pull_event(
+            v_issue, 'check ' || (f ->> 'key'), devart_private.github_moment(f -> 'at'), 'status',
+            jsonb_build_object('state', 'failure', 'sha', commit_id))
+        from jsonb_array_elements(checks -> 'failures') f;
+        perform devart_private.follow_pull_reading(v_issue);
+    end if;
 end
 $$;
 reset role;
@@ -64002,6 +66184,8 @@ set search_path = pg_catalog, pg_temp as $$
         ' --label ' || devart_private.shell_word(nullif(p_rule.label, 'devart')),
         case when not p_rule.needs_approval then ' --no-approval' end,
         case when p_rule.ready then ' --ready' end,
+        case when p_rule.mergeable then ' --mergeable' end,
+        case when p_rule.allows_workflows then ' --allow-workflows' end,
         (select string_agg(' --submodule ' || s, '') from unnest(p_rule.submodules) s),
         ' --base ' || devart_private.shell_word(p_rule.base),
         ' --branch-prefix ' || p_rule.branch_prefix, ' --assignable')
@@ -64009,7 +66193,9 @@ $$;
 
 -- A blocking problem makes devart.assign fail. With any other, the assignment is created, and may
 -- wait or fail later. Errors: 22023 repository, 42501.
-create or replace function devart.assignment_problems(repository text)
+create or replace function devart.assignment_problems(
+    repository text, needs_model boolean default true, changes_workflows boolean default false
+)
 returns table (code text, problem text, fix text, is_blocking boolean)
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -64047,7 +66233,8 @@ begin
     end if;
     return query
     select p.code, p.problem,
-        concat(p.fix, case when p.code in ('rule', 'runner') then v_in_project end), p.is_blocking
+        concat(p.fix, case when p.code in ('rule', 'runner', 'workflows') then v_in_project end),
+            p.is_blocking
     from (values
         (v_rule.id is null, 'rule', true,
             format('No work rule of this project covers %s.', repository),
@@ -64058,6 +66245,11 @@ begin
         (not devart_private.setting('outbox_topics') ? 'github.checkout', 'bridge', true,
             'The GitHub bridge has never run. Give it a token, and start it.',
             v_add_token),
+        (changes_workflows and v_rule.assignable and not v_rule.allows_workflows, 'workflows', true,
+            format('The work names .github/workflows, which the work rule for %s does not allow '
+                'changing.', v_rule.repository),
+            devart_private.command_to_allow_assignments(repository, v_rule)
+                || ' --allow-workflows'),
         (v_bridge.credential = 'none', 'credential', true,
             'The GitHub bridge has no token and no App.',
             v_add_token),
@@ -64083,8 +66275,10 @@ begin
             concat('devart agent run',
                 (select string_agg(' --capability ' || devart_private.shell_word(c), '')
                  from unnest(v_needs) c),
-                ' --preset ', case v_model.provider when 'anthropic' then 'claude' else 'codex' end,
-                ' --model ', devart_private.shell_word(coalesce(v_model.name, 'gpt-6.1-terra')),
+                case when needs_model is not false then concat(' --preset ', case
+                    when v_model.provider = 'anthropic' or v_model.name ~* 'claude' then 'claude'
+                    when v_model.name ~* 'gemini' then 'gemini' else 'codex' end, ' --model ',
+                    devart_private.shell_word(coalesce(v_model.name, 'gpt-6.1-terra'))) end,
                 ' --allow-untrusted')),
         (devart_private.setting('self_approval') <> 'true' and (v_runners = '{}' or exists (
                 select from unnest(v_runners) r, devart_private.owners_of_agent(r) o
@@ -64096,7 +66290,7 @@ begin
                 || ' cannot approve its diff. Ask another user, or allow self-approval.',
             'devart settings set self_approval true')
     ) p (applies, code, is_blocking, problem, fix)
-    where p.applies;
+    where p.applies and (p.code <> 'model' or needs_model is not false);
 end
 $$;
 reset role;
@@ -64125,7 +66319,8 @@ set search_path = pg_catalog, pg_temp as $$
         when p_task.status not in ('DONE', 'FAILED')
             and (p_task.status <> 'WAITING' or not a.is_started)
             then format('The assignment has not started. To see why: devart why %s', p_task.id) end
-    from devart_private.assignments a join devart_private.issues i on i.id = a.issue_id
+    from devart_private.assignments a
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where a.task_id = p_task.id
 $$;
 
@@ -64160,13 +66355,13 @@ begin
         'error', case when t.status in ('FAILED', 'CANCELLED', 'SCHEDULED')
             then (case when r.has_output then w else t end).last_error end
     ) order by u.created_at), '[]') into v_turns
-    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     cross join devart_private.whole_turn(t) w cross join devart_private.last_proposal(t.id) p
     left join devart.task_costs(t.id) c on true,
         lateral (select not h, not h or devart.may_write('people') from devart.is_withheld(t.id) h)
             r (has_output, has_texts)
     where u.subject is not null and u.task_id = any (array(
-        select o.task_id from devart_private.issue_turns o where o.issue_id = p_issue_id
+        select o.task_id from devart_private.coding_turns o where o.issue_id = p_issue_id
         union
         select o.id from devart.tasks o where o.parent_task_id = p_task_id));
     return v_turns;
@@ -64180,7 +66375,8 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_task constant devart.tasks := devart_private.visible_task(id);
-    v_issue constant devart_private.issues := devart_private.issue_of_assignment(id);
+    v_issue constant devart_private.coding_conversations := devart_private.issue_of_assignment(id);
+    v_told constant jsonb := devart_private.instructions_of(v_issue.id, null);
     v_turns jsonb;
 begin
     if v_issue.id is null then
@@ -64189,18 +66385,27 @@ begin
     v_turns := devart_private.turns_of_assignment(id, v_issue.id);
     return (
         select jsonb_build_object(
-            'id', id, 'title', v_task.title, 'prompt', coalesce(v_task.description, v_task.title),
+            'id', id, 'title', v_task.title, 'prompt', coalesce(
+                case when v_told ? 'revised' then v_told ->> 'prompt' end, v_task.description,
+                v_task.title),
             'repository', v_issue.name, 'base', v_issue.base, 'branch', v_issue.branch,
-            'status', v_task.status, 'state', devart_private.state_of_issue(
-                v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task),
+            'status', v_task.status, 'state', e.state,
+            'waiting', devart_private.wait_of_assignment(v_task, v_issue, c.id, e.state),
+            'why_not_needed', case when e.state = 'not_needed'
+                then devart_private.why_not_needed(v_issue.id) end,
+            'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
             'outcome', v_task.result -> 'outcome',
             'error', case when v_task.status not in ('FAILED', 'CANCELLED', 'SKIPPED') then null
                 when strpos(v_task.last_error, devart_private.withheld_mark()) > 0
                     then coalesce(v_turns #>> '{-1,error}', v_task.last_error)
                 else v_task.last_error end,
             'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
-            'has_environment', v_task.payload ? 'environment', 'goal', v_task.payload -> 'goal',
+            'has_environment', v_told ? 'environment', 'goal', v_told -> 'goal',
             'dry_run', v_task.payload ? 'dry_run', 'run_id', v_task.workflow_run_id,
+            'campaign', (
+                select w.name from devart.workflow_runs r
+                join devart.workflows w on w.id = r.workflow_id
+                where r.id = v_task.workflow_run_id),
             'budget_usd', (
                 select b.budget_usd from devart.budgets b
                 where b.scope = 'task' and b.scope_id = id),
@@ -64214,6 +66419,9 @@ begin
             'next_id', n.id, 'turns', v_turns)
         from devart_private.step_of_assignment(v_task) s
         left join devart_private.current_turn_of_issue(v_issue.id) c on true
+        cross join devart_private.state_of_issue(
+            v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task
+        ) e (state)
         left join lateral (
             select a.task_id from devart_private.assignments a
             where a.issue_id = v_issue.id and a.task_id > id order by a.task_id limit 1) n (id)
@@ -64238,6 +66446,7 @@ begin
     perform devart_private.check_proposed_json(p_field, p_environment, '{
         "type": "object", "additionalProperties": false, "properties": {
             "setup": {"type": ["string", "null"]}, "services": {"type": ["string", "null"]},
+            "reports": {"type": "array", "maxItems": 20, "items": {"type": "string"}},
             "verify": {"type": "array", "items": {
                 "type": "object", "required": ["name", "command"], "additionalProperties": false,
                 "properties": {
@@ -64336,9 +66545,10 @@ begin
 end
 $$;
 
--- environment is a parsed devart.yml, which counts only if the repository has none. goal is a
--- command that passes when the work is done, and dry_run only checks it. The other optional
--- arguments work as in create_task.
+-- environment is a parsed devart.yml, which counts only if the repository has none; an empty one
+-- turns inference off. goal is a command that passes when the work is done, and only_if rules the
+-- repository out by exiting with 1. script makes the change before any model is called, and prompt
+-- may then be null. dry_run proposes nothing. The other optional arguments work as in create_task.
 -- Errors: 22023, 23503 a dependency, 23505 the key was used with other arguments, 55000 a rule, the
 -- bridge or its credential is missing, 42501.
 create or replace function devart.assign(
@@ -64347,27 +66557,30 @@ create or replace function devart.assign(
     priority devart.task_priority default null, files uuid[] default null,
     depends_on uuid[] default null, needs_approval boolean default false,
     untrusted boolean default false, idempotency_key text default null, goal text default null,
-    dry_run boolean default false
+    dry_run boolean default false, only_if text default null, script text default null,
+    pr_title text default null, pr_body text default null, labels text[] default null,
+    reviewers text[] default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_project_id constant uuid := devart.current_project();
+    v_given constant jsonb := jsonb_strip_nulls(jsonb_build_object(
+        'only_if', only_if, 'script', script, 'pr_title', pr_title, 'pr_body', pr_body,
+        'labels', array_remove(labels, null), 'reviewers', array_remove(reviewers, null)));
     v_rule devart.github_rules;
     v_new devart.tasks;
 begin
     perform devart_private.require_supervisor('tasks');
-    perform devart_private.check_prompt('prompt', prompt);
+    perform devart_private.check_prompt('prompt', prompt)
+    where prompt is not null or script is null;
     perform devart_private.check_length('title', title, 300);
     perform devart_private.check_base(base);
     perform devart_private.check_list('depends_on', depends_on);
     environment := devart_private.checked_environment(nullif(environment, 'null'), 'environment');
-    if devart_private.goal_problem(goal) is not null then
-        perform devart_private.refuse_argument('goal', devart_private.goal_problem(goal));
-    elsif dry_run and goal is null then
-        perform devart_private.refuse_argument('dry_run', 'needs a goal');
-    end if;
+    perform devart_private.check_instructions(
+        v_given || jsonb_build_object('prompt', prompt, 'goal', goal, 'dry_run', dry_run is true));
     if budget_usd is not null then
         budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
     end if;
@@ -64376,7 +66589,7 @@ begin
         v_new.request_digest := sha256(convert_to(jsonb_build_array(
             'assign', prompt, repository, title, base, environment, trim_scale(budget_usd),
             priority, files, depends_on, needs_approval is true, untrusted is true, goal,
-            dry_run is true)::text, 'UTF8'));
+            dry_run is true)::text || coalesce(nullif(v_given, '{}')::text, ''), 'UTF8'));
         -- Makes a repeated request wait for the standbys, as in begin_idempotent.
         perform pg_logical_emit_message(true, 'devart.repeated', '');
         if devart_private.earlier_assignment(v_new) is not null then
@@ -64386,14 +66599,15 @@ begin
     perform devart_private.require_active_project(v_project_id);
     perform devart_private.require_assignable(repository);
     v_rule := devart_private.rule_of_repository(repository, 'work');
-    v_new.title := coalesce(title, devart_private.title_of_prompt(prompt));
+    v_new.title :=
+        coalesce(title, devart_private.title_of_prompt(prompt), pr_title, 'Run a script');
     v_new.description := prompt;
     v_new.priority := coalesce(priority, v_rule.priority);
     v_new.needs_approval := needs_approval is true;
     v_new.trust := case when untrusted then 'external' else 'internal' end;
     v_new.payload := jsonb_strip_nulls(jsonb_build_object(
         'repository', repository, 'base', coalesce(base, v_rule.base), 'environment', environment,
-        'goal', goal, 'dry_run', nullif(dry_run, false)));
+        'goal', goal, 'dry_run', nullif(dry_run, false))) || v_given;
     v_new.id := devart_private.insert_assignment(
         v_new, devart_private.begin_conversation(
             v_project_id, repository, v_new.title, v_new.payload ->> 'base'),
@@ -64416,9 +66630,8 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_task devart.tasks;
-    v_turn_id uuid;
 begin
     perform devart_private.require_supervisor('tasks');
     perform devart_private.check_prompt('message', message);
@@ -64437,7 +66650,9 @@ begin
     -- Another message may have added it while this one waited for the lock.
     select t.* into v_task from devart.tasks t where t.id = v_task.id for no key update;
     perform devart_private.refuse_argument('id', w, '55000')
-    from devart_private.why_not_continued(v_task) w where w is not null;
+    from coalesce(
+        devart_private.why_not_continued(v_task), devart_private.why_no_model(v_issue.id)) w
+    where w is not null;
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.require_assignable(v_issue.name);
     if v_task.status = 'DONE' then
@@ -64450,8 +66665,9 @@ begin
     else
         perform devart_private.reopen_assignment(v_task.id);
         perform devart_private.make_way_for_turn(v_issue.id, true);
-        v_turn_id := devart_private.add_prompt_turn(v_issue.id, message);
-        update devart_private.issue_turns u set author = devart.my_id() where u.task_id = v_turn_id;
+        perform devart_private.add_issue_turn(jsonb_build_object(
+            'issue_id', v_issue.id, 'kind', 'prompt', 'subject', gen_random_uuid(),
+            'author', devart.my_id(), 'message', message));
     end if;
     return devart.assignment(v_task.id);
 end
@@ -64647,7 +66863,7 @@ begin
                 'id', t.id, 'title', t.title, 'run_id', t.workflow_run_id,
                 'pull_request', devart_private.pull_request_json(i)) order by t.id) as list
             from devart_private.assignments a join devart.tasks t on t.id = a.task_id
-            join devart_private.issues i on i.id = a.issue_id
+            join devart_private.coding_conversations i on i.id = a.issue_id
             left join devart_private.github_repositories g on g.id::text = i.repository
             where i.project_id = v_project_id and not t.payload ? 'dry_run'
               and (t.status <> all (devart_private.finished_statuses()) or i.pull_state = 'open')
@@ -64669,6 +66885,267 @@ begin
             v_project_id, v_selection, p_sees_all => v_viewer is null) s
         left join open_work o on o.name = lower(s.name));
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/assignment_waits.sql ----
+
+begin;
+-- What an open assignment waits for, on whom, and since when.
+
+-- Why the campaign of an assignment gives out no more places, or null.
+create or replace function devart_private.why_held_back(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.why_campaign_holds(w.project_id, w.name)
+    from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
+    where r.id = p_task.workflow_run_id
+$$;
+
+create or replace function devart_private.wait_json(
+    p_state text, p_reason text, p_waits_for text, p_since timestamptz
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'state', p_state, 'reason', p_reason, 'waits_for', p_waits_for, 'since', p_since)
+$$;
+
+-- Refines p_state, the result of state_of_issue, in the form of pull_status. p_turn_id is the
+-- current turn. Null while an agent works, and after the end.
+create or replace function devart_private.wait_of_assignment(
+    p_task devart.tasks, p_issue devart_private.coding_conversations, p_turn_id uuid, p_state text
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_status jsonb;
+begin
+    if p_task.status = 'BLOCKED' and p_task.template_id is not null then
+        return coalesce((
+            select devart_private.wait_json(
+                'screening', 'It checks whether the change is needed.', 'a runner', t.created_at)
+            from devart_private.assignments a join devart.tasks t on t.id = a.screening_id
+            where a.task_id = p_task.id and t.status <> all (devart_private.finished_statuses())
+        ), devart_private.wait_json('waiting',
+            case when devart_private.is_known_needed(p_issue.id) then 'The change is needed.' end,
+            'a place under --max-open', p_task.created_at));
+    elsif p_state = 'in_review' then
+        v_status := devart_private.pull_status(p_issue);
+        return v_status || jsonb_strip_nulls(jsonb_build_object(
+            'state', case v_status ->> 'state' when 'unread' then 'in_review' end,
+            'waits_for', case v_status ->> 'waits_for' when 'update' then 'an update'
+                when 'merge' then 'a merge' end));
+    elsif p_state = 'needs_approval' then
+        return (
+            select devart_private.wait_json(
+                case a.subject when 'budget' then 'needs_budget' else 'needs_approval' end, null,
+                case a.subject when 'budget' then 'more budget' else 'an approver' end,
+                a.created_at)
+            from devart.approvals a
+            where a.subject_id in (p_task.id, p_turn_id) and a.status = 'PENDING'
+            order by a.created_at desc limit 1);
+    elsif p_state = 'working'
+        and (devart_private.last_proposal(p_turn_id)).state = 'publishing'
+    then
+        return devart_private.wait_json('publishing', null, 'devart''s pacing',
+            (select w.waiting_since from devart.task_waits w where w.task_id = p_turn_id));
+    elsif p_state = 'queued' then
+        return (
+            select devart_private.wait_json('queued', null, 'a runner', t.ready_at)
+            from devart.tasks t where t.id = p_turn_id and t.status = 'TODO');
+    end if;
+    return null;
+end
+$$;
+
+-- The open pull requests of the current project's assignments on which no agent works, those that
+-- have waited longest first. Errors: 22023 max_rows out of range.
+create or replace function devart.waiting_pull_requests(max_rows int default 1000)
+returns table (
+    assignment_id uuid, campaign text, repository text, number int, url text, state text,
+    reason text, waits_for text, since timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+#variable_conflict use_column
+declare
+    v_project_id constant uuid := devart.current_project();
+begin
+    perform devart_private.check_max_rows(max_rows);
+    if not devart_private.sees_project(v_project_id) then
+        return;
+    end if;
+    return query
+    select a.id, w.name, i.name, i.pull_number, i.pull_url, s ->> 'state', s ->> 'reason',
+        s ->> 'waits_for', (s ->> 'since')::timestamptz
+    from (
+        select o from devart_private.coding_conversations o
+        where o.number is null and o.pull_state = 'open' and o.project_id = v_project_id
+          and not exists (select from devart_private.open_turns(o.id))
+        offset 0) p (issue)
+    cross join lateral (select (p.issue).*) i
+    cross join devart_private.assignment_of_issue(i.id) a
+    cross join devart_private.wait_of_assignment(a, p.issue, null, 'in_review') s
+    left join devart.workflow_runs r on r.id = a.workflow_run_id
+    left join devart.workflows w on w.id = r.workflow_id
+    where a.status = 'WAITING' and s is not null
+    order by 9, a.id limit max_rows;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/why_task.sql ----
+
+begin;
+-- devart.why: explains what a task is waiting for, since and until when, and what can advance it.
+
+create or replace function devart_private.why_assigned(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'since', coalesce((s ->> 'since')::timestamptz, p_task.ready_at),
+        'movers', coalesce(devart_private.movers('task', c.turns), '[]')
+            || case when c.turns is not null then '[]'
+                when s ->> 'state' in ('checks_running', 'in_merge_queue', 'merging')
+                    then '[{"kind": "time"}]'
+                else '[{"kind": "people"}]' end::jsonb,
+        'why', case when c.turns is not null then 'Waiting for its turn to finish.'
+            when s is not null then concat_ws(' ',
+                format('Pull request #%s: %s.', i.pull_number, replace(s ->> 'state', '_', ' ')),
+                rtrim(s ->> 'reason', '.') || '.', 'It waits for ' || (s ->> 'waits_for') || '.')
+            else format('Waiting for a merge of its pull request, or for a message: '
+                'devart assign --continue %s MESSAGE', p_task.id) end)
+    from (
+        select jsonb_agg(jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status))
+        from (select o.id, o.title, o.status from devart.tasks o
+              where o.parent_task_id = p_task.id
+                and o.status <> all (devart_private.finished_statuses())
+              order by o.id limit 10) t) c (turns)
+    cross join devart_private.issue_of_assignment(p_task.id) i
+    left join devart_private.wait_of_assignment(p_task, i, null, 'in_review') s
+        on c.turns is null and s ->> 'state' <> 'in_review'
+$$;
+
+-- Explains why a task is not done, to any caller who can see it. The result has these fields:
+-- - why: a sentence. Also status, since and until.
+-- - movers: what can advance the task. Each has a kind (agent, task, event, time, money or people),
+--   and at most ten agents or tasks are listed.
+-- - stops: the stops and pauses that apply to it.
+-- - trust: whether it may contain untrusted input.
+-- - approval_id: if an approval is pending.
+-- - starved_since: if no online agent can claim it.
+-- - concurrency: for an unfinished task with a concurrency key.
+-- Errors: P0002 no such task, 42501.
+create or replace function devart.why(task_id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_stops jsonb;
+    v_why jsonb;
+begin
+    v_task := devart_private.visible_task(why.task_id);
+    v_why := case v_task.status
+        when 'TODO' then devart_private.why_todo(v_task)
+        when 'BLOCKED' then devart_private.why_blocked(v_task)
+        when 'SCHEDULED' then devart_private.why_scheduled(v_task)
+        when 'AWAITING_APPROVAL' then devart_private.why_awaiting_approval(v_task)
+        when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
+        when 'WAITING'
+            then case v_task.kind when 'assignment' then devart_private.why_assigned(v_task)
+                else devart_private.why_waiting(v_task) end
+        else devart_private.why_ended(v_task) end;
+    if v_task.kind = 'assignment' and v_task.status = 'BLOCKED' then
+        v_why := v_why || jsonb_build_object(
+            'why', concat_ws(' ', v_why ->> 'why', devart_private.why_held_back(v_task)));
+    end if;
+    if v_task.conversation is not null then
+        v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
+    elsif v_task.concurrency_key is not null
+       and v_task.status <> all (devart_private.finished_statuses()) then
+        v_why := v_why || devart_private.why_concurrency(v_task);
+    end if;
+    if v_task.status = any (devart_private.finished_statuses()) then
+        v_why := v_why || jsonb_build_object(
+            'why', concat_ws(' ', v_why ->> 'why', devart_private.explain_verdict(v_task.id)));
+    end if;
+    v_why := v_why || jsonb_build_object(
+        'why', concat_ws(' ', v_why ->> 'why', devart_private.why_declined(v_task),
+            devart_private.why_outage(v_task)));
+    v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
+                    else devart_private.stops_of_task(v_task) end;
+    if v_stops <> '[]' then
+        v_why := v_why || jsonb_build_object(
+            'movers', '[{"kind": "people"}]'::jsonb || (v_why -> 'movers'),
+            'why', format('%s %s', devart_private.stops_in_words(v_stops), v_why ->> 'why'));
+    end if;
+    if v_task.status in ('TODO', 'IN_PROGRESS') then
+        v_why := v_why || coalesce((
+            select jsonb_build_object('approval_id', a.id, 'why', concat(
+                v_why ->> 'why', ' ', coalesce(
+                    'A call of ' || (a.detail ->> 'tool') || ' is waiting for approval.',
+                    'It waits for a user to say whether it does the same work as its record.')))
+            from devart.approvals a
+            where a.subject_id = v_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
+        ), '{}');
+    end if;
+    if v_task.attempt > 1 or v_task.replay_of is not null then
+        v_why := v_why || jsonb_build_object(
+            'replay_misses', devart_private.replay_misses(v_task.id),
+            'replay_changes', devart_private.replay_changes(v_task.id));
+    end if;
+    v_why := v_why || jsonb_build_object(
+        'denials', devart_private.denials_of_task(v_task),
+        'file_warnings', devart_private.file_warnings(v_task.id),
+        'unrecorded_tools', devart_private.unrecorded_tools(v_task.id));
+    return jsonb_build_object(
+            'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)
+        || jsonb_strip_nulls(v_why);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/equal_changes.sql ----
+
+begin;
+-- When two proposals are the same change, so that one review covers both.
+
+-- Equal for two diffs with the same paths, modes and changed lines. With p_has_context, the lines
+-- around those must be equal too. Line numbers never count.
+create or replace function devart_private.digest_of_diff(p_diff jsonb, p_has_context boolean)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select encode(sha256(convert_to(jsonb_agg(jsonb_build_array(
+        f -> 'path', f -> 'previous_path', f -> 'status', f -> 'old_mode', f -> 'mode', array(
+            select case when l.line ^@ '@' then '@' else l.line end
+            from string_to_table(f ->> 'patch', e'\n') with ordinality l (line, place)
+            where p_has_context or left(l.line, 1) in ('+', '-', '\') order by l.place),
+        -- The patch does not show these exactly.
+        case when f ->> 'patch' is null or 'true' in (f -> 'is_not_utf8', f -> 'was_binary')
+            then f -> 'blob' end
+    ) order by f ->> 'path')::text, 'UTF8')), 'hex')
+    from jsonb_array_elements(p_diff) f
+$$;
+
+-- Equal for equal changes with the same verdict. Where no test vouches for a change, its place in
+-- the file must. Null for a merge of the base, and for a change of no file.
+create or replace function devart_private.digest_of_change(
+    p_it devart_private.proposals, p_verification jsonb
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select encode(sha256(convert_to(jsonb_build_array(
+        d, p_it.state, p_it.opens_pull_request, v -> 'status', v -> 'is_verified',
+        v -> 'has_no_new_failures', v -> 'is_flaky', v #> '{goal,status}', v -> 'commands_from',
+        v -> 'also_fails_without_change', v -> 'ran_same_tests', v -> 'edited_tests',
+        v -> 'unchecked_test_changes', v #> '{tests,missing}' > '0')::text, 'UTF8')), 'hex')
+    from coalesce(p_verification) v, devart_private.digest_of_diff(p_it.diff,
+        not v @> '{"is_verified": true}' or devart_private.changes_workflows(p_it.id)) d
+    where p_it.merge_commit is null and d is not null
 $$;
 reset role;
 commit;
@@ -64746,8 +67223,13 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_strip_nulls(jsonb_build_object(
             'environment', p_assign -> 'environment', 'goal', p_assign -> 'goal',
-            'dry_run', nullif(p_assign -> 'dry_run', 'false')))
-        || case when p_assign ->> 'goal' is null or p_run.variables = '{}' then '{}'
+            'dry_run', nullif(p_assign -> 'dry_run', 'false'), 'only_if', p_assign -> 'only_if',
+            'script', p_assign -> 'script', 'screening', p_assign -> 'screening',
+            'notes', nullif(p_assign -> 'notes', '[]'), 'pr_title', p_assign -> 'pr_title',
+            'pr_body', p_assign -> 'pr_body', 'labels', p_assign -> 'labels',
+            'reviewers', p_assign -> 'reviewers'))
+        || case when coalesce(p_assign ->> 'goal', p_assign ->> 'only_if', p_assign ->> 'script')
+                is null or p_run.variables = '{}' then '{}'
             else jsonb_build_object('variables', p_run.variables) end
 $$;
 
@@ -64761,6 +67243,7 @@ language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_shared constant jsonb := devart_private.shared_payload(p_run, p_template.assign);
+    v_files constant jsonb := coalesce(p_template.assign -> 'files', '[]');
     v_from record;
     v_plan record;
     v_rule devart.github_rules;
@@ -64792,7 +67275,8 @@ begin
             select v_plan.outcome, v_plan.reason into outcome, reason;
             return;
         end if;
-        v_bytes := v_bytes + octet_length(v_plan.description) + pg_column_size(v_shared);
+        v_bytes := v_bytes + coalesce(octet_length(v_plan.description), 0)
+            + pg_column_size(v_shared) + pg_column_size(v_files);
         if v_bytes > 64 << 20 then
             raise exception 'its assignments take more than 64 MiB' using errcode = '54000';
         end if;
@@ -64823,12 +67307,18 @@ begin
         made := made || v_id;
     end loop;
     perform devart_private.identify_assignments(made);
+    perform devart_private.attach_input(t, f)
+    from devart.tasks t, jsonb_array_elements(v_files) f where t.id = any (made);
     insert into devart.budgets (
         project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)
     select p_run.project_id, 'task', m, devart.round_up_usd(b::numeric), true, '{}'
     from unnest(made) m, coalesce(p_template.assign ->> 'budget_usd') b where b is not null;
     update devart.tasks t set status = 'TODO'
     where t.id = any (made) and t.status = 'BLOCKED' and t.open_dependencies = 0;
+    -- The others can be ruled out while they wait for a place.
+    insert into devart_private.changed_assignments
+    select t.id from devart.tasks t
+    where t.id = any (made) and t.status = 'BLOCKED' and v_shared ? 'screening';
 end
 $$;
 
@@ -65099,32 +67589,23 @@ commit;
 begin;
 -- A campaign as users see it: one row for each assignment.
 
--- Equal for two diffs with the same paths, modes and changed lines, whatever is around them.
-create or replace function devart_private.digest_of_changed_lines(p_diff jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    select encode(sha256(convert_to(jsonb_agg(jsonb_build_array(
-        f -> 'path', f -> 'previous_path', f -> 'status', f -> 'old_mode', f -> 'mode', array(
-            select l.line
-            from string_to_table(f ->> 'patch', e'\n') with ordinality l (line, place)
-            where left(l.line, 1) in ('+', '-', '\') order by l.place),
-        -- The patch does not show these exactly.
-        case when f ->> 'patch' is null or 'true' in (f -> 'is_not_utf8', f -> 'was_binary')
-            then f -> 'blob' end
-    ) order by f ->> 'path')::text, 'UTF8')), 'hex')
-    from jsonb_array_elements(p_diff) f
+-- The last proposal of a conversation. Null if it has no diff, or a later turn has taken it over.
+create or replace function devart_private.shown_proposal(p_issue_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
+        then p.id end
+    from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
+    where u.issue_id = p_issue_id and u.subject is not null
+    order by p.created_at desc limit 1
 $$;
 
--- The columns for the last proposal of a conversation. Null if a later turn has taken it over.
+-- The columns for shown_proposal.
 create or replace function devart_private.proposal_in_campaign(p_issue_id uuid)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_id constant uuid := (
-        select p.id from devart_private.issue_turns u
-        join devart_private.proposals p on p.task_id = u.task_id
-        where u.issue_id = p_issue_id and u.subject is not null
-        order by p.created_at desc limit 1);
+    v_id constant uuid := devart_private.shown_proposal(p_issue_id);
 begin
     if v_id is null then
         return null;
@@ -65132,17 +67613,19 @@ begin
     return (
         select jsonb_strip_nulls(jsonb_build_object(
             'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
-            'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
+            'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
+            'tests', v -> 'tests', 'is_flaky', v -> 'is_flaky', 'made_by', p.made_by,
+            'edited_tests', case when v -> 'ran_same_tests' = 'true' then 0
+                else jsonb_array_length(v -> 'edited_tests') end,
+            'changes_workflows', devart_private.changes_workflows(p.id),
             'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
             'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
+            'has_preview', p.state = 'previewed',
             'approval_id', case when p.state = 'pending' then p.approval_id end,
             'turn_id', case when p.state = 'pending' then p.task_id end,
-            'same_change', case when p.state = 'pending'
-                and v @> '{"status": "passed", "is_flaky": false}'
-                and p.merge_commit is null then devart_private.digest_of_changed_lines(p.diff) end))
-        from devart_private.proposals p, devart_private.verification_of(p.id) v
-        where p.id = v_id and p.diff is not null
-          and p.state not in ('returned', 'outdated', 'withdrawn'));
+            'same_change', case when p.state in ('pending', 'previewed')
+                then devart_private.digest_of_change(p, v) end))
+        from devart_private.proposals p, devart_private.verification_of(p.id) v where p.id = v_id);
 end
 $$;
 
@@ -65166,33 +67649,46 @@ create or replace function devart_private.row_of_campaign(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_issue devart_private.issues;
+    v_issue devart_private.coding_conversations;
     v_turn record;
     v_step jsonb;
+    v_state text;
 begin
     select i.* into v_issue from devart_private.assignments a
-    join devart_private.issues i on i.id = a.issue_id where a.task_id = p_task.id;
+    join devart_private.coding_conversations i on i.id = a.issue_id where a.task_id = p_task.id;
     select c.id, c.status, u.goal_on_base, (devart_private.last_proposal(c.id)).state into v_turn
     from devart_private.current_turn_of_issue(v_issue.id) c
-    join devart_private.issue_turns u on u.task_id = c.id;
+    join devart_private.coding_turns u on u.task_id = c.id;
     if p_task.status = 'WAITING' and v_turn.status = any (devart_private.finished_statuses()) then
         v_step := devart_private.step_of_assignment(p_task);
     end if;
+    v_state :=
+        devart_private.state_of_issue(v_issue.pull_state, v_turn.status, v_turn.state, p_task);
     return jsonb_build_object(
-        'id', p_task.id, 'repository', v_issue.name, 'status', p_task.status,
-        'state', devart_private.state_of_issue(
-            v_issue.pull_state, v_turn.status, v_turn.state, p_task),
+        'id', p_task.id, 'run_id', p_task.workflow_run_id, 'repository', v_issue.name,
+        'status', p_task.status, 'state', v_state,
+        'waiting', devart_private.wait_of_assignment(p_task, v_issue, v_turn.id, v_state),
+        'why_not_needed', case when v_state = 'not_needed'
+            then devart_private.why_not_needed(v_issue.id) end,
+        'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
         'outcome', p_task.result -> 'outcome',
         'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
-            then devart_private.error_in_campaign(p_task.last_error, v_turn.id) end,
+            then devart_private.error_in_campaign(p_task.last_error, coalesce(v_turn.id, (
+                select a.screening_id from devart_private.assignments a
+                where a.task_id = p_task.id))) end,
         'needs_attention', case when v_step ->> 'step' = 'needs_attention'
             then v_step -> 'detail' end,
-        -- Retention can delete the turn of a finished assignment.
-        'goal', case p_task.result ->> 'outcome' when 'not_needed' then 'met'
-            when 'needed' then 'failed'
-            else case when p_task.payload ? 'goal' then coalesce(v_turn.goal_on_base, 'not_run') end
-            end,
-        'verification', null, 'is_flaky', false, 'edited_tests', 0,
+        'goal', case when not devart_private.instructions_of(v_issue.id, null) ? 'goal' then null
+            when v_state = 'needed' then 'failed'
+            when v_state <> 'not_needed' then coalesce(v_turn.goal_on_base, 'not_run')
+            -- Retention can delete the turn of a finished assignment.
+            when not exists (
+                select from devart_private.coding_turns u
+                where u.issue_id = v_issue.id and u.ruled_out_by = 'only_if') then 'met'
+            else 'not_run' end,
+        'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
+        'has_no_new_failures', false, 'tests', null, 'made_by', null, 'changes_workflows', false,
+        'has_preview', false,
         'files', null, 'additions', null, 'deletions', null,
         'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
         'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,
@@ -65204,6 +67700,97 @@ begin
 end
 $$;
 
+-- The rows of these assignments, in the order of the task templates and then of the repositories.
+create or replace function devart_private.rows_of_campaign(p_task_ids uuid[])
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_costs jsonb;
+begin
+    select jsonb_object_agg(c.task_id, c.total_usd) into v_costs
+    from (select distinct t.workflow_run_id from devart.tasks t where t.id = any (p_task_ids)) r,
+        devart.run_costs(r.workflow_run_id) c
+    where c.parent_task_id is null and c.total_usd <> 0;
+    return (
+        select coalesce(jsonb_agg(r || jsonb_build_object(
+            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0'),
+            'waits_for_budget', a.subject is not distinct from 'budget',
+            'has_voted', exists (
+                select from devart.approval_votes v
+                where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
+        ) order by k.position, lower(r ->> 'repository') collate "C", t.id), '[]')
+        from unnest(p_task_ids) g (id) join devart.tasks t on t.id = g.id
+        join devart.task_templates k on k.id = t.template_id
+        cross join lateral devart_private.row_of_campaign(t) r
+        left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid);
+end
+$$;
+
+-- p_rows are those of rows_of_campaign, and may include other runs'.
+create or replace function devart_private.advice_on_run(p_run devart.workflow_runs, p_rows jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(concat_ws(' ', devart_private.why_campaign_holds(o.project_id, o.name),
+        devart_private.advice_on_late_merge(p_run), (
+            select min(devart_private.sso_problem(p_run.project_id, k.assign -> 'repositories'))
+            from devart.task_templates k where k.workflow_id = o.id and k.assign is not null
+        ), coalesce(devart_private.advice_on_conditions(p_run.id), case when (
+            -- One that failed before its goal ran, as in an empty repository, says nothing.
+            select bool_and(r @> '{"outcome": "not_needed", "goal": "met"}')
+            from jsonb_array_elements(p_rows) r
+            where not r @> '{"status": "FAILED", "goal": "not_run"}'
+        ) and not exists (
+            select from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+            where w.project_id = o.project_id and w.name = o.name and r.id < p_run.id
+              and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal')
+                  = jsonb_path_query_array(o.definition, '$.templates[*].assign.goal'))
+            then 'The goal already passes in every repository where it ran. If you expected '
+                'changes, check that it fails in a clone that needs one.' end)), '')
+    from devart.workflows o where o.id = p_run.workflow_id
+$$;
+
+-- The table of these assignments, with the totals of these runs. p_run is the one that stands for
+-- them. Of the others, only those with a row are listed.
+create or replace function devart_private.campaign_json(
+    p_run devart.workflow_runs, p_run_ids uuid[], p_task_ids uuid[]
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_name constant text := (select w.name from devart.workflows w where w.id = p_run.workflow_id);
+    v_rows constant jsonb := devart_private.rows_of_campaign(p_task_ids);
+begin
+    return (
+        with shown as (
+            select (r ->> 'run_id')::uuid as run_id, count(*) filter (
+                where a.subject = 'budget' and a.detail ->> 'scope' = 'run') as budget_requests
+            from jsonb_array_elements(v_rows) r
+            left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid group by 1
+        ), runs as (
+            select r.id, r.status, r.started_at, b.budget_usd,
+                devart_private.cost_of_run(r) as cost_usd,
+                coalesce(s.budget_requests, 0) as budget_requests,
+                r.status in ('FAILED', 'CANCELLED') or r.status <> 'COMPLETED'
+                    and exists (select from devart_private.campaign_nodes_to_retry(r.id))
+                    as can_retry,
+                s.run_id is not null or r.id = p_run.id as is_listed
+            from devart.workflow_runs r left join shown s on s.run_id = r.id
+            left join devart.budgets b on b.scope = 'run' and b.scope_id = r.id
+            where r.id = any (p_run_ids)
+        )
+        select jsonb_build_object(
+            'run_id', p_run.id, 'workflow', v_name, 'status', p_run.status,
+            'budget_usd', case when count(r.budget_usd) = count(*) then sum(r.budget_usd) end,
+            'cost_usd', sum(r.cost_usd), 'budget_requests', sum(r.budget_requests),
+            'can_retry', bool_or(r.can_retry and r.id = p_run.id),
+            'advice', devart_private.advice_on_run(p_run, v_rows),
+            'merge_order', devart_private.merge_order_of(p_run.project_id, v_name),
+            'runs', jsonb_agg(to_jsonb(r) - 'is_listed' order by r.id) filter (where r.is_listed),
+            'assignments', v_rows)
+        from runs r);
+end
+$$;
+
 -- Null if the run's workflow has no assign. Errors: P0002.
 create or replace function devart.campaign(run_id uuid)
 returns jsonb language plpgsql stable security definer
@@ -65212,10 +67799,6 @@ declare
     v_run constant devart.workflow_runs := (
         select r from devart.workflow_runs r
         where r.id = campaign.run_id and devart_private.sees_project(r.project_id));
-    v_name constant text := (select w.name from devart.workflows w where w.id = v_run.workflow_id);
-    v_costs jsonb;
-    v_rows jsonb;
-    v_is_nothing_needed boolean;
 begin
     if v_run.id is null then
         perform devart_private.refuse_argument(
@@ -65223,49 +67806,310 @@ begin
     elsif not devart_private.is_campaign(v_run.workflow_id) then
         return null;
     end if;
-    select jsonb_object_agg(c.task_id, c.total_usd) into v_costs
-    from devart.run_costs(v_run.id) c where c.parent_task_id is null and c.total_usd <> 0;
-    select jsonb_agg(r || jsonb_build_object(
-            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0'),
-            'waits_for_budget', a.subject is not distinct from 'budget',
-            'has_voted', exists (
-                select from devart.approval_votes v
-                where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
-        ) order by k.position, t.id)
-    into v_rows
-    from devart.tasks t join devart.task_templates k on k.id = t.template_id
-    cross join lateral devart_private.row_of_campaign(t) r
-    left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
-    where t.workflow_run_id = v_run.id and k.assign is not null
-      and t.kind = 'assignment';
-    -- An assignment that failed before its goal ran, as in an empty repository, says nothing.
-    select bool_and(r ->> 'outcome' is not distinct from 'not_needed') into v_is_nothing_needed
-    from jsonb_array_elements(v_rows) r where not r @> '{"status": "FAILED", "goal": "not_run"}';
+    return devart_private.campaign_json(v_run, array[v_run.id], array(
+        select t.id from devart.tasks t
+        where t.workflow_run_id = v_run.id and t.kind = 'assignment'
+          and t.template_id is not null));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workflows/campaign_closing.sql ----
+
+begin;
+-- Closes a campaign. Its pull requests are then closed one by one (coding/pull_actions.sql), each
+-- in a transaction of its own.
+
+-- Errors: P0002, 42501.
+create or replace function devart.close_campaign(name text)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id constant uuid := devart_private.require_campaign_manager(name);
+    v_run_id uuid;
+    v_schedules int;
+    v_runs int := 0;
+begin
+    -- First, so that no schedule starts a run that the loop would miss.
+    update devart.schedules s set is_active = false
+    where s.project_id = v_project_id and s.workflow = name and s.is_active;
+    get diagnostics v_schedules = row_count;
+    for v_run_id in
+        select r.id from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+        where w.project_id = v_project_id and w.name = name and r.status in ('RUNNING', 'PAUSED')
+        order by r.id
+    loop
+        v_runs := v_runs
+            + devart_private.end_run(v_run_id, 'CANCELLED', 'its campaign was closed')::int;
+    end loop;
+    insert into devart_private.abandoned_issues
+    select i.id from devart_private.conversations_named(v_project_id, name) i
+    where coalesce(i.pull_state, 'open') = 'open' order by i.id on conflict do nothing;
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
+    values (devart_private.actor(), 'close', 'campaigns', name, jsonb_build_object('name', name),
+        v_project_id);
     return jsonb_build_object(
-        'run_id', v_run.id, 'workflow', v_name, 'status', v_run.status,
-        'budget_usd', (
-            select b.budget_usd from devart.budgets b
-            where b.scope = 'run' and b.scope_id = v_run.id),
-        'cost_usd', devart_private.cost_of_run(v_run),
-        'advice', nullif(concat_ws(' ', devart_private.advice_on_late_merge(v_run), (
-            select min(devart_private.sso_problem(v_run.project_id, k.assign -> 'repositories'))
-            from devart.task_templates k
-            where k.workflow_id = v_run.workflow_id and k.assign is not null
-        ), case when v_is_nothing_needed and not exists (
-            select from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
-            where w.project_id = v_run.project_id and w.name = v_name and r.id < v_run.id
-              and jsonb_path_query_array(w.definition, '$.templates[*].assign.goal') = (
-                  select jsonb_path_query_array(o.definition, '$.templates[*].assign.goal')
-                  from devart.workflows o where o.id = v_run.workflow_id))
-            then 'The goal already passes in every repository where it ran. If you expected '
-                'changes, check that it fails in a clone that needs one.' end), ''),
-        'budget_requests', (
-            select count(*) from jsonb_array_elements(v_rows) r
-            join devart.approvals a on a.id = (r ->> 'approval_id')::uuid
-            where a.subject = 'budget' and a.detail ->> 'scope' = 'run'),
-        'can_retry', v_run.status in ('FAILED', 'CANCELLED') or v_run.status <> 'COMPLETED'
-            and exists (select from devart_private.campaign_nodes_to_retry(v_run.id)),
-        'assignments', coalesce(v_rows, '[]'));
+        'ended_order', devart_private.end_merge_order(v_project_id, name, null),
+        'paused_schedules', v_schedules, 'cancelled_runs', v_runs);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workflows/campaign_names.sql ----
+
+begin;
+-- A campaign by its name: all runs of the workflow with that name, in any version.
+
+create or replace function devart_private.runs_named(p_project_id uuid, p_name text)
+returns uuid[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select r.id from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+        where w.project_id = p_project_id and w.name = p_name and devart_private.is_campaign(w.id))
+$$;
+
+-- runs_named in the caller's project. Errors: P0002.
+create or replace function devart_private.visible_runs_named(p_name text)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id constant uuid := (
+        select p from devart.current_project() p where devart_private.sees_project(p));
+    v_ids constant uuid[] := devart_private.runs_named(v_project_id, p_name);
+begin
+    if v_ids = '{}' then
+        perform devart_private.refuse_argument('name', concat(
+            format('No campaign has the name %s.', to_jsonb(p_name)),
+            case when devart_private.runs_named(v_project_id, p_name || '-dry-run') <> '{}'
+                then format(' Its dry run has the name %s.', to_jsonb(p_name || '-dry-run'))
+                else ' To list the campaigns: devart campaign list' end), 'P0002');
+    end if;
+    return v_ids;
+end
+$$;
+
+-- One assignment for each key: the one that holds it, as in taken_key, or else the newest that was
+-- not skipped. A dry run has no keys, and neither has a repository that the bridge does not list.
+-- Such an assignment stands for its repository until a later one does.
+create or replace function devart_private.assignments_of_runs(p_run_ids uuid[])
+returns uuid[] language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with candidate as (
+        select t.id, a.key, i.pull_state is not distinct from 'open' as has_open_pull,
+            t.status <> all (devart_private.finished_statuses()) as is_open, a.is_started,
+            t.status = 'SKIPPED' and not exists (
+                select from devart_private.coding_turns u
+                where u.issue_id = i.id and u.subject is not null) as is_skipped,
+            lead(t.id) over (
+                partition by k.key, lower(i.name), i.base, t.payload ? 'dry_run',
+                    case when k.assign -> 'has_variable_prompt' = 'true' then t.description end
+                order by t.id) is null as is_last
+        from devart.tasks t join devart.task_templates k on k.id = t.template_id
+        join devart_private.assignments a on a.task_id = t.id
+        join devart_private.coding_conversations i on i.id = a.issue_id
+        where t.workflow_run_id = any (p_run_ids)
+    )
+    select array(
+        select distinct on (c.key) c.id from candidate c where c.key is not null
+        order by c.key, c.has_open_pull desc, c.is_open desc, c.is_open and c.is_started desc,
+            case when c.is_open then c.id end, c.is_skipped, c.id desc
+    ) || array(select c.id from candidate c where c.key is null and (c.is_last or c.is_open))
+$$;
+
+-- The run that stands for a campaign: the oldest that is open, or else the newest.
+create or replace function devart_private.leading_run(p_run_ids uuid[])
+returns devart.workflow_runs language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.workflow_runs r where r.id = any (p_run_ids)
+    order by case when r.status in ('RUNNING', 'PAUSED') then r.id end, r.id desc limit 1
+$$;
+
+-- Errors: P0002.
+create or replace function devart.campaign_status(name text)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_run_ids constant uuid[] := devart_private.visible_runs_named(campaign_status.name);
+begin
+    return devart_private.campaign_json(devart_private.leading_run(v_run_ids), v_run_ids,
+        devart_private.assignments_of_runs(v_run_ids));
+end
+$$;
+
+-- Open campaigns come first, and then the latest. Errors: 22023 max_rows out of range.
+create or replace function devart.list_campaigns(max_rows int default 100)
+returns table (
+    name text, status devart.run_status, runs int, assignments bigint, waiting_diffs bigint,
+    open_pull_requests bigint, merged bigint, failed bigint, cost_usd numeric,
+    started_at timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+#variable_conflict use_column
+declare
+    v_project_id constant uuid := devart.current_project();
+begin
+    perform devart_private.check_max_rows(max_rows);
+    if not devart_private.sees_project(v_project_id) then
+        return;
+    end if;
+    return query
+    with versions as materialized (
+        select w.id, w.name from devart.workflows w
+        where w.project_id = v_project_id and devart_private.is_campaign(w.id)
+    ), named as (
+        select w.name, array_agg(r.id) as run_ids, max(r.started_at) as started_at,
+            bool_or(r.status in ('RUNNING', 'PAUSED')) as is_open,
+            sum(devart_private.cost_of_run(r)) as usd
+        from versions w join devart.workflow_runs r on r.workflow_id = w.id
+        group by w.name order by 4 desc, 3 desc, 1 limit max_rows
+    )
+    select n.name, (devart_private.leading_run(n.run_ids)).status, cardinality(n.run_ids), c.*,
+        n.usd, n.started_at
+    from named n, lateral (
+        select count(*), count(*) filter (where t.status = 'WAITING' and exists (
+                select from devart_private.coding_turns u
+                join devart_private.proposals p on p.task_id = u.task_id
+                where u.issue_id = i.id and p.state = 'pending')),
+            count(*) filter (where i.pull_state = 'open'),
+            count(*) filter (where i.pull_state = 'merged'),
+            count(*) filter (where t.status = 'FAILED')
+        from unnest(devart_private.assignments_of_runs(n.run_ids)) g (id)
+        join devart.tasks t on t.id = g.id join devart_private.assignments a on a.task_id = t.id
+        join devart_private.coding_conversations i on i.id = a.issue_id) c
+    order by n.is_open desc, n.started_at desc, n.name;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workflows/campaign_changes.sql ----
+
+begin;
+-- The diffs of a campaign that wait for approval or that a dry run has kept, in groups of equal
+-- changes.
+
+-- What an approver reads besides the diff, and which can differ within a group.
+create or replace function devart_private.texts_of_change(
+    p_it devart_private.proposals, p_verification jsonb
+)
+returns table (place bigint, kind text, text text) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.place, t.kind, t.text
+    from coalesce(p_verification) v, unnest(
+        '{tests,failed_tests,missing_tests,commands,not_covered,left_out,pull_request_title,'
+            'labels,reviewers,commit_message,summary,reply}'::text[],
+        array[
+            coalesce(v ->> 'summary', v ->> 'reason'),
+            (select string_agg(concat_ws(': ', f ->> 'name', nullif(f ->> 'message', '')), e'\n')
+             from jsonb_path_query(v, '$.failed_tests[*] ? (@.is_new == true)') f),
+            (select string_agg(m #>> '{}', e'\n') from jsonb_path_query(v, '$.missing_tests[*]') m),
+            (select string_agg(concat(c ->> 'name', ': ', c ->> 'command'), e'\n')
+             from jsonb_path_query(v, '$.commands[*] ? (@.stage == "verify")') c),
+            (select string_agg(n #>> '{}', e'\n') from jsonb_path_query(v, '$.not_covered[*]') n),
+            array_to_string(p_it.left_out, e'\n'),
+            coalesce(
+                p_it.pull_request_title, case when p_it.opens_pull_request then p_it.title end),
+            (select string_agg(l, ', ') from jsonb_array_elements_text(p_it.triage -> 'labels') l),
+            (select string_agg(r, ', ')
+             from jsonb_array_elements_text(p_it.triage -> 'reviewers') r),
+            coalesce(p_it.commit_message, p_it.title), p_it.body, nullif(p_it.reply, p_it.body)]
+    ) with ordinality t (kind, text, place)
+    where t.text <> ''
+$$;
+
+-- The assignments of a campaign, or the one assignment whose id stands in place of the name.
+-- Errors: P0002.
+create or replace function devart_private.assignments_named(p_name text)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_name ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$'
+       and devart_private.runs_named(devart.current_project(), p_name) = '{}' then
+        return array[(devart_private.visible_task(p_name::uuid)).id];
+    end if;
+    return devart_private.assignments_of_runs(devart_private.visible_runs_named(p_name));
+end
+$$;
+
+-- A group's id is a sum over its requests, in the order of their arrival. So an id that was shown
+-- earlier still finds exactly the requests that it covered, without those that have arrived since.
+-- It finds nothing once one of them has been decided, edited or withdrawn.
+-- Errors: P0002, 42501 as for devart.proposal.
+create or replace function devart.campaign_changes(
+    name text, repositories text[] default null, group_id text default null
+)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+#variable_conflict use_variable
+declare
+    v_ids constant uuid[] := devart_private.assignments_named(name);
+    v_patterns constant text[] :=
+        array(select devart_private.star_to_like(lower(r)) from unnest(repositories) r);
+    v_has_output constant boolean := devart.reads_prompts();
+    v_groups jsonb;
+begin
+    with change as materialized (
+        select a.task_id as assignment_id, i.name as repository, p.id, p.task_id, p.state,
+            p.approval_id, p.made_by, coalesce(p.approval_id, p.id) as request,
+            coalesce(devart_private.digest_of_change(p, v), p.id::text) as digest,
+            (select jsonb_agg(t) from devart_private.texts_of_change(p, v) t) as texts
+        from unnest(v_ids) g (id) join devart_private.assignments a on a.task_id = g.id
+        join devart_private.coding_conversations i on i.id = a.issue_id
+        cross join devart_private.shown_proposal(i.id) s (id)
+        join devart_private.proposals p on p.id = s.id and p.state in ('pending', 'previewed')
+        cross join devart_private.verification_of(p.id, v_has_output) v
+        where v_patterns = '{}' or lower(i.name) like any (v_patterns)
+    ), numbered as (
+        select c.*, lpad(to_hex((
+            sum(('x' || left(encode(sha256(uuid_send(c.request)), 'hex'), 8))::bit(32)::bigint)
+                over (partition by c.digest order by c.request) % 4294967296)::bigint), 8, '0'
+        ) as id_so_far
+        from change c
+    ), member as (
+        select n.* from numbered n where group_id is null
+        union all
+        select n.* from numbered n join numbered l on l.digest = n.digest and l.request >= n.request
+        where l.id_so_far = lower(group_id)
+    ), texts as (
+        select d.digest, jsonb_agg(jsonb_build_object(
+            'kind', d.kind, 'text', d.text, 'repositories', d.names
+        ) order by d.place, cardinality(d.names) desc, d.names[1]) as texts
+        from (
+            select m.digest, t.place, t.kind, t.text,
+                array_agg(m.repository order by lower(m.repository)) as names
+            from member m, jsonb_to_recordset(m.texts) t (place int, kind text, text text)
+            group by m.digest, t.place, t.kind, t.text) d
+        group by d.digest
+    ), grouped as (
+        select m.digest, (array_agg(m.id_so_far order by m.request desc))[1] as id,
+            min(m.state) as state, min(lower(m.repository)) as first_name, jsonb_agg(
+                jsonb_build_object(
+                    'assignment_id', m.assignment_id, 'repository', m.repository,
+                    'proposal_id', m.id, 'turn_id', m.task_id, 'approval_id', m.approval_id,
+                    'made_by', m.made_by
+                ) order by lower(m.repository), m.id) as members
+        from member m group by m.digest
+    )
+    select coalesce(jsonb_agg(jsonb_build_object(
+        'id', g.id, 'state', g.state, 'members', g.members, 'texts', coalesce(t.texts, '[]'),
+        'changes_workflows',
+            devart_private.changes_workflows((g.members #>> '{0,proposal_id}')::uuid)
+    ) order by jsonb_array_length(g.members) desc, g.first_name, g.id), '[]')
+    into v_groups from grouped g left join texts t on t.digest = g.digest;
+    if devart_private.is_api_caller() and not devart.may_write('people') then
+        perform devart.check_content_access((t #>> '{}')::uuid)
+        from jsonb_path_query(v_groups, '$[*].members[*].turn_id') t;
+    end if;
+    if group_id is not null and jsonb_array_length(v_groups) <> 1 then
+        perform devart_private.refuse_argument('group_id', format(
+            'No group has the id %s. One of its diffs may have been decided or changed, or it was '
+            'shown for other repositories. Read the diffs again.', to_jsonb(group_id)), 'P0002');
+    end if;
+    return v_groups;
 end
 $$;
 reset role;
@@ -69622,7 +72466,8 @@ begin
             devart_private.policy_subject(k.server, k.tool) as subject
         from devart_private.known_tools(p_project_id) k
         union
-        select 'publish_change', devart_private.policy_subject(null, 'publish_change')
+        select t, devart_private.policy_subject(null, t)
+        from unnest('{publish_change,merge_change}'::text[]) t
     )
     select t as written, i.tool into v_typo
     from jsonb_array_elements_text(p_policy.definition -> 'tools') t,
@@ -70508,8 +73353,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select p.key as policy, p.value ? 'total' as has_total, t as written,
             devart_private.policy_pattern(t) as pattern
         from jsonb_each(p_policies) p, jsonb_array_elements_text(p.value -> 'tools') t
-        -- devart's own tool exists before its first call, and is never renamed.
-        where t <> 'publish_change'
+        -- devart's own tools exist before their first call, and are never renamed.
+        where t not in ('publish_change', 'merge_change')
     ), checked as materialized (
         select p.key, p.value ->> 'else' as action, c.reads, c.problem
         from jsonb_each(p_policies) p, devart_private.recheck_policy(p.value) c
@@ -70534,7 +73379,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         from known u join known o on o.last_at < u.first_at,
             devart_private.rename_score(o.last_id, u.last_id) s (score)
         where u.effect is distinct from 'pure' and s.score is not null
-          and u.name <> 'publish_change'
+          and u.name not in ('publish_change', 'merge_change')
           and not u.subject like any (array(select c.pattern from pattern c))
           and o.subject like any (array(select c.pattern from pattern c))
     ) n on n.place = 1 and n.subject like p.pattern
@@ -70984,7 +73829,7 @@ $$;
 
 create or replace function devart_private.report_task_failure_as(
     caller_role text, caller_claims text, task_id uuid, lease_token uuid, error text,
-    retryable boolean, retry_after interval
+    retryable boolean, retry_after interval, cause text default null
 )
 returns table (status text, run_at timestamptz, lease_expires_at timestamptz) language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -70993,7 +73838,7 @@ begin
     caller_role := set_config('role', caller_role, true);
     return query select * from devart.report_task_failure(
         task_id => task_id, lease_token => lease_token, error => error, retryable => retryable,
-        retry_after => retry_after);
+        retry_after => retry_after, cause => cause);
 end
 $$;
 
@@ -71578,7 +74423,7 @@ end
 $$;
 
 -- Queues BLOCKED tasks that have no unfinished dependency. They were inserted without their
--- dependencies, or left that way by an earlier version. A direct insert has one minute to add them.
+-- dependencies. A direct insert has one minute to add them.
 create or replace function devart_private.promote_stuck_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -71589,37 +74434,6 @@ begin
           and s.ready_at < now() - interval '1 minute'
           and s.id <> all ((select devart_private.put_off('promote_tasks'))::uuid[])
         order by s.ready_at limit p_limit
-        for no key update skip locked));
-end
-$$;
-
--- Fails these tasks, whose run_at is out of range, with an error that explains why.
-create or replace function devart_private.fail_endless_tasks(p_ids uuid[])
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_count int;
-begin
-    perform devart_private.lock_runs_to_complete(p_ids);
-    update devart.tasks t
-    set status = 'FAILED', finished_at = now(),
-        last_error = 'run_at must be a time from 1970 to 2999: it never came'
-    where t.id = any (p_ids);
-    get diagnostics v_count = row_count;
-    return v_count;
-end
-$$;
-
--- Fails tasks that are scheduled for the year 3000 or later. They predate the check on run_at.
-create or replace function devart_private.fail_out_of_range_tasks(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.do_rows('fail_endless_tasks', array(
-        select d.id from devart.tasks d
-        where d.status = 'SCHEDULED' and d.run_at >= '3000-01-01 00:00+00'
-          and d.id <> all ((select devart_private.put_off('fail_endless_tasks'))::uuid[])
-        order by d.run_at limit p_limit
         for no key update skip locked));
 end
 $$;
@@ -71908,7 +74722,6 @@ begin
     when 'deferrals_ended' then return devart_private.resume_deferred_tasks(2000);
     when 'deferred' then return devart_private.defer_waiting_tasks(2000);
     when 'unblocked' then return devart_private.promote_stuck_tasks(1000);
-    when 'set_aside' then return devart_private.fail_out_of_range_tasks(1000);
     when 'woken_by_events' then return devart_private.go_on_with_events(1000);
     when 'waits_ended' then return devart_private.end_waits(1000);
     when 'parents_woken' then return devart_private.look_after_parents(1000);
@@ -71974,7 +74787,7 @@ declare
         'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
         'streams_forgotten', 'uploads_forgotten', 'erasures_continued', 'messages_swept',
         'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten', 'prices_changed',
-        'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
+        'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
         'lanes_deleted', 'outliers_marked', 'rescued', 'runs_timed_out', 'agents_refreshed',
         'approvals_expired', 'approvals_reminded', 'approvals_asked_again', 'requests_forgotten',
@@ -72186,6 +74999,12 @@ begin
     select r.id, now() from devart.workflow_runs r where r.status <> 'COMPLETED'
     on conflict (id) do update set restored_at = excluded.restored_at, is_released = false;
     perform devart_private.reopen_restored_approvals();
+    -- A user may have stopped or closed them after the backup.
+    update devart_private.merge_orders o set ended_at = now(), reason = 'The database was restored.'
+    where o.ended_at is null;
+    update devart_private.pull_actions a
+    set state = 'unknown', error = 'The database was restored.', finished_at = now()
+    where a.action = 'merge' and a.state in ('queued', 'sent');
     -- A run's pause covers its tasks. Every claim searches the pauses, so they should be few.
     insert into devart.stops (scope, scope_id, project_id, reason, stopped_by)
     select p.scope::devart.stop_scope, p.id, p.project_id, devart_private.restore_reason(),
@@ -74181,7 +77000,8 @@ create or replace function devart.is_withheld(task_id uuid)
 returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
     select exists (
-        select from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+        select from devart_private.coding_turns u
+        join devart_private.coding_conversations i on i.id = u.issue_id
         where u.task_id = is_withheld.task_id and devart_private.sees_project(i.project_id)
     ) and not devart.reads_prompts()
 $$;
@@ -75032,6 +77852,11 @@ comment on function devart.list_issues is
 comment on function devart.assign is
     'Asks a coding agent for one pull request, and returns the assignment. The repository needs an '
     'assignable work rule.';
+comment on function devart.revise_campaign is
+    'Changes the instructions of a campaign''s open runs, and stores them as a new version of its '
+    'workflow. Work that has begun keeps its instructions.';
+comment on function devart.redo_assignment is
+    'Sends the work of an assignment back, so that it is done with the newest instructions.';
 comment on function devart.continue_assignment is
     'Starts a turn with a message, and returns the assignment. After a reply, that is a new one.';
 comment on function devart.assignment is
@@ -75703,6 +78528,11 @@ comment on column devart.workflows.definition is
     'The definition as it was submitted.';
 comment on column devart.workflows.item_id is
     'The marketplace item that it was installed from.';
+
+comment on column devart.model_calls.finish_reason is
+    'length, content_filter or tool_calls. Null for any other end, or if it was not recorded.';
+comment on column devart.task_templates.strict_for_each is
+    'Whether for_each fails on a field of text that is not JSON. False in some old versions.';
 reset role;
 commit;
 
@@ -75861,6 +78691,44 @@ comment on function devart.test_policies is
     'right to read prompts.';
 comment on function devart.continue_policy_test is
     'Tests further calls for about a second, and returns the report so far.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/comments/comments_merges.sql ----
+
+begin;
+-- Descriptions: merging and closing the pull requests of assignments.
+
+comment on function devart.act_on_assignment is
+    'Marks an assignment''s pull request ready, or updates, merges or closes it. action is ready, '
+    'update, merge or close. Returns accepted and message.';
+comment on function devart.order_merges is
+    'Gives or stops a campaign''s standing order to merge pull requests when they are ready. '
+    'Returns the order, and the pull requests that it will never merge.';
+comment on function devart.close_campaign is
+    'Ends a campaign''s standing order, pauses its schedules and cancels its runs. '
+    'act_on_assignment then closes each pull request.';
+comment on column devart.github_rules.mergeable is
+    'For work, whether the project''s supervisors may merge the pull requests of assignments.';
+comment on column devart.github_rules.allows_workflows is
+    'For work, whether an assignment without untrusted input may change .github/workflows.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/comments/comments_campaigns.sql ----
+
+begin;
+-- Comments on the functions that read campaigns by name.
+
+comment on function devart.list_campaigns is
+    'Lists the campaigns of the current project with their totals, open ones first.';
+comment on function devart.campaign_status is
+    'Returns all runs of a campaign as one table, with one assignment for each piece of work.';
+comment on function devart.campaign_changes is
+    'Returns the waiting diffs of a campaign or an assignment, and those of a dry run, in groups '
+    'of equal changes. With group_id, returns exactly the requests that this id covered.';
+comment on function devart.waiting_pull_requests is
+    'Lists the open pull requests of assignments, with what each waits for and since when.';
 reset role;
 commit;
 
@@ -76067,6 +78935,8 @@ grant execute on function
     devart.run_cost(uuid), devart.run_costs(uuid), devart.run_templates(uuid),
     devart.find_runs(devart.run_status, uuid, uuid, int),
     devart.create_schedule, devart.campaign, devart.match_repositories,
+    devart.list_campaigns, devart.campaign_status, devart.campaign_changes,
+    devart.waiting_pull_requests,
     devart.update_schedule(uuid, jsonb), devart.delete_schedule(uuid),
     devart.schedule_problem(uuid),
     devart.next_starts(uuid, int), devart.preview_starts(text, text, int),
@@ -76112,10 +78982,10 @@ grant execute on function
     devart.claim_next_task(uuid), devart.claim_tasks(uuid, int, uuid),
     devart.start_task(uuid, uuid, uuid),
     devart.extend_lease(uuid, uuid, int), devart.release_task(uuid, uuid),
-    devart.decline_task(uuid, uuid, text, boolean),
+    devart.decline_task,
     devart.complete_task(uuid, uuid, jsonb),
     devart.complete_tasks(uuid[], uuid[], jsonb[]),
-    devart.report_task_failure(uuid, uuid, text, boolean, interval),
+    devart.report_task_failure,
     devart.begin_step(uuid, uuid, text, text),
     devart.complete_step(uuid, uuid, text, jsonb, uuid, jsonb, numeric),
     devart.complete_step_json(uuid, uuid, text, json, uuid, jsonb, numeric),
@@ -76315,7 +79185,8 @@ grant execute on function
     devart_private.confirm_repository, devart_private.record_pull
     to devart_bridge_github;
 grant execute on function
-    devart.assign, devart.continue_assignment, devart.assignment, devart.assignment_problems
+    devart.assign, devart.continue_assignment, devart.assignment, devart.assignment_problems,
+    devart.revise_campaign, devart.redo_assignment
     to authenticated;
 
 -- Workspaces
@@ -76494,6 +79365,22 @@ grant select (scope, scope_id, user_id, budget_usd, period, spent_usd, held_usd,
 grant select (id, model_used, outcome, replayed, usage, cost_usd, first_byte_ms, duration_ms,
               created_at)
     on devart.model_calls to devart_grafana;
+reset role;
+commit;
+
+-- ---- sql/idempotent/privileges/merge_grants.sql ----
+
+begin;
+-- Privileges for following, merging and closing pull requests. It runs after grants.sql, which
+-- revokes everything.
+
+grant execute on function devart.act_on_assignment, devart.order_merges, devart.close_campaign
+    to authenticated;
+grant execute on function
+    devart_private.report_pull_facts, devart_private.report_pull_checks,
+    devart_private.pull_action_for_bridge, devart_private.begin_pull_action,
+    devart_private.finish_pull_action
+    to devart_bridge_github;
 reset role;
 commit;
 

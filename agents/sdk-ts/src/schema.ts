@@ -165,6 +165,7 @@ export interface components {
             /** @description The base's commit to merge, if the pull request conflicts with it. */
             merge_commit?: string | null;
             patch?: components["schemas"]["EarlierPatch"] | null;
+            plan?: components["schemas"]["TurnPlan"] | null;
             /** @description The issue, the earlier turns and this turn's message. */
             prompt?: string | null;
             /** @description The head of that branch when `commit` was fixed. */
@@ -268,8 +269,20 @@ export interface components {
              */
             woken: number;
         };
+        /** @description A test that fails with the change. */
+        FailedTest: {
+            /** @description False if it also fails on the base. */
+            is_new: boolean;
+            message: string;
+            name: string;
+        };
         /** @description A failed attempt. */
         FailureReport: {
+            /**
+             * @description For a coding agent's turn: a typed cause, such as `setup_failed` or `provider_unavailable`. It
+             *     chooses the words of the public comment, which never has the error itself.
+             */
+            cause?: string | null;
             /**
              * @description Why it failed. Characters that cannot be stored are replaced: U+0000 with ␀, an unpaired
              *     surrogate with �. Truncated at 10,000 characters.
@@ -452,6 +465,8 @@ export interface components {
             lease_token: string;
             /** @description Up to 100 new files and folders of the agent that are not proposed. */
             left_out?: string[] | null;
+            /** @description Who has changed files in this turn: `agent` (the default), `script`, `both` or `nobody`. */
+            made_by?: string | null;
             /** @description The checkout's `merge_commit`, if the tree merges it. `files` are then relative to it. */
             merge_commit?: string | null;
             /** @description The commit of the checkout. */
@@ -774,8 +789,61 @@ export interface components {
             /** @description The tool of an approval. */
             tool?: string | null;
         };
+        /** @description The tests in the reports of one command, compared with those of the base. */
+        ReportedTests: {
+            /**
+             * Format: int32
+             * @default 0
+             */
+            failed?: number;
+            /**
+             * @description The first failures. A stored verification lists them as `failed_tests` instead.
+             * @default []
+             */
+            failures?: components["schemas"]["FailedTest"][];
+            /** @default false */
+            has_unnamed_failures?: boolean;
+            /**
+             * @description Whether a program has printed only its totals.
+             * @default false
+             */
+            has_unnamed_passes?: boolean;
+            /**
+             * @description Whether the base has a report too.
+             * @default false
+             */
+            is_compared?: boolean;
+            /**
+             * Format: int32
+             * @description The tests that passed on the base, and are now missing or skipped.
+             * @default 0
+             */
+            missing?: number;
+            /**
+             * @description The same for `missing_tests`.
+             * @default []
+             */
+            missing_names?: string[];
+            /**
+             * Format: int32
+             * @default 0
+             */
+            new_failures?: number;
+            /**
+             * Format: int32
+             * @default 0
+             */
+            passed?: number;
+            /**
+             * Format: int32
+             * @default 0
+             */
+            skipped?: number;
+        };
         /** @description The scripts in `.github/devart.yml` at a turn's `base_commit`. */
         RepositoryEnvironment: {
+            /** @description Patterns for the test reports that those commands write. */
+            reports?: string[];
             services?: string | null;
             setup?: string | null;
             /** @description In the order of the file. */
@@ -1093,6 +1161,8 @@ export interface components {
         TaskPriority: "CRITICAL" | "HIGH" | "MEDIUM" | "LOW";
         /** @description A task that its agent has no handler for, or cannot run right now. */
         TaskRefusal: {
+            /** @description As for a failure. With `provider_unavailable`, a turn fails after a day. */
+            cause?: string | null;
             /** @description The reason, in the same form as a failure's error. */
             error: string;
             /**
@@ -1244,6 +1314,30 @@ export interface components {
             /** @description `text`, `reasoning` or `call`. */
             type: string;
         };
+        /** @description Who makes a turn's change, and whose commands verify it. */
+        TurnPlan: {
+            /** @description When the coding agent starts: `first`, `if_needed` or `never`. */
+            agent: string;
+            /** @description Whether a runner has declined the turn with the cause `needs_agent`. */
+            awaits_agent: boolean;
+            /** @description For a runner with `no_agent`: whether another is online that may have a coding agent. */
+            has_other_agent: boolean;
+            /** @description Whether a runner has reported them. */
+            is_inferred: boolean;
+            may_change_workflows: boolean;
+            /** @description Whether the runner may infer commands, because the turn has none. */
+            may_infer: boolean;
+            /** @description A condition to run on `commit` first, and to report to `/api/tasks/{id}/goal`. */
+            only_if?: string | null;
+            /** @description Whether the script starts from the base's files, although the branch has commits. */
+            replaces_change: boolean;
+            /** @description The text of a script to run after `setup`. */
+            script?: string | null;
+            /** @description The title that the open pull request is to get. */
+            title?: string | null;
+            /** @description The run's variables, for the environment of both. */
+            variables: Record<string, unknown>;
+        };
         /** @description A page of turns, newest first. */
         Turns: {
             items: components["schemas"]["Turn"][];
@@ -1283,8 +1377,9 @@ export interface components {
             problem?: string | null;
             /** Format: double */
             seconds: number;
-            /** @description `setup`, `services`, `verify` or `goal`. */
+            /** @description `setup`, `services`, `verify` or `goal`. Before a change, also `only_if` or `script`. */
             stage: string;
+            tests?: components["schemas"]["ReportedTests"] | null;
         };
         /** @description A named command that checks a change. */
         VerifyCommand: {

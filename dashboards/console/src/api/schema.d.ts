@@ -1256,30 +1256,47 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/api/campaigns": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; post?: never; put?: never; delete?: never; patch?: never;
-        get: { parameters: { query?: { max_rows?: number }; header?: never; path?: never; cookie?: never }; requestBody?: never;
-        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { items: components["schemas"]["ListedCampaign"][] } } } } } };
-    "/api/campaigns/{name}": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; post?: never; put?: never; delete?: never; patch?: never;
-        get: { parameters: { query?: never; header?: never; path: { name: string }; cookie?: never }; requestBody?: never;
-        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": components["schemas"]["Campaign"] } } } } };
-    "/api/campaigns/{name}/changes": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; post?: never; put?: never; delete?: never; patch?: never;
-        get: { parameters: { query?: { repositories?: string; group_id?: string }; header?: never; path: { name: string }; cookie?: never }; requestBody?: never;
-        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { items: components["schemas"]["ChangeGroup"][] } } } } } };
-    "/api/campaigns/{name}/close": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
-        post: { parameters: { query?: never; header?: never; path: { name: string }; cookie?: never }; requestBody?: never;
-        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { message: string } } } } } };
-    "/api/campaigns/{name}/merge-order": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
-        post: { parameters: { query?: never; header?: never; path: { name: string }; cookie?: never }; requestBody: { content: { "application/json": { method?: "squash" | "merge" | "rebase" | null; stop?: boolean; dry_run?: boolean } } };
-        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { order: components["schemas"]["CampaignMergeOrder"] | null; never: { repository: string; reason: string }[] } } } } } };
-    "/api/campaigns/{name}/revisions": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
-        post: { parameters: { query?: never; header?: never; path: { name: string }; cookie?: never }; requestBody: { content: { "application/json": { prompt?: string; goal?: string; only_if?: string; script?: string; environment?: string; pr_title?: string; pr_body?: string; labels?: string[]; reviewers?: string[]; max_open?: number; note?: string } } };
-        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { revision: number; message: string } } } } } };
-    "/api/assignments/{id}/actions": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
-        post: { parameters: { query?: never; header?: never; path: { id: string }; cookie?: never }; requestBody: { content: { "application/json": { action: "ready" | "update" | "merge" | "close"; method?: "squash" | "merge" | "rebase" | null; dry_run?: boolean } } };
-        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { accepted: boolean; message: string } } } } } };
-    "/api/assignments/{id}/redo": { parameters: { query?: never; header?: never; path?: never; cookie?: never }; get?: never; put?: never; delete?: never; patch?: never;
-        post: { parameters: { query?: never; header?: never; path: { id: string }; cookie?: never }; requestBody: { content: { "application/json": { declined?: boolean; dry_run?: boolean } } };
-        responses: { 200: { headers: { [name: string]: unknown }; content: { "application/json": { accepted: boolean; message: string } } } } } };
+    "/api/assignments/{id}/actions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Act on an assignment's pull request */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["AssignmentAction"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["AssignmentActionResult"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/assignments/{id}/messages": {
         parameters: {
             query?: never;
@@ -1321,6 +1338,47 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/assignments/{id}/redo": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Redo an assignment */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["RedoRequest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["RedoResult"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/assignments/problems": {
         parameters: {
             query?: never;
@@ -1332,6 +1390,10 @@ export interface paths {
         get: {
             parameters: {
                 query: {
+                    /** @description Whether the work is to change `.github/workflows`. */
+                    changes_workflows?: boolean;
+                    /** @description False for work without a prompt. */
+                    needs_model?: boolean;
                     /** @description As `owner/name`. */
                     repository: string;
                 };
@@ -1347,6 +1409,44 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["AssignmentProblem"][];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/assignments/waiting": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List waiting pull requests */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description From 1 to 1000. Defaults to 1000. */
+                    max_rows?: number;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WaitingPullRequests"];
                     };
                 };
             };
@@ -1788,6 +1888,245 @@ export interface paths {
             };
         };
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/campaigns": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List campaigns */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description From 1 to 1000. Defaults to 1000. */
+                    max_rows?: number;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["CampaignList"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/campaigns/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a campaign by name */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Campaign"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/campaigns/{name}/changes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List a campaign's changes */
+        get: {
+            parameters: {
+                query?: {
+                    /**
+                     * @description An id from an earlier response with the same `repositories`. The result then has exactly the
+                     *     requests that it covered, or is 404 if one of them no longer waits.
+                     */
+                    group_id?: string;
+                    /** @description Names or patterns such as `acme/api-*`, separated by commas. */
+                    repositories?: string;
+                };
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ChangeGroups"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/campaigns/{name}/close": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Close a campaign */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ClosedCampaign"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/campaigns/{name}/merge-order": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Merge a campaign when ready */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["NewMergeOrder"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["MergeOrderResult"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/campaigns/{name}/revisions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Revise a campaign */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["NewRevision"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Revision"];
+                    };
+                };
+            };
+        };
         delete?: never;
         options?: never;
         head?: never;
@@ -10988,7 +11327,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get a campaign */
+        /** Get a run's campaign */
         get: {
             parameters: {
                 query?: never;
@@ -12965,11 +13304,12 @@ export interface components {
         };
         /** @description A task that asks a coding agent for one pull request. */
         Assignment: {
-            waiting: components["schemas"]["AssignmentWait"] | null; why_not_needed: string | null; has_earlier_instructions: boolean; campaign: string | null;
             /** @description Null for the default branch. */
             base: string | null;
             branch: string;
             budget_usd: components["schemas"]["Usd"] | null;
+            /** @description Its campaign's name. */
+            campaign: string | null;
             /** @description Whether it takes a message. */
             can_continue: boolean;
             /** @description The cost of all `turns`. */
@@ -12982,6 +13322,8 @@ export interface components {
             /** @description Whether reviews and failed checks reach devart, and so start turns. */
             gets_webhooks: boolean;
             goal: string | null;
+            /** @description Whether its campaign was revised after this work was done. */
+            has_earlier_instructions: boolean;
             has_environment: boolean;
             /**
              * Format: uuid
@@ -13005,7 +13347,7 @@ export interface components {
             repository: string;
             /**
              * Format: uuid
-             * @description Its campaign.
+             * @description Its campaign's run.
              */
             run_id: string | null;
             /** @description As in the list of issues. */
@@ -13014,6 +13356,27 @@ export interface components {
             title: string;
             /** @description The whole conversation, oldest first. */
             turns: components["schemas"]["AssignmentTurn"][];
+            waiting: components["schemas"]["AssignmentWait"] | null;
+            /** @description The check that showed that its repository needs no change. */
+            why_not_needed: string | null;
+        };
+        /** @description An action on an assignment's pull request. */
+        AssignmentAction: {
+            /** @description `ready`, `update`, `merge` or `close`. */
+            action: string;
+            /** @description Only says whether the action would be accepted. */
+            dry_run?: boolean | null;
+            /**
+             * @description For `merge`: `squash`, `merge` or `rebase`. Defaults to the first of them that the repository
+             *     allows.
+             */
+            method?: string | null;
+        };
+        /** @description Whether an action was accepted. The GitHub bridge carries it out afterwards. */
+        AssignmentActionResult: {
+            accepted: boolean;
+            /** @description The next step, or the reason for a refusal. */
+            message: string;
         };
         /** @description A message to the agent. */
         AssignmentMessage: {
@@ -13053,7 +13416,10 @@ export interface components {
             cost_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
             error: string | null;
-            /** @description Its cause: `prompt`, `comment`, `review`, `checks`, `revision` or `outdated`. */
+            /**
+             * @description Its cause: `prompt`, `comment`, `review`, `checks`, `revision`, `outdated` or another
+             *     step that devart took.
+             */
             kind: string;
             message: string | null;
             /** Format: uuid */
@@ -13066,6 +13432,20 @@ export interface components {
             status: components["schemas"]["TaskStatus"];
             /** Format: uuid */
             task_id: string;
+        };
+        /** @description What an open assignment waits for. It has none while an agent works. */
+        AssignmentWait: {
+            reason: string | null;
+            since: components["schemas"]["Timestamp"] | null;
+            /**
+             * @description Before a pull request: `screening`, `waiting` for a place, `queued`, `needs_approval`, `needs_budget` or
+             *     `publishing`. With one: `draft`, `checks_running`, `checks_failed`, `checks_unreadable`,
+             *     `conflict`, `behind`, `review_required`, `changes_requested`, `changed_by_user`, `blocked`,
+             *     `ready`, `in_merge_queue`, `merging`, or `in_review` until the bridge has read it.
+             */
+            state: string;
+            /** @description The user or the system that can move it on. */
+            waits_for: string | null;
         };
         /** @description The cost of one attempt at a task. */
         AttemptCosts: {
@@ -13269,13 +13649,8 @@ export interface components {
             /** @description Paths that earlier calls changed in a sandbox that is not a workspace. */
             unrecorded?: string[] | null;
         };
-        /** @description A run with assignments. */
-        AssignmentWait: { state: string; reason: string | null; waits_for: string | null; since: string | null };
-        CampaignMergeOrder: { method: string | null; ordered_by: string; since: string };
-        ListedCampaign: { name: string; status: string; runs: number; assignments: number; waiting_diffs: number; open_pull_requests: number; merged: number; failed: number; cost_usd: number; started_at: string };
-        ChangeGroup: { id: string; state: string; changes_workflows: boolean; members: { assignment_id: string; repository: string; proposal_id: string; turn_id: string; approval_id: string | null; made_by: string | null }[]; texts: { kind: string; text: string; repositories: string[] }[] };
+        /** @description The assignments of one run, or of all runs with one workflow's name. */
         Campaign: {
-            merge_order: components["schemas"]["CampaignMergeOrder"] | null; runs: { id: string; status: string; started_at: string; budget_usd: number | null; cost_usd: number; budget_requests: number; can_retry: boolean }[];
             /**
              * @description A warning, such as that the first run with this goal needed no change anywhere, or that a
              *     merge came too late for the dependents.
@@ -13289,18 +13664,24 @@ export interface components {
              */
             budget_requests: number;
             budget_usd: components["schemas"]["Usd"] | null;
-            /** @description Whether a retry of the run would do anything. */
+            /** @description Whether a retry of `run_id` would do anything. */
             can_retry: boolean;
             cost_usd: components["schemas"]["Usd"];
-            /** Format: uuid */
+            merge_order: components["schemas"]["CampaignMergeOrder"] | null;
+            /**
+             * Format: uuid
+             * @description Of several runs, the oldest that is open, or else the newest.
+             */
             run_id: string;
-            /** @description The run's status. */
+            /** @description The runs that have a row, oldest first. */
+            runs: components["schemas"]["CampaignRun"][];
+            /** @description That run's status. */
             status: string;
+            /** @description The campaign's name. */
             workflow: string;
         };
         /** @description A row of a campaign's table. */
         CampaignAssignment: {
-            waiting: components["schemas"]["AssignmentWait"] | null; why_not_needed: string | null; has_earlier_instructions: boolean; run_id: string; is_verified: boolean; has_no_new_failures: boolean; tests: { passed: number; failed: number; skipped: number; missing: number; new_failures: number } | null; made_by: string | null; changes_workflows: boolean; has_preview: boolean;
             /** Format: int64 */
             additions: number | null;
             /**
@@ -13308,12 +13689,14 @@ export interface components {
              * @description Its pending approval: for its proposal, for more budget, for a tool call or to start.
              */
             approval_id: string | null;
+            /** @description Whether its change touches `.github/workflows`. */
+            changes_workflows: boolean;
             cost_usd: components["schemas"]["Usd"];
             /** Format: int64 */
             deletions: number | null;
             /**
              * Format: int64
-             * @description How many existing test files its change edits or deletes.
+             * @description How many existing test files its change edits or deletes. 0 if the same tests ran.
              */
             edited_tests: number;
             /** @description Why it failed, or was cancelled or skipped. */
@@ -13322,6 +13705,12 @@ export interface components {
             files: number | null;
             /** @description `met`, `failed` or `not_run`, for its last proposal or else on the base. Null without a goal. */
             goal: string | null;
+            /** @description Whether the campaign was revised after this work was done. */
+            has_earlier_instructions: boolean;
+            /** @description Whether it failed only in tests that also fail without the change. */
+            has_no_new_failures: boolean;
+            /** @description Whether `proposal_id` is a diff that a dry run has kept. */
+            has_preview: boolean;
             /** @description Whether the caller has voted on `approval_id`, which waits for other approvers. */
             has_voted: boolean;
             /** @description Whether `approval_id` is that of its proposal. */
@@ -13330,8 +13719,12 @@ export interface components {
             id: string;
             /** @description Whether its tree passed only after it had failed. */
             is_flaky: boolean;
+            /** @description Whether it passed with nothing in doubt, such as a missing test. */
+            is_verified: boolean;
             /** @description The key of its task template. */
             key: string;
+            /** @description Who made its change: `script`, `agent` or `both`. */
+            made_by: string | null;
             /** @description Why only a user can move it on, although it is open. */
             needs_attention: string | null;
             outcome: string | null;
@@ -13339,17 +13732,67 @@ export interface components {
             proposal_id: string | null;
             pull_request: components["schemas"]["AssignmentPullRequest"] | null;
             repository: string;
-            /** @description Equal for waiting proposals that passed and have the same paths and changed lines. */
+            /** Format: uuid */
+            run_id: string;
+            /**
+             * @description Equal for waiting or kept diffs with the same verdict, paths and changed lines. Unless they
+             *     are verified and change no workflow, the lines around those must be equal too.
+             */
             same_change: string | null;
             /** @description As in the list of issues. */
             state: string;
             status: components["schemas"]["TaskStatus"];
+            tests: components["schemas"]["CampaignTests"] | null;
             /** Format: uuid */
             turn_id: string | null;
             /** @description `passed`, `failed` or `not_verified`, for its last proposal. */
             verification: string | null;
+            waiting: components["schemas"]["AssignmentWait"] | null;
             /** @description Whether `approval_id` is a request for more budget. */
             waits_for_budget: boolean;
+            /** @description The check that showed that its repository needs no change. */
+            why_not_needed: string | null;
+        };
+        /** @description The campaigns of a project: the open ones, and then the latest. */
+        CampaignList: {
+            items: components["schemas"]["ListedCampaign"][];
+        };
+        /** @description A standing order to merge each pull request when it is ready. */
+        CampaignMergeOrder: {
+            method: string | null;
+            ordered_by: string;
+            since: components["schemas"]["Timestamp"];
+        };
+        /** @description One run of a campaign. */
+        CampaignRun: {
+            /**
+             * Format: int64
+             * @description How many assignments wait for its budget to be raised.
+             */
+            budget_requests: number;
+            budget_usd: components["schemas"]["Usd"] | null;
+            can_retry: boolean;
+            cost_usd: components["schemas"]["Usd"];
+            /** Format: uuid */
+            id: string;
+            started_at: components["schemas"]["Timestamp"];
+            status: string;
+        };
+        /** @description How many tests had each result on a change. */
+        CampaignTests: {
+            /** Format: int64 */
+            failed: number;
+            /**
+             * Format: int64
+             * @description Those that passed without the change, and are now missing or skipped.
+             */
+            missing: number;
+            /** Format: int64 */
+            new_failures: number;
+            /** Format: int64 */
+            passed: number;
+            /** Format: int64 */
+            skipped: number;
         };
         /** @description Why a task is cancelled. */
         Cancellation: {
@@ -13391,6 +13834,48 @@ export interface components {
              * @example modified
              */
             status: string;
+        };
+        /** @description Equal changes with the same verdict. */
+        ChangeGroup: {
+            changes_workflows: boolean;
+            /** @description It covers exactly these members. */
+            id: string;
+            members: components["schemas"]["ChangeMember"][];
+            /** @description `pending`, or `previewed` for the diffs of a dry run. */
+            state: string;
+            /** @description Each distinct text once. */
+            texts: components["schemas"]["ChangeText"][];
+        };
+        /** @description Groups of equal changes, the largest first. */
+        ChangeGroups: {
+            items: components["schemas"]["ChangeGroup"][];
+        };
+        /** @description One repository's diff in a group. */
+        ChangeMember: {
+            /**
+             * Format: uuid
+             * @description Null in a dry run.
+             */
+            approval_id: string | null;
+            /** Format: uuid */
+            assignment_id: string;
+            /** @description `script`, `agent` or `both`. */
+            made_by: string | null;
+            /** Format: uuid */
+            proposal_id: string;
+            repository: string;
+            /** Format: uuid */
+            turn_id: string;
+        };
+        /** @description A text that goes with the diffs of some repositories. */
+        ChangeText: {
+            /**
+             * @description `tests`, `failed_tests`, `missing_tests`, `commands`, `not_covered`, `left_out`,
+             *     `pull_request_title`, `labels`, `reviewers`, `commit_message`, `summary` or `reply`.
+             */
+            kind: string;
+            repositories: string[];
+            text: string;
         };
         /** @description A charge to a task. */
         Charge: {
@@ -13476,6 +13961,7 @@ export interface components {
             /** @description The base's commit to merge, if the pull request conflicts with it. */
             merge_commit: string | null;
             patch: components["schemas"]["EarlierPatch"] | null;
+            plan: components["schemas"]["TurnPlan"] | null;
             /** @description The issue, the earlier turns and this turn's message. */
             prompt: string | null;
             /** @description The head of that branch when `commit` was fixed. */
@@ -13493,6 +13979,9 @@ export interface components {
         };
         /** @description The attempt that needs a checkout. */
         CheckoutRequest: {
+            /** @description `scripts` if it runs scripts and conditions, and `no_agent` if it has no coding agent. */
+            features?: string[];
+            inferred?: components["schemas"]["InferredCommands"] | null;
             /** Format: uuid */
             lease_token: string;
             /** @description Whether the agent runs goals. If not, devart declines a turn that has one. */
@@ -13565,6 +14054,15 @@ export interface components {
              * @default 0
              */
             wait_seconds?: number;
+        };
+        /** @description The effects of closing a campaign. */
+        ClosedCampaign: {
+            /** Format: int32 */
+            cancelled_runs: number;
+            /** @description Whether it had a standing order to merge. */
+            ended_order: boolean;
+            /** Format: int32 */
+            paused_schedules: number;
         };
         /** @description The result of a command. */
         CommandOutcome: {
@@ -13978,8 +14476,20 @@ export interface components {
             /** @description Units and quantities, in addition to those already held. */
             usage?: Record<string, never> | null;
         };
+        /** @description A test that fails with the change. */
+        FailedTest: {
+            /** @description False if it also fails on the base. */
+            is_new: boolean;
+            message: string;
+            name: string;
+        };
         /** @description A failed attempt. */
         FailureReport: {
+            /**
+             * @description For a coding agent's turn: a typed cause, such as `setup_failed` or `provider_unavailable`. It
+             *     chooses the words of the public comment, which never has the error itself.
+             */
+            cause?: string | null;
             /**
              * @description Why it failed. Characters that cannot be stored are replaced: U+0000 with ␀, an unpaired
              *     surrogate with �. Truncated at 10,000 characters.
@@ -14291,6 +14801,8 @@ export interface components {
         };
         /** @description A rule that turns repository events into tasks or runs. */
         GithubRule: {
+            /** @description For `work`: whether an assignment without untrusted input may change `.github/workflows`. */
+            allows_workflows: boolean;
             /** @description For `work`: whether the project's supervisors and admins may start it with a prompt. */
             assignable: boolean;
             /** @description For `work`: the branch that takes the place of the default branch. */
@@ -14310,6 +14822,8 @@ export interface components {
             id: string;
             /** @description For `work`: the label that starts it. */
             label: string | null;
+            /** @description For `work`: whether the project's supervisors and admins may merge assignments' pull requests. */
+            mergeable: boolean;
             /** @description For `work`: whether each proposal needs approval. */
             needs_approval: boolean;
             /** @description Priority of the task, or of the workflow's task templates that set none. */
@@ -14476,6 +14990,12 @@ export interface components {
             /** @description The reason, as far as one is known. */
             why?: string | null;
         };
+        /** @description The commands that a runner has inferred from the base, and tried there. */
+        InferredCommands: {
+            environment?: components["schemas"]["RepositoryEnvironment"] | null;
+            /** @description Up to 50 notes of 2,000 characters about what they leave untested. */
+            not_covered: string[];
+        };
         /** @description Options for installing an agent. A workflow takes none. */
         Installation: {
             /** @description The agent's name; default: its name in the marketplace. */
@@ -14588,7 +15108,10 @@ export interface components {
         IssueTurn: {
             cost_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
-            /** @description Its cause: `label`, `prompt`, `comment`, `review`, `checks`, `revision` or `outdated`. */
+            /**
+             * @description Its cause: `label`, `prompt`, `comment`, `review`, `checks`, `revision`, `outdated`, `redo`
+             *     or `update`.
+             */
             kind: string;
             /** Format: uuid */
             proposal_id: string | null;
@@ -14783,6 +15306,27 @@ export interface components {
              */
             type: "recovery" | "invite" | "signup" | "email_change";
         };
+        /** @description The totals of a campaign's table. */
+        ListedCampaign: {
+            /** Format: int64 */
+            assignments: number;
+            cost_usd: components["schemas"]["Usd"];
+            /** Format: int64 */
+            failed: number;
+            /** Format: int64 */
+            merged: number;
+            name: string;
+            /** Format: int64 */
+            open_pull_requests: number;
+            /** Format: int32 */
+            runs: number;
+            /** @description When its newest run started. */
+            started_at: components["schemas"]["Timestamp"];
+            /** @description That of its oldest open run, or else of its newest. */
+            status: string;
+            /** Format: int64 */
+            waiting_diffs: number;
+        };
         /** @description The work on an issue or an assignment. Work that follows the end of its pull request is listed separately. */
         ListedIssue: {
             /**
@@ -14880,6 +15424,18 @@ export interface components {
             /** @description If false, a member with another role is refused with 409. Default: true. */
             overwrite?: boolean | null;
             role: components["schemas"]["AppRole"];
+        };
+        /** @description A standing order to merge a campaign's pull requests when they are ready. */
+        MergeOrder: {
+            method: string | null;
+            ordered_by: string;
+            since: components["schemas"]["Timestamp"];
+        };
+        /** @description A campaign's standing order, and its exceptions. */
+        MergeOrderResult: {
+            /** @description The open pull requests that the order will not merge as they are. */
+            never: components["schemas"]["NeverMerged"][];
+            order: components["schemas"]["MergeOrder"] | null;
         };
         /** @description A service that the gateway can call. Prices are US dollars per million tokens. */
         Model: {
@@ -15152,6 +15708,11 @@ export interface components {
             status: components["schemas"]["ServiceState"];
             window_end: components["schemas"]["Timestamp"] | null;
         };
+        /** @description A pull request that a standing order leaves open. */
+        NeverMerged: {
+            reason: string;
+            repository: string;
+        };
         /** @description How long an access token lasts. */
         NewAccessToken: {
             /**
@@ -15204,7 +15765,6 @@ export interface components {
         };
         /** @description A prompt for a coding agent. */
         NewAssignment: {
-            script?: string | null; only_if?: string | null; pr_title?: string | null; pr_body?: string | null; labels?: string[] | null; reviewers?: string[] | null;
             /** @description The branch to change. Defaults to the rule's base, or else to the default branch. */
             base?: string | null;
             budget_usd?: components["schemas"]["Usd"] | null;
@@ -15213,21 +15773,38 @@ export interface components {
              *     needed.
              */
             depends_on?: string[] | null;
-            /** @description Only checks the goal. */
+            /** @description Only runs the condition, the goal, and the script with the tests. Nothing is proposed. */
             dry_run?: boolean | null;
-            /** @description The text of a `devart.yml`, which counts only if the repository has none. */
+            /**
+             * @description The text of a `devart.yml`, which counts only if the repository has none. With `none`, no
+             *     commands are inferred.
+             */
             environment?: string | null;
             /** @description Input files for each turn: ids from `POST /api/files`. */
             files?: string[] | null;
             /** @description A command that passes when the work is done. If it passes at the start, no model is called. */
             goal?: string | null;
+            labels?: string[] | null;
             /** @description A user must approve it before its first turn. */
             needs_approval?: boolean | null;
+            /** @description A search that rules the repository out by exiting with 1. It runs without `setup`. */
+            only_if?: string | null;
+            /** @description The text with which the pull request begins. */
+            pr_body?: string | null;
+            /** @description The title of the pull request and of its commit. */
+            pr_title?: string | null;
             priority?: components["schemas"]["TaskPriority"] | null;
-            /** @description At most 100,000 bytes. It is never posted on GitHub. */
+            /**
+             * @description At most 100,000 bytes. It is never posted on GitHub. Without it, there must be a script,
+             *     and no model is called.
+             */
             prompt?: string | null;
             /** @description As `owner/name`. It needs an assignable work rule. */
             repository: string;
+            /** @description Logins, or teams such as `acme/platform`. */
+            reviewers?: string[] | null;
+            /** @description The text of a script that makes the change before any model is called. At most 64 KiB. */
+            script?: string | null;
             /** @description Defaults to the prompt's first line. */
             title?: string | null;
             /** @description The prompt has untrusted input, so each proposal needs approval whatever the rule says. */
@@ -15331,6 +15908,8 @@ export interface components {
         };
         /** @description A rule. Replaces any rule for the same repositories and event. */
         NewGithubRule: {
+            /** @description For `work`: whether an assignment without untrusted input may change `.github/workflows`. */
+            allows_workflows?: boolean | null;
             /** @description For `work`: whether the project's supervisors and admins may start it with a prompt. */
             assignable?: boolean | null;
             /** @description For `work`: the branch that takes the place of the default branch. */
@@ -15348,6 +15927,8 @@ export interface components {
             event?: string;
             /** @description For `work`: the label that starts it, by default `devart`. */
             label?: string | null;
+            /** @description For `work`: whether the project's supervisors and admins may merge assignments' pull requests. */
+            mergeable?: boolean | null;
             /** @description For `work`: false publishes proposals without approval. Policies still apply. */
             needs_approval?: boolean | null;
             priority?: components["schemas"]["TaskPriority"] | null;
@@ -15456,6 +16037,15 @@ export interface components {
             lease_token: string;
             lines: components["schemas"]["NewLogLine"][];
         };
+        /** @description Gives or stops a standing order to merge. */
+        NewMergeOrder: {
+            /** @description Changes nothing, and returns the order that stands now. */
+            dry_run?: boolean | null;
+            /** @description `squash`, `merge` or `rebase`. Defaults to the first of them that each repository allows. */
+            method?: string | null;
+            /** @description Ends the order instead. */
+            stop?: boolean | null;
+        };
         /**
          * @description A model to add or change. Prices are US dollars per million tokens. Omitted fields are
          *     unchanged or, for a new model, come from the catalog.
@@ -15523,6 +16113,8 @@ export interface components {
             lease_token: string;
             /** @description Up to 100 new files and folders of the agent that are not proposed. */
             left_out?: string[] | null;
+            /** @description Who has changed files in this turn: `agent` (the default), `script`, `both` or `nobody`. */
+            made_by?: string | null;
             /** @description The checkout's `merge_commit`, if the tree merges it. `files` are then relative to it. */
             merge_commit?: string | null;
             /** @description The commit of the checkout. */
@@ -15574,6 +16166,24 @@ export interface components {
              * @description Not for a tool server.
              */
             tokens_per_minute?: number | null;
+        };
+        /** @description New instructions. An omitted member is unchanged, and an empty text removes it. */
+        NewRevision: {
+            /** @description The text of a `devart.yml`, or `none`. */
+            environment?: string | null;
+            goal?: string | null;
+            labels?: string[] | null;
+            /** Format: int32 */
+            max_open?: number | null;
+            /** @description An addition to the prompt. */
+            note?: string | null;
+            only_if?: string | null;
+            pr_body?: string | null;
+            pr_title?: string | null;
+            prompt?: string | null;
+            reviewers?: string[] | null;
+            /** @description The text of the script. */
+            script?: string | null;
         };
         /** @description The input of a new run. */
         NewRun: {
@@ -15922,24 +16532,45 @@ export interface components {
                     base?: string;
                     /** @description The most that each assignment may spend, in US dollars. */
                     budget_usd?: number;
-                    /** @description Only checks the goal. */
+                    /** @description Only checks the condition and the goal, and runs the script with the tests. Nothing is proposed. */
                     dry_run?: boolean;
-                    /** @description The scripts for repositories without .github/devart.yml. */
+                    /** @description The scripts for repositories without .github/devart.yml, or none to infer no commands. */
                     environment?: {
+                        /** @description Patterns for the JUnit XML files that the commands write. */
+                        reports?: string[];
                         /** @description Starts the services that the tests need. */
                         services?: string;
                         /** @description Installs the dependencies. */
                         setup?: string;
-                        /** @description The commands that a change must pass, in order. */
+                        /** @description The commands that a change must pass, by name as in devart.yml, or as a list. */
                         verify?: {
                             command: string;
                             name: string;
                         }[];
                     };
+                    /** @description Input files for every assignment. */
+                    files?: {
+                        /** @description Its bytes, instead of content. */
+                        base64?: string;
+                        /** @description Its text. */
+                        content?: string;
+                        /** @description The name of the file. */
+                        name: string;
+                    }[];
                     /** @description A command that passes when the work is done. It has no placeholders, and gets the run's variables in its environment. */
                     goal?: string;
+                    /** @description The labels of each pull request. */
+                    labels?: string[];
+                    /** @description Additions to the prompt, which do not make it other work. */
+                    notes?: string[];
+                    /** @description A search that rules a repository out by exiting with 1. It runs without setup or a network. */
+                    only_if?: string;
+                    /** @description The text with which each pull request begins. */
+                    pr_body?: string;
+                    /** @description The title of each pull request and of its commit. */
+                    pr_title?: string;
                     /** @description What the agent must do. May contain placeholders. */
-                    prompt: string;
+                    prompt?: string;
                     /** @description One assignment for each repository that matches. */
                     repositories?: {
                         /** @description Names or patterns to leave out. */
@@ -15951,6 +16582,10 @@ export interface components {
                     };
                     /** @description One repository, as owner/name. May contain placeholders. */
                     repository?: string;
+                    /** @description The logins, or teams such as acme/platform, that are asked for a review. */
+                    reviewers?: string[];
+                    /** @description The text of a script that makes the change before any model is called. It has no placeholders. */
+                    script?: string;
                 };
                 /** @description With when_exhausted compensate: the key of the template that runs then; the run fails after it. */
                 compensate_with?: string;
@@ -16501,6 +17136,8 @@ export interface components {
         Page_GithubRule: {
             /** @description At most `limit` items; fewer if they are large. */
             items: {
+                /** @description For `work`: whether an assignment without untrusted input may change `.github/workflows`. */
+                allows_workflows: boolean;
                 /** @description For `work`: whether the project's supervisors and admins may start it with a prompt. */
                 assignable: boolean;
                 /** @description For `work`: the branch that takes the place of the default branch. */
@@ -16520,6 +17157,8 @@ export interface components {
                 id: string;
                 /** @description For `work`: the label that starts it. */
                 label: string | null;
+                /** @description For `work`: whether the project's supervisors and admins may merge assignments' pull requests. */
+                mergeable: boolean;
                 /** @description For `work`: whether each proposal needs approval. */
                 needs_approval: boolean;
                 /** @description Priority of the task, or of the workflow's task templates that set none. */
@@ -18121,7 +18760,6 @@ export interface components {
         };
         /** @description A stored change to a repository. */
         Proposal: {
-            made_by: string;
             /** Format: int64 */
             additions: number;
             /** Format: uuid */
@@ -18130,6 +18768,8 @@ export interface components {
             body: string;
             /** @description The paths that differ from the proposal that it revises. Null if it revises none. */
             changed_paths: string[] | null;
+            /** @description Whether it changes a file in `.github/workflows`. */
+            changes_workflows: boolean;
             commit: string | null;
             /** @description The commit's whole message, if the agent wrote one. */
             commit_message: string | null;
@@ -18156,11 +18796,15 @@ export interface components {
             issue: components["schemas"]["Issue"];
             /** @description The message of the first turn. */
             issue_text: string | null;
+            /** @description The labels that the pull request gets. */
+            labels: string[];
             /**
              * @description New files and folders of the agent that are not proposed, also those of the proposals that
              *     it revises.
              */
             left_out: string[];
+            /** @description Who has made the change: `script`, `agent` or `both`. */
+            made_by: string;
             /** @description The base's commit that it merges. `files` are then relative to that commit. */
             merge_commit: string | null;
             /** @description The message of its turn. */
@@ -18181,6 +18825,8 @@ export interface components {
              *     review, oldest first. The first turn's is `issue_text` instead.
              */
             requests: string[];
+            /** @description The users and teams that are asked for a review. */
+            reviewers: string[];
             state: components["schemas"]["ProposalState"];
             /** Format: uuid */
             task_id: string;
@@ -18200,10 +18846,11 @@ export interface components {
             title?: string | null;
         };
         /**
-         * @description The first three states are open. A later turn continues a returned or outdated proposal.
+         * @description The first three states are open. A later turn continues a returned or outdated proposal. A dry
+         *     run ends with a previewed one.
          * @enum {string}
          */
-        ProposalState: "previewed" | "inspecting" | "pending" | "publishing" | "published" | "returned" | "outdated" | "rejected" | "refused" | "withdrawn";
+        ProposalState: "inspecting" | "pending" | "publishing" | "published" | "returned" | "outdated" | "rejected" | "refused" | "withdrawn" | "previewed";
         /** @description A changed path. A deletion has no mode and no blob. */
         ProposedFile: {
             blob?: string | null;
@@ -18370,6 +19017,19 @@ export interface components {
             /** @description GitHub's delivery ID. */
             delivery_id: string;
         };
+        /** @description A request to do an assignment's work again. */
+        RedoRequest: {
+            /** @description Also if its change was rejected, or its pull request was closed. */
+            declined?: boolean | null;
+            /** @description Only says whether it would be sent back. */
+            dry_run?: boolean | null;
+        };
+        /** @description Whether the work was sent back. */
+        RedoResult: {
+            accepted: boolean;
+            /** @description What follows, or why nothing does. */
+            message: string;
+        };
         /** @description A registered agent and its key, which is shown only once. */
         RegisteredAgent: {
             /** Format: int32 */
@@ -18481,6 +19141,57 @@ export interface components {
             kind: string;
             text: string;
         };
+        /** @description The tests in the reports of one command, compared with those of the base. */
+        ReportedTests: {
+            /**
+             * Format: int32
+             * @default 0
+             */
+            failed?: number;
+            /**
+             * @description The first failures. A stored verification lists them as `failed_tests` instead.
+             * @default []
+             */
+            failures?: components["schemas"]["FailedTest"][];
+            /** @default false */
+            has_unnamed_failures?: boolean;
+            /**
+             * @description Whether a program has printed only its totals.
+             * @default false
+             */
+            has_unnamed_passes?: boolean;
+            /**
+             * @description Whether the base has a report too.
+             * @default false
+             */
+            is_compared?: boolean;
+            /**
+             * Format: int32
+             * @description The tests that passed on the base, and are now missing or skipped.
+             * @default 0
+             */
+            missing?: number;
+            /**
+             * @description The same for `missing_tests`.
+             * @default []
+             */
+            missing_names?: string[];
+            /**
+             * Format: int32
+             * @default 0
+             */
+            new_failures?: number;
+            /**
+             * Format: int32
+             * @default 0
+             */
+            passed?: number;
+            /**
+             * Format: int32
+             * @default 0
+             */
+            skipped?: number;
+        };
         /**
          * @description A row of a cost report. A field is null if the report is not grouped by it, or if the spending
          *     had no user, key, customer or tag.
@@ -18518,8 +19229,10 @@ export interface components {
         };
         /** @description The scripts in `.github/devart.yml` at a turn's `base_commit`. */
         RepositoryEnvironment: {
-            services: string | null;
-            setup: string | null;
+            /** @description Patterns for the test reports that those commands write. */
+            reports?: string[];
+            services?: string | null;
+            setup?: string | null;
             /** @description In the order of the file. */
             verify: components["schemas"]["VerifyCommand"][];
         };
@@ -18621,6 +19334,15 @@ export interface components {
          * @enum {string}
          */
         ReviewEvent: "COMMENT" | "APPROVE" | "REQUEST_CHANGES";
+        /** @description A stored revision. */
+        Revision: {
+            message: string;
+            /**
+             * Format: int32
+             * @description The version of the workflow that has the new instructions.
+             */
+            revision: number;
+        };
         /** @description A run of a workflow. */
         Run: {
             cost_usd: components["schemas"]["Usd"] | null;
@@ -19805,6 +20527,8 @@ export interface components {
         TaskPriority: "CRITICAL" | "HIGH" | "MEDIUM" | "LOW";
         /** @description A task that its agent has no handler for, or cannot run right now. */
         TaskRefusal: {
+            /** @description As for a failure. With `provider_unavailable`, a turn fails after a day. */
+            cause?: string | null;
             /** @description The reason, in the same form as a failure's error. */
             error: string;
             /**
@@ -19899,6 +20623,22 @@ export interface components {
             when_exhausted: string;
             /** @description The action to take when the condition is not met: skip, skip_cascade or fail. */
             when_unmet: string;
+        };
+        /** @description The totals of all commands that have a report. */
+        TestCounts: {
+            /** Format: int64 */
+            failed: number;
+            /**
+             * Format: int64
+             * @description The tests that passed on the base, and are now missing or skipped.
+             */
+            missing: number;
+            /** Format: int64 */
+            new_failures: number;
+            /** Format: int64 */
+            passed: number;
+            /** Format: int64 */
+            skipped: number;
         };
         /** @description The figures of one policy in a test. For a total, they are an estimate. */
         TestedPolicy: {
@@ -20276,6 +21016,30 @@ export interface components {
             /** @description `text`, `reasoning` or `call`. */
             type: string;
         };
+        /** @description Who makes a turn's change, and whose commands verify it. */
+        TurnPlan: {
+            /** @description When the coding agent starts: `first`, `if_needed` or `never`. */
+            agent: string;
+            /** @description Whether a runner has declined the turn with the cause `needs_agent`. */
+            awaits_agent: boolean;
+            /** @description For a runner with `no_agent`: whether another is online that may have a coding agent. */
+            has_other_agent: boolean;
+            /** @description Whether a runner has reported them. */
+            is_inferred: boolean;
+            may_change_workflows: boolean;
+            /** @description Whether the runner may infer commands, because the turn has none. */
+            may_infer: boolean;
+            /** @description A condition to run on `commit` first, and to report to `/api/tasks/{id}/goal`. */
+            only_if: string | null;
+            /** @description Whether the script starts from the base's files, although the branch has commits. */
+            replaces_change: boolean;
+            /** @description The text of a script to run after `setup`. */
+            script: string | null;
+            /** @description The title that the open pull request is to get. */
+            title: string | null;
+            /** @description The run's variables, for the environment of both. */
+            variables: Record<string, never>;
+        };
         /** @description A page of turns, newest first. */
         Turns: {
             items: components["schemas"]["Turn"][];
@@ -20421,7 +21185,6 @@ export interface components {
         };
         /** @description The result that devart derives from a runner's record. */
         Verification: {
-            is_verified: boolean; has_no_new_failures: boolean; summary: string | null; tests: { passed: number; failed: number; skipped: number; missing: number; new_failures: number } | null; ran_same_tests: boolean; unchecked_test_changes: string[]; not_covered: string[]; failed_tests: { name: string; message: string | null; is_new: boolean }[]; missing_tests: string[];
             /** @description The name of the agent whose runner ran the commands. */
             agent: string | null;
             /**
@@ -20431,8 +21194,8 @@ export interface components {
             also_fails_without_change: boolean;
             commands: components["schemas"]["VerificationRun"][];
             /**
-             * @description Whose commands apply: those of the `repository`, or those that the requester of the
-             *     `assignment` chose. Null without any.
+             * @description Whose commands apply: those of the `repository`, those that the requester of the
+             *     `assignment` chose, or `inferred` ones. Null without any.
              */
             commands_from: string | null;
             /** @description The failed run of a flaky verification, including its goal. */
@@ -20442,14 +21205,26 @@ export interface components {
              *     tests. They are recognized by their paths.
              */
             edited_tests: string[];
+            /** @description The first of them. Empty for a caller who may not read prompts. */
+            failed_tests: components["schemas"]["FailedTest"][];
             goal: components["schemas"]["VerifiedGoal"] | null;
+            /** @description Whether it has failed, but only with tests that also fail on the base. */
+            has_no_new_failures: boolean;
             /**
              * @description Whether the tree passed only after it had failed. It then needs approval, and policies do not
              *     count it as `verified`.
              */
             is_flaky: boolean;
-            /** @description The same scripts without the change. They run only after a failure. */
+            /** @description Whether it has passed, is not flaky, misses no test and has no `unchecked_test_changes`. */
+            is_verified: boolean;
+            /** @description The same for the tests that passed on the base, and are now missing or skipped. */
+            missing_tests: string[];
+            /** @description What inferred commands leave untested, or why they were dropped. */
+            not_covered: string[];
+            /** @description The same scripts on the base. They are listed only after a failure. */
             parent_commands: components["schemas"]["VerificationRun"][] | null;
+            /** @description Whether the reports show that every test that passed on the base has run again. */
+            ran_same_tests: boolean;
             /** @description Why it is not verified. It then lists no runs, unless a goal was to run. */
             reason: string | null;
             /** @description The paths that those repairs changed. */
@@ -20460,7 +21235,12 @@ export interface components {
              */
             repairs: number;
             status: components["schemas"]["VerificationStatus"];
+            /** @description The findings about the tests in sentences, with only counts. */
+            summary: string | null;
+            tests: components["schemas"]["TestCounts"] | null;
             tree: string | null;
+            /** @description Unless that is so: the deleted test files, and the changed settings and scripts of tests. */
+            unchecked_test_changes: string[];
         };
         /** @description One run of a script. It passed if `exit_code` is 0 and there is no `problem`. */
         VerificationRun: {
@@ -20478,8 +21258,9 @@ export interface components {
             problem?: string | null;
             /** Format: double */
             seconds: number;
-            /** @description `setup`, `services`, `verify` or `goal`. */
+            /** @description `setup`, `services`, `verify` or `goal`. Before a change, also `only_if` or `script`. */
             stage: string;
+            tests?: components["schemas"]["ReportedTests"] | null;
         };
         /**
          * @description `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree, and
@@ -20535,6 +21316,25 @@ export interface components {
             items: number;
             /** @description As in the inbox. */
             kind: string;
+        };
+        /** @description An assignment's open pull request, on which no agent works. */
+        WaitingPullRequest: {
+            /** Format: uuid */
+            assignment_id: string;
+            campaign: string | null;
+            /** Format: int32 */
+            number: number;
+            reason: string | null;
+            repository: string;
+            since: components["schemas"]["Timestamp"] | null;
+            /** @description As in an assignment's `waiting`. */
+            state: string;
+            url: string | null;
+            waits_for: string | null;
+        };
+        /** @description Open pull requests, those that have waited longest first. */
+        WaitingPullRequests: {
+            items: components["schemas"]["WaitingPullRequest"][];
         };
         /**
          * @description Spend wasted on failed and recovered attempts, for one kind of task. Saved steps are reused by
