@@ -90,7 +90,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.fork_run devart.replay_task devart.retry_run devart.retry_task devart.set_workflow_activation devart.trigger_workflow
          devart.fork_task devart.update_schedule devart.update_task
          devart.assign devart.continue_assignment devart.assignment_problems
-         devart.match_repositories devart.revise_campaign devart.redo_assignment",
+         devart.match_repositories devart.revise_campaign devart.redo_assignment
+         devart.act_on_assignment devart.close_campaign devart.order_merges",
         "refuses who may not manage work, and writes a history that nobody may write by hand",
     ),
     (

@@ -601,7 +601,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.match_repositories('{\"match\": [\"*\"]}'), devart.trigger_workflow(
         (devart.create_workflow('{\"name\": \"c\", \"templates\": [{\"key\": \"k\",
             \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\", \"goal\": \"g\"}}]}')).id, budget_usd => 1)"),
-    ("authenticated", "select devart.order_merges('c')"),
+    ("authenticated", r#"select devart.order_merges('c'), devart.revise_campaign('c', '{"note": "n"}')"#),
+    ("authenticated", "select devart.redo_assignment(i.assignment_id) from devart.list_issues('a/c', with_assignments => true) i"),
     ("authenticated", "select devart.create_workflow('{\"name\": \"closed\", \"templates\": [{\"key\": \"k\",
             \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\"}}]}')"),
     ("authenticated", "select devart.close_campaign('closed')"),

@@ -16,7 +16,7 @@ async fn follow(repositories: usize) -> Result<()> {
     for name in &names {
         let files = json!({
             "site": "https://old.example.org\n",
-            ".github/devart.yml": "verify:\n  tests: grep -q example site\n",
+            ".github/devart.yml": "verify:\n  tests: git grep -q example\n",
         });
         site.github
             .act(json!({"action": "push", "repository": name, "files": files}))?;
