@@ -2,6 +2,7 @@
 
 mod backup;
 mod config;
+mod doctor;
 mod help;
 mod ids;
 mod init;

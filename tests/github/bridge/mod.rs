@@ -51,7 +51,11 @@ impl World {
     }
 
     /// Writes a message, as the database does.
-    async fn write(&self, what: &str, key: &str, message: Value) -> Result<()> {
+    async fn write(&self, what: &str, key: &str, mut message: Value) -> Result<()> {
+        if what == "review" {
+            let id = sqlx::query_scalar::<_, String>("select gen_random_uuid()::text");
+            message["review_id"] = json!(id.fetch_one(&self.db.owner).await?);
+        }
         sqlx::query("select devart_private.enqueue('github.' || $1, $2, $3)")
             .bind(what)
             .bind(key)

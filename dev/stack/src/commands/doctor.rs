@@ -11,6 +11,7 @@ use devart_common::shell;
 use devart_deployment::apparmor_check;
 use devart_deployment::checks::Finding::{self, Good, Hint};
 use devart_deployment::checks::{Check, bad, report};
+use devart_deployment::default_checks;
 use devart_deployment::github_checks;
 use devart_deployment::model_checks;
 use devart_deployment::policy_checks;
@@ -340,6 +341,7 @@ async fn database(layout: &Layout) -> Vec<Check> {
     let mut checks = vec![version, preload, newcomers, walls];
     checks.extend(model_checks::run(&mut connection).await);
     checks.extend(policy_checks::run(&mut connection).await);
+    checks.extend(default_checks::run(&mut connection).await);
     checks.extend(github_checks::run(&mut connection).await);
     checks.extend(tool_checks::run(&mut connection).await);
     checks.extend(recovery_check::run(&mut connection).await);

@@ -122,8 +122,7 @@ fn state(facts: &Facts) -> Option<String> {
             "The model's provider is unavailable. devart keeps trying for up to a day.".into()
         }
         _ if facts.is_declined => format!(
-            "This {place} is waiting for an agent that can work on it. `devart why {}` has the \
-             reason.",
+            "This {place} is waiting for an agent. `devart why {}` has the reason.",
             facts.task_id
         ),
         (Stage::New, _) => format!("devart has queued this {place}."),

@@ -11,6 +11,7 @@ pub mod apparmor_check;
 pub mod bridges;
 pub mod checks;
 pub mod commands;
+pub mod default_checks;
 pub mod environment;
 pub mod files;
 pub mod gateway;

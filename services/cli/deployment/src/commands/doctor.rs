@@ -6,7 +6,8 @@ use devart_operator::target::Target;
 
 use crate::checks::{Check, Finding, bad, report};
 use crate::{
-    github_checks, health, model_checks, policy_checks, recovery_check, requirements, tool_checks,
+    default_checks, github_checks, health, model_checks, policy_checks, recovery_check,
+    requirements, tool_checks,
 };
 
 /// Checks the database of `DATABASE_URL`, its server and its services.
@@ -33,6 +34,7 @@ pub async fn run() -> Result<()> {
         checks.extend(accounts(&target).await);
         checks.extend(model_checks::run(&mut target.connect().await?).await);
         checks.extend(policy_checks::run(&mut target.connect().await?).await);
+        checks.extend(default_checks::run(&mut target.connect().await?).await);
         checks.extend(github_checks::run(&mut target.connect().await?).await);
         checks.extend(tool_checks::run(&mut target.connect().await?).await);
     }
