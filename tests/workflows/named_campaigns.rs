@@ -295,3 +295,34 @@ async fn five_paid_rejections_hold_a_campaign_until_it_is_revised() -> Result<()
     assert_eq!(it.read(open).await?, 1);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_new_label_holds_no_merge_but_a_new_condition_and_an_empty_change_do() -> Result<()> {
+    let it = Lead::with("empty,ready,waiting").await?;
+    it.sql("select stage.propose('empty'), stage.propose('ready')")
+        .await?;
+    let group = it.group("empty ready")?;
+    it.devart(&format!("campaign approve ioutil {group}"))?.ok();
+    it.sql(
+        r#"select stage.publish('empty'), stage.publish('ready'), stage.propose('waiting');
+        select stage.read_pull('empty', '{"changed_files": 0}'), stage.read_pull('ready')"#,
+    )
+    .await?;
+    let merge = || anyhow::Ok(it.devart("campaign merge ioutil")?.stderr);
+    it.devart("campaign revise ioutil --label chore")?.ok();
+    assert_has(
+        &merge()?,
+        &["no longer changes anything", "Merge 1 change?"],
+    );
+
+    it.devart("campaign revise ioutil --only-if true")?.ok();
+    let printed = it.devart("campaign diff ioutil")?.ok().stdout;
+    assert_has(&printed, &["EARLIER INSTRUCTIONS"]);
+    let redone = it.json("campaign revise ioutil --redo --yes")?;
+    assert_eq!(
+        column(&redone["results"], "result"),
+        "skipped skipped accepted"
+    );
+    assert!(!merge()?.contains("will merge"));
+    Ok(())
+}

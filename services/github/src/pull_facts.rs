@@ -24,7 +24,7 @@ fragment repository on Repository {
 }
 fragment pull on PullRequest {
   id state updatedAt isDraft headRefOid baseRefName mergeStateStatus reviewDecision
-  isInMergeQueue isMergeQueueEnabled mergeCommit { oid } commits { totalCount }
+  isInMergeQueue isMergeQueueEnabled mergeCommit { oid } commits { totalCount } changedFiles
   reviewRequests(first: 10) { nodes { requestedReviewer { ... on User { login } } } }
   latestOpinionatedReviews(first: 100, writersOnly: true) {
     nodes { fullDatabaseId state submittedAt body author { __typename login } }
@@ -44,6 +44,7 @@ pub struct Facts {
     pub head: String,
     base: String,
     commits: u32,
+    changed_files: u32,
     pub is_draft: bool,
     ready_at: Option<String>,
     pub is_queued: bool,
@@ -102,6 +103,7 @@ struct Pull {
     is_merge_queue_enabled: bool,
     merge_commit: Value,
     commits: Count,
+    changed_files: u32,
     review_requests: Value,
     latest_opinionated_reviews: Nodes<Review>,
     timeline_items: Nodes<Value>,
@@ -205,6 +207,7 @@ impl From<Found> for Facts {
             head: pull.head_ref_oid,
             base: pull.base_ref_name,
             commits: pull.commits.total_count,
+            changed_files: pull.changed_files,
             is_draft: pull.is_draft,
             ready_at: ready.and_then(|it| text(&it["createdAt"])),
             is_queued: pull.is_in_merge_queue,

@@ -37,7 +37,9 @@ begin
         ), devart_private.wait_json('waiting',
             case when devart_private.is_known_needed(p_issue.id) then 'The change is needed.' end,
             'a place under --max-open', p_task.created_at));
-    elsif p_state = 'in_review' then
+    elsif p_state = 'in_review' or p_state = 'failed' and p_issue.pull_state = 'open'
+        and p_task.status = 'WAITING'
+    then
         v_status := devart_private.pull_status(p_issue);
         return v_status || jsonb_strip_nulls(jsonb_build_object(
             'state', case v_status ->> 'state' when 'unread' then 'in_review' end,

@@ -110,6 +110,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when p_issue.pull_state = 'merged' then 'Its pull request was merged.'
+        when t.status = 'DONE' then 'It has ended. To look at it again, repeat devart assign.'
         when t.status is distinct from 'WAITING'
             then format('The assignment is not open. To resume it: devart task retry %s', t.id)
         when (devart_private.rule_of_issue(p_issue)).assignable is not true
@@ -168,7 +169,20 @@ begin
         when v_task.needs_approval then 'Its approval to start does not cover a revision.'
         when v_task.result ->> 'outcome' = 'declined' and declined is not true
             then 'It was declined. To propose it again, name its repository with --repo.'
+        when v_is_retry and exists (
+            select from devart.workflow_runs r
+            where r.id = v_task.workflow_run_id and r.status = 'FAILED')
+                and v_task.status = 'FAILED'
+            then format('Its run has failed. To redo all of its failures: devart workflow retry %s',
+                v_task.workflow_run_id)
         when v_is_retry then null
+        -- A condition is about the base, and a turn on an open pull request has its branch.
+        when v_issue.pull_state = 'open' and nullif(
+            devart_private.instructions_of(v_issue.id, null) ->> 'only_if',
+            devart_private.instructions_of(
+                v_issue.id, devart_private.revision_of_work(v_issue.id)) ->> 'only_if') is not null
+            then format('A revised condition cannot run on an open pull request. To start again: '
+                'devart campaign close %1$s, and then devart task retry %1$s', id)
         when exists (
             select from devart_private.open_turns(v_issue.id) u
             where u.is_afresh and u.commit_id is null) then 'It has already been sent back.'

@@ -170,7 +170,10 @@ begin
         else 'The goal is not met, so a change is needed.' end;
     if v_status = 'broken' then
         perform devart.report_task_failure(task_id, lease_token,
-            concat_ws(e'\n', v_message, nullif(right(run ->> 'output', 2000), '')), false);
+            -- A program names an unknown option first, and then prints its long usage.
+            concat_ws(e'\n', v_message, nullif(case when run ->> 'output' ~ '(?ni)^usage: '
+                then substring(left(run ->> 'output', 600) from '(?i)^(.*?)(?:\nusage: |$)')
+                else right(run ->> 'output', 2000) end, '')), false);
     elsif v_ends then
         perform devart.complete_task(task_id, lease_token, to_jsonb(v_message));
     end if;

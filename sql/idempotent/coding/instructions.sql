@@ -2,13 +2,17 @@
 
 -- The revisions that apply to a run. Each is named by the version of the workflow that it stored.
 create or replace function devart_private.revisions_of_run(p_run_id uuid)
-returns table (version int, changes jsonb) language sql stable
+returns table (version int, changes jsonb) language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_column
+begin
+    return query
     select n.version, c.changes
     from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
     join devart.workflows n on (n.project_id, n.name) = (w.project_id, w.name)
     join devart_private.campaign_revisions c on c.workflow_id = n.id
-    where r.id = p_run_id and n.version > w.version
+    where r.id = p_run_id and n.version > w.version;
+end
 $$;
 
 -- The instructions of a conversation's assignment up to this revision, or with all of them. They
@@ -53,7 +57,7 @@ set search_path = pg_catalog, pg_temp as $$
             '')
 $$;
 
--- The last revision that changes the work itself, or 0.
+-- The last revision that a turn reads, or 0.
 create or replace function devart_private.newest_revision(p_issue_id uuid)
 returns int language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -79,12 +83,23 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
+-- A revision of the labels, the reviewers or the description is only for later pull requests.
 create or replace function devart_private.has_earlier_instructions(p_issue_id uuid)
-returns boolean language sql stable
+returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when n = 0 then false
-        else coalesce(devart_private.revision_of_work(p_issue_id) < n, false) end
-    from devart_private.newest_revision(p_issue_id) n
+declare
+    v_newest constant int := (
+        select max(r.version)
+        from devart_private.assignments a join devart.tasks t on t.id = a.task_id,
+            devart_private.revisions_of_run(t.workflow_run_id) r
+        where a.issue_id = p_issue_id
+          and r.changes - '{max_open,labels,reviewers,pr_body}'::text[] <> '{}');
+begin
+    if v_newest is null then
+        return false;
+    end if;
+    return coalesce(devart_private.revision_of_work(p_issue_id) < v_newest, false);
+end
 $$;
 
 -- Null unless the conversation is that of an assignment without a prompt.

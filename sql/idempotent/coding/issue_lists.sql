@@ -48,14 +48,18 @@ $$;
 -- The oldest unfinished turn, or else the last.
 create or replace function devart_private.current_turn_of_issue(p_issue_id uuid)
 returns table (id uuid, status devart.task_status, turns bigint, first_at timestamptz)
-language sql stable
+language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_column
+begin
+    return query
     select t.id, t.status, count(*) over (), min(u.created_at) over ()
     from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and u.subject is not null
     order by case when t.status <> all (devart_private.finished_statuses())
         then u.created_at end, u.created_at desc
-    limit 1
+    limit 1;
+end
 $$;
 
 -- Whether an assignment has only checked its goal.

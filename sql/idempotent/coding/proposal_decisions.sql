@@ -49,11 +49,13 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 create or replace function devart_private.changes_workflows(p_proposal_id uuid)
-returns boolean language sql stable
+returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select exists (
+begin
+    return exists (
         select from devart_private.proposals p, jsonb_array_elements(p.files) f
-        where p.id = p_proposal_id and f ->> 'path' ~* '^[.]github/workflows(/|$)')
+        where p.id = p_proposal_id and f ->> 'path' ~* '^[.]github/workflows(/|$)');
+end
 $$;
 
 -- The approval that still covers a merge of the base, or null. Each of the pull request's files has

@@ -66,9 +66,9 @@ begin
             p_reason || ' No turn follows, because the repository no longer has a work rule.');
         return;
     elsif p_kind = 'revision' and devart_private.why_no_model(v_issue.id) is not null then
-        perform devart_private.end_proposal(
-            p_id, 'refused', p_reason || ' ' || devart_private.why_no_model(v_issue.id));
-        return;
+        -- The error undoes the vote, so the diff keeps waiting.
+        perform devart_private.refuse_argument(
+            'decision', devart_private.why_no_model(v_issue.id), '55000');
     end if;
     perform devart_private.end_proposal(
         p_id, case p_kind when 'outdated' then 'outdated' else 'returned' end,

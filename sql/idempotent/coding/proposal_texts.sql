@@ -52,6 +52,8 @@ begin
         when i.pull_number is null and i.number is null
             then devart_private.title_of_files(p_new.files)
         when i.pull_number is null then left(i.title, 200)
+        when u.kind = 'update' then 'Merge the base branch'
+        when u.kind = 'redo' then 'Follow the revised instructions'
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
     into p_new.title
     from devart_private.coding_turns u

@@ -95,50 +95,57 @@ $$;
 
 -- Whose commands a turn runs: repository, assignment or inferred. Null without any.
 create or replace function devart_private.commands_from(p_task_id uuid)
-returns text language sql stable
+returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when u.not_covered is not null then 'inferred'
-        when u.has_given_environment then 'assignment' else 'repository' end
-    from devart_private.coding_turns u where u.task_id = p_task_id and u.environment is not null
-      and (u.has_given_environment is not true
-          or jsonb_strip_nulls(u.environment) not in ('{}', '{"verify": []}'))
+begin
+    return (
+        select case when u.not_covered is not null then 'inferred'
+            when u.has_given_environment then 'assignment' else 'repository' end
+        from devart_private.coding_turns u where u.task_id = p_task_id and u.environment is not null
+          and (u.has_given_environment is not true
+              or jsonb_strip_nulls(u.environment) not in ('{}', '{"verify": []}')));
+end
 $$;
 
 -- The Verdict of pg_devart/core/src/coding/verification.rs.
 create or replace function devart_private.verdict_of_proposal(p_id uuid)
-returns jsonb language sql stable
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.judge_verification(jsonb_build_object(
-        'environment', u.environment, 'record', p.verification, 'tree', p.tree,
-        'source', case when u.has_given_environment then 'assignment'
-            when u.not_covered <> '{}' then 'inferred'
-            when i.base is null then 'default_branch' else 'base_branch' end,
-        -- The bridge stores the diff only after it has derived the same tree from the files.
-        'is_tree_confirmed', p.diff is not null,
-        'changes_only_title', p.files = '[]' and p.merge_commit is null,
-        'edited_paths', array(
-            select coalesce(f.previous_path, f.path)
-            from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
-            where f.status <> 'added'),
-        'added_paths', jsonb_path_query_array(
-            coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
-        'removed_paths', array(
-            select coalesce(f.previous_path, f.path)
-            from devart_private.coding_turns o
-            join devart_private.proposals e on e.task_id = o.task_id,
-                jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
-            where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed') and (e.id = p.id
-                or e.state = 'published' and e.created_at < p.created_at
-                    and u.runs_script is not true)),
-        'edited_manifests', jsonb_path_query_array(
-            coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
-        'goal', (
-            select jsonb_build_object(
-                'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
-            from devart_private.instructions_of_turn(u) g where g ? 'goal')))
-    from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
-    join devart_private.coding_conversations i on i.id = u.issue_id
-    where p.id = p_id
+begin
+    return (
+        select devart_private.judge_verification(jsonb_build_object(
+            'environment', u.environment, 'record', p.verification, 'tree', p.tree,
+            'source', case when u.has_given_environment then 'assignment'
+                when u.not_covered <> '{}' then 'inferred'
+                when i.base is null then 'default_branch' else 'base_branch' end,
+            -- The bridge stores the diff only after it has derived the same tree from the files.
+            'is_tree_confirmed', p.diff is not null,
+            'changes_only_title', p.files = '[]' and p.merge_commit is null,
+            'edited_paths', array(
+                select coalesce(f.previous_path, f.path)
+                from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
+                where f.status <> 'added'),
+            'added_paths', jsonb_path_query_array(
+                coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
+            'removed_paths', array(
+                select coalesce(f.previous_path, f.path)
+                from devart_private.coding_turns o
+                join devart_private.proposals e on e.task_id = o.task_id,
+                    jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
+                where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed')
+                  and (e.id = p.id
+                    or e.state = 'published' and e.created_at < p.created_at
+                        and u.runs_script is not true)),
+            'edited_manifests', jsonb_path_query_array(
+                coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
+            'goal', (
+                select jsonb_build_object(
+                    'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
+                from devart_private.instructions_of_turn(u) g where g ? 'goal')))
+        from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
+        join devart_private.coding_conversations i on i.id = u.issue_id
+        where p.id = p_id);
+end
 $$;
 
 create or replace function devart_private.verification_runs(
@@ -159,55 +166,64 @@ $$;
 create or replace function devart_private.goal_in_verification(
     p_task_id uuid, p_verdict jsonb, p_record jsonb, p_has_output boolean
 )
-returns jsonb language sql stable
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_verdict || jsonb_build_object(
-        'command', devart_private.instructions_of_turn(u) -> 'goal',
-        'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
-        'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
-        case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
-    from devart_private.coding_turns u, lateral (
-        select case when p_verdict ->> 'status' <> 'not_run' then p_record #> '{commands,-1}' end
-    ) r (run)
-    where u.task_id = p_task_id and p_verdict <> 'null'
+begin
+    return (
+        select p_verdict || jsonb_build_object(
+            'command', devart_private.instructions_of_turn(u) -> 'goal',
+            'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
+            'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
+            case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
+        from devart_private.coding_turns u, lateral (
+            select case when p_verdict ->> 'status' <> 'not_run'
+                then p_record #> '{commands,-1}' end
+        ) r (run)
+        where u.task_id = p_task_id and p_verdict <> 'null');
+end
 $$;
 
 -- It omits a record that does not count, whose commands could be taken for a pass.
 create or replace function devart_private.verification_of(
     p_id uuid, p_has_output boolean default false
 )
-returns jsonb language sql stable
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
-        'failed_tests', jsonb_path_query_array(
-            coalesce(case when p_has_output then v.record end, '{}'),
-                '$.commands.tests.failures[*]'),
-        'missing_tests', jsonb_path_query_array(
-            coalesce(case when p_has_output then v.record end, '{}'),
-            '$.commands.tests.missing_names[*]'),
-        'not_covered', array(
-            select case when p_has_output then n
-                else regexp_replace(n, e'(\n|, most often because of ).*', '') end
-            from devart_private.coding_turns u, unnest(u.not_covered) n
-            where u.task_id = p.task_id),
-        'goal', devart_private.goal_in_verification(
-            p.task_id, w.verdict -> 'goal', v.record, p_has_output),
-        'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
-        'agent', (
-            select a.name from devart.agents a where a.id = p.agent_id and v.record is not null),
-        'commands',
-            devart_private.verification_runs(coalesce(v.record -> 'commands', '[]'), p_has_output),
-        'parent_commands',
-            devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
-        'earlier_commands', case when w.verdict -> 'is_flaky' = 'true' then
-            devart_private.verification_runs(v.record -> 'earlier_commands', p_has_output, true)
-            end,
-        'repairs', coalesce((v.record -> 'repairs')::int, 0),
-        'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
-    from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
-        lateral (select case when w.verdict -> 'has_record' = 'true' then p.verification end)
-            v (record)
-    where p.id = p_id
+begin
+    return (
+        select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
+            'failed_tests', jsonb_path_query_array(
+                coalesce(case when p_has_output then v.record end, '{}'),
+                    '$.commands.tests.failures[*]'),
+            'missing_tests', jsonb_path_query_array(
+                coalesce(case when p_has_output then v.record end, '{}'),
+                '$.commands.tests.missing_names[*]'),
+            'not_covered', array(
+                select case when p_has_output then n
+                    else regexp_replace(n, e'(\n|, most often because of ).*', '') end
+                from devart_private.coding_turns u, unnest(u.not_covered) n
+                where u.task_id = p.task_id),
+            'goal', devart_private.goal_in_verification(
+                p.task_id, w.verdict -> 'goal', v.record, p_has_output),
+            'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
+            'agent', (
+                select a.name from devart.agents a
+                where a.id = p.agent_id and v.record is not null),
+            'commands',
+                devart_private.verification_runs(
+                    coalesce(v.record -> 'commands', '[]'), p_has_output),
+            'parent_commands',
+                devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
+            'earlier_commands', case when w.verdict -> 'is_flaky' = 'true' then
+                devart_private.verification_runs(v.record -> 'earlier_commands', p_has_output, true)
+                end,
+            'repairs', coalesce((v.record -> 'repairs')::int, 0),
+            'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
+        from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
+            lateral (select case when w.verdict -> 'has_record' = 'true' then p.verification end)
+                v (record)
+        where p.id = p_id);
+end
 $$;
 
 -- The result of verification_of in one line, for chat. It has no text that the agent wrote.

@@ -162,6 +162,9 @@ begin
         'has_earlier_instructions', devart_private.has_earlier_instructions(p_issue.id) is true,
         'misses_goal', (devart_private.instructions_of(p_issue.id, null) ? 'goal') is true
             and v_verdict #>> '{goal,status}' is distinct from 'met',
+        'is_empty', exists (
+            select from devart_private.pull_readings r
+            where r.issue_id = p_issue.id and r.pull -> 'changed_files' = '0'),
         'is_verified', (v_verdict -> 'is_verified' = 'true') is true,
         'is_each_commit_approved', v_ids is not null and not exists (
             select from devart_private.proposals p
@@ -188,6 +191,12 @@ set search_path = pg_catalog, pg_temp as $$
                 'was_ready', (bool_or(r.was_ready) or bool_or(a.action = 'ready'
                     and (a.state <> 'refused' or a.is_attempted))) is true,
                 'updates', count(*) filter (where a.action = 'update' and a.order_id = p_order_id),
+                'was_update_rejected', exists (
+                    select from devart_private.coding_turns u
+                    join devart_private.proposals p on p.task_id = u.task_id
+                    join devart_private.pull_readings l on l.pull ->> 'head' = p.parent
+                    where u.issue_id = p_issue.id and l.issue_id = p_issue.id
+                      and u.kind = 'update' and p.state = 'rejected'),
                 'was_enqueued', bool_or(a.state = 'enqueued' and a.head = r.pull ->> 'head')
                     is true,
                 'was_refused', bool_or(a.action = 'merge' and a.is_attempted

@@ -13,6 +13,20 @@ set search_path = pg_catalog, pg_temp as $$
     where a.issue_id = p_issue.id
 $$;
 
+-- Whether a pull request conflicts with its base, and has only the script's work. The script can
+-- then make its change again on the base's head.
+create or replace function devart_private.has_conflict_of_script(p_turn devart_private.coding_turns)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_turn.merge_commit is not null and p_turn.continues is null and exists (
+        select from devart_private.pull_readings r, devart_private.proposals p
+        where r.issue_id = p_turn.issue_id and r.is_own and r.pull ->> 'head' = p_turn.commit_id
+          and r.pull ->> 'merge_state' = 'DIRTY' and p.made_by = 'script'
+          and p.id = (devart_private.proposals_up_to(p_turn.issue_id, p_turn.commit_id))[1]);
+end
+$$;
+
 -- Fixes a turn's revision, its environment and whether it runs the script, once it has its commit.
 -- A script runs on the base's files, so that turn continues no patch.
 create or replace function devart_private.fix_instructions(p_task_id uuid)
@@ -33,7 +47,9 @@ begin
             else coalesce(v_earlier.revision, 0) end;
     v_instructions := devart_private.instructions_of_turn(v_turn);
     v_turn.runs_script := v_instructions ? 'script' and v_turn.kind <> 'screening' and (
-        v_turn.kind = 'redo' or v_turn.is_on_branch is not true and (
+        v_turn.kind = 'redo'
+        or v_turn.kind = 'update' and devart_private.has_conflict_of_script(v_turn)
+        or v_turn.is_on_branch is not true and (
             v_turn.continues is null or v_turn.revision <> coalesce(v_earlier.revision, 0)
             or (v_turn.kind = 'outdated' or v_turn.is_afresh is true) and exists (
                 select from devart_private.proposals p
@@ -41,7 +57,6 @@ begin
     update devart_private.coding_turns u
     set revision = v_turn.revision, runs_script = v_turn.runs_script,
         continues = case when v_turn.runs_script is not true then u.continues end,
-        merge_commit = case when v_turn.runs_script is not true then u.merge_commit end,
         environment = coalesce(u.environment, v_instructions -> 'environment'),
         has_given_environment = u.environment is null and v_instructions ? 'environment'
     where u.task_id = p_task_id;

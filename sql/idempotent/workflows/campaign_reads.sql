@@ -2,13 +2,16 @@
 
 -- The last proposal of a conversation. Null if it has no diff, or a later turn has taken it over.
 create or replace function devart_private.shown_proposal(p_issue_id uuid)
-returns uuid language sql stable
+returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
-        then p.id end
-    from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
-    where u.issue_id = p_issue_id and u.subject is not null
-    order by p.created_at desc limit 1
+begin
+    return (
+        select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
+            then p.id end
+        from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = p_issue_id and u.subject is not null
+        order by p.created_at desc limit 1);
+end
 $$;
 
 -- The columns for shown_proposal.
@@ -56,6 +59,7 @@ begin
 end
 $$;
 
+-- The functions that it calls are in PL/pgSQL, since Postgres plans an SQL function at each call.
 create or replace function devart_private.row_of_campaign(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -67,9 +71,10 @@ declare
 begin
     select i.* into v_issue from devart_private.assignments a
     join devart_private.coding_conversations i on i.id = a.issue_id where a.task_id = p_task.id;
-    select c.id, c.status, u.goal_on_base, (devart_private.last_proposal(c.id)).state into v_turn
+    select c.id, c.status, t.last_error, u.goal_on_base,
+        (devart_private.last_proposal(c.id)).state into v_turn
     from devart_private.current_turn_of_issue(v_issue.id) c
-    join devart_private.coding_turns u on u.task_id = c.id;
+    join devart_private.coding_turns u on u.task_id = c.id join devart.tasks t on t.id = c.id;
     if p_task.status = 'WAITING' and v_turn.status = any (devart_private.finished_statuses()) then
         v_step := devart_private.step_of_assignment(p_task);
     end if;
@@ -86,7 +91,9 @@ begin
         'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
             then devart_private.error_in_campaign(p_task.last_error, coalesce(v_turn.id, (
                 select a.screening_id from devart_private.assignments a
-                where a.task_id = p_task.id))) end,
+                where a.task_id = p_task.id)))
+            when v_state = 'failed' and v_step ->> 'step' = 'needs_attention'
+                then devart_private.error_in_campaign(v_turn.last_error, v_turn.id) end,
         'needs_attention', case when v_step ->> 'step' = 'needs_attention'
             then v_step -> 'detail' end,
         'goal', case when not devart_private.instructions_of(v_issue.id, null) ? 'goal' then null

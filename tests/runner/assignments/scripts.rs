@@ -114,7 +114,8 @@ async fn only_breaks_are_paid(broken: usize, plain: usize, done: usize) -> Resul
     site.home.write("agent/run", agent)?;
     site.home.write("agent/hang", "")?;
     let needing = 1 + broken + plain;
-    let options = format!("--max-open {needing} --pr-title 'Say new' --pr-body 'As agreed.'");
+    let options =
+        format!("--max-open {needing} --pr-title 'Say new' --pr-body 'As agreed.' --label chore");
     let run = site
         .sh(&format!("{ASSIGN} 'Say new.' {GOAL} {options}"))?
         .ok()
@@ -169,6 +170,7 @@ async fn only_breaks_are_paid(broken: usize, plain: usize, done: usize) -> Resul
         &[
             "Say new",
             "As agreed.",
+            r#"{"name":"chore"}"#,
             "Tests: 1 passed.",
             "No new failures",
         ],
@@ -215,7 +217,7 @@ async fn only_a_clear_answer_rules_a_repository_out() -> Result<()> {
             change,
             "--only-if 'git grep --typo x'",
             "failed",
-            "The condition is broken",
+            "unknown option",
         ),
         (
             change,
@@ -331,6 +333,54 @@ async fn a_revised_script_replaces_the_earlier_change_within_the_same_run() -> R
     )
     .await;
     assert_eq!(show(&site, 0, "other")?, "");
+
+    // After a conflict, the script makes its change on the base's head, and that needs approval.
+    push(&site, 1, json!({"code": "a old too\nb\n"}))?;
+    site.until("select bool_or(state = 'conflict') from devart_private.pull_readings")
+        .await;
+    site.sh("devart campaign update rename --state conflict --yes")?
+        .ok();
+    states[1] = "needs_approval";
+    until_states(&site, &run, &states).await?;
+    site.approve_all()?;
+    states[1] = "in_review";
+    until_states(&site, &run, &states).await?;
+    assert_eq!(
+        [show(&site, 1, "code")?, show(&site, 1, "notes")?],
+        ["a new too\nb", "renamed"]
+    );
     assert_eq!(site.sql("select count(*) from devart.model_calls")?, "0");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn a_failed_run_is_redone_and_a_schedule_keeps_its_repositories() -> Result<()> {
+    let site = site(&["a old\n"], "false\n", "").await?;
+    let _runner = start_without_agent(&site)?;
+    let run = site.sh(ASSIGN)?.ok().stdout;
+    site.until("select status = 'FAILED' from devart.workflow_runs")
+        .await;
+    site.home.write("script", SCRIPT)?;
+    site.sh("devart campaign revise rename --script ~/script --redo")?
+        .ok();
+    let rows = until_states(&site, &run, &["needs_approval"]).await?;
+    let request = rows[0]["approval_id"].as_str().unwrap_or_default();
+    let sent_back = site.sql(&format!(
+        "select devart.decide_approval('{request}', 'revise', 'Why?')"
+    ));
+    assert_has(&format!("{sent_back:?}"), &["has no prompt"]);
+    until_states(&site, &run, &["needs_approval"]).await?;
+
+    site.sh("devart schedule add weekly --workflow rename --cron '0 6 * * mon'")?
+        .ok();
+    let added = site.sh(&ASSIGN.replace("'acme/r*'", "acme/shop"))?.ok();
+    assert_has(
+        &added.stderr,
+        &["The schedule weekly keeps its repositories"],
+    );
+    let newest = "select definition #>> '{templates,0,assign,repositories,match,0}'
+        from devart.workflows order by version desc limit 1";
+    assert_eq!(site.sql(newest)?, "acme/r*");
     Ok(())
 }

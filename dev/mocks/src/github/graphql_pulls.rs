@@ -99,6 +99,8 @@ impl Hosted {
         let (head, is_open) = (self.head_of(number)?, pull.state == "open");
         let range = format!("{}..{head}", pull.base);
         let commits = self.bare.git(&["rev-list", "--count", &range]).ok()?;
+        let range = format!("{}...{head}", pull.base);
+        let files = self.bare.git(&["diff", "--name-only", &range]).ok()?;
         let merge_state = (is_open && is_computed).then(|| self.merge_state(number));
         let opinions = self.opinions(number, readers);
         let has_reviewed =
@@ -123,6 +125,7 @@ impl Hosted {
             "isMergeQueueEnabled": self.protection.merge_queue,
             "mergeCommit": pull.merge_commit.as_ref().map(|it| json!({"oid": it})),
             "commits": {"totalCount": commits.parse::<u32>().ok()},
+            "changedFiles": files.lines().count(),
             "reviewRequests": {"nodes": Value::from_iter(requests)},
             "latestOpinionatedReviews": {"nodes": Value::from_iter(reviews)},
             "timelineItems": {"nodes": Value::from_iter(events)},

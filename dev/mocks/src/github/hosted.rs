@@ -246,6 +246,14 @@ impl Hosted {
             (_, ["git" | "compare", ..]) => git_data::respond(&self.bare, path, asked),
             ("GET", []) => ok(self.json()),
             ("GET", ["issues", number]) => ok(self.describe("issue", number.parse().ok()?)?),
+            ("POST", ["issues", number, "labels"]) => {
+                let labels = &mut self.issues.get_mut(&number.parse().ok()?)?.labels;
+                for name in asked.body["labels"].as_array()? {
+                    labels.retain(|it| it["name"] != *name);
+                    labels.push(json!({"name": name}));
+                }
+                ok(json!(labels))
+            }
             ("GET", ["pulls", number]) => ok(self.read_pull(number.parse().ok()?)?),
             (_, ["pulls", number, rest @ ..]) if matches!(rest, ["merge" | "merge-async", ..]) => {
                 self.answer_merge(number.parse().ok()?, rest, asked)?

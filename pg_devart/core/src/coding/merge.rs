@@ -28,6 +28,8 @@ pub struct Change {
     pub has_ended: bool,
     pub has_earlier_instructions: bool,
     pub misses_goal: bool,
+    /// Whether the pull request no longer differs from its base.
+    pub is_empty: bool,
     /// Of the last commit.
     pub is_verified: bool,
     pub is_each_commit_approved: bool,
@@ -41,6 +43,8 @@ pub struct Order {
     /// Whether it has been ready for review, or devart has tried to mark it so.
     pub was_ready: bool,
     pub updates: u32,
+    /// Whether an approver has rejected an update of this head.
+    pub was_update_rejected: bool,
     /// Whether this head has been in the merge queue.
     pub was_enqueued: bool,
     /// Whether GitHub or a policy has lately refused to merge this head.
@@ -84,6 +88,9 @@ pub fn decide(facts: &Facts) -> Step {
         State::Conflict | State::Behind if order.updates >= MOST_UPDATES => {
             never("A standing order updates a pull request at most three times.")
         }
+        State::Conflict | State::Behind if order.was_update_rejected => {
+            never("Its update was rejected, so a standing order does not update it again.")
+        }
         State::Conflict | State::Behind => Step::Update,
         State::Ready if order.was_enqueued => {
             never("It has left the merge queue, and a standing order enqueues each commit once.")
@@ -103,6 +110,8 @@ fn unfit(change: Change) -> Option<&'static str> {
         "Its assignment was cancelled, or has ended."
     } else if change.has_earlier_instructions {
         "It was made with earlier instructions."
+    } else if change.is_empty {
+        "It no longer changes anything. Close it."
     } else if change.misses_goal {
         "Its last commit does not meet the goal."
     } else {
@@ -142,6 +151,7 @@ mod tests {
         has_ended: false,
         has_earlier_instructions: false,
         misses_goal: false,
+        is_empty: false,
         is_verified: true,
         is_each_commit_approved: true,
         changes_workflows: false,
@@ -205,6 +215,7 @@ mod tests {
             both(|it| it.has_ended = true),
             both(|it| it.has_earlier_instructions = true),
             both(|it| it.misses_goal = true),
+            both(|it| it.is_empty = true),
         ] {
             assert!(matches!(steps, [Step::Never(_), Step::Never(_)]));
         }
@@ -231,6 +242,9 @@ mod tests {
             let state = json!({"pull.merge_state": state});
             assert_eq!(decide(&by_order(&state, |it| it.updates = 2)), Step::Update);
             assert!(is_never(by_order(&state, |it| it.updates = 3)));
+            assert!(is_never(
+                by_order(&state, |it| it.was_update_rejected = true)
+            ));
         }
         assert!(is_never(by_order(&json!({}), |it| it.was_enqueued = true)));
         for facts in [

@@ -100,7 +100,7 @@ merge_patch() (
 merge_base_branch() (
     date=$(git log -1 --format='@%ct +0000' "$COMMIT" "$MERGE")
     export GIT_AUTHOR_DATE="$date" GIT_COMMITTER_DATE="$date"
-    [ ! -e "$GIT_DIR/carried" ] || earlier=$(merged_earlier)
+    [ ! -e "$GIT_DIR/carried" ] || [ -n "$REPLACES_CHANGE" ] || earlier=$(merged_earlier)
     ours=$(git commit-tree -p "$COMMIT" ${earlier:+-p "$earlier"} -m ours "$(carried)^{tree}")
     # Files are not converted here. One that was committed with the wrong line endings would count as
     # edited, and git would refuse to merge.

@@ -44,7 +44,7 @@ const IS_MEANT: Record<Step, (row: CampaignRow) => boolean> = {
   ready: (it) => it.waiting?.state === "draft",
   update: (it) => it.waiting?.state === "conflict" || it.waiting?.state === "behind",
   merge: (it) => it.pull_request?.state === "open",
-  redo: (it) => it.has_earlier_instructions && it.outcome !== "declined" && it.state !== "merged",
+  redo: (it) => it.has_earlier_instructions && it.outcome !== "declined" && it.status !== "DONE",
   close: (it) => it.pull_request?.state === "open" || !["DONE", "FAILED", "CANCELLED", "SKIPPED"].includes(it.status),
 };
 

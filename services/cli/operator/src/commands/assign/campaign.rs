@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::problems::Needs;
 use super::{Assign, definition, problems};
 use crate::api;
+use crate::commands::campaign::selection::quoted;
 use crate::commands::workflow::{self, follow};
 use crate::remote::Remote;
 use crate::table::{self, counted, plain};
@@ -44,6 +45,8 @@ pub async fn run(it: &Assign, prompt: Option<&str>) -> Result<()> {
     warn!("Its page is {}", remote.page(&format!("runs/{id}")));
     if !it.follow {
         warn!("To see its progress: devart workflow status {id} --follow");
+        let name = quoted(&plain(&definition["name"]));
+        warn!("To review and merge its changes: devart campaign status {name}");
         return Ok(());
     }
     follow::show(&remote, id.parse()?, true).await
@@ -155,14 +158,31 @@ async fn apply(remote: &Remote, definition: &Value) -> Result<String> {
     let workflow = remote.post("/api/workflows", definition).await?;
     let version = &workflow["version"];
     warn!("Its workflow is {name}, version {version}.");
-    if before.is_some_and(|(before, _)| *version != before) {
-        let schedules = remote.all("/api/schedules").await?;
-        for schedule in schedules.iter().filter(|it| it["workflow"] == name) {
-            let schedule = one_line(&plain(&schedule["name"]));
-            warn!("warning: the schedule {schedule} starts this version from now on");
-        }
+    if let Some((_, before)) = before.filter(|(before, _)| version != before) {
+        keep_schedules(remote, &before, definition).await?;
     }
     api::text(&workflow, "id")
+}
+
+/// A schedule starts the newest version, which must not shrink to the repositories of one command.
+async fn keep_schedules(remote: &Remote, before: &Value, definition: &Value) -> Result<()> {
+    let mut schedules = remote.all("/api/schedules").await?;
+    schedules.retain(|it| it["workflow"] == definition["name"]);
+    let names = Vec::from_iter(schedules.iter().map(|it| one_line(&plain(&it["name"]))));
+    let work = [before, definition].map(definition::instructions);
+    if !names.is_empty() && work[0] == work[1] {
+        remote.post("/api/workflows", before).await?;
+    }
+    for name in names {
+        match work[0] == work[1] {
+            true => warn!(
+                "The schedule {name} keeps its repositories and its budget. To change them, use \
+                 --print and devart workflow apply."
+            ),
+            false => warn!("warning: the schedule {name} starts this version from now on"),
+        }
+    }
+    Ok(())
 }
 
 async fn is_open(remote: &Remote, name: &str) -> Result<bool> {

@@ -117,7 +117,9 @@ impl Campaign {
         paragraphs.push(self.next_steps());
         paragraphs.extend(self.runs.iter().filter_map(Run::budget_advice));
         for Run { id, .. } in self.runs.iter().filter(|it| it.can_retry) {
-            paragraphs.push(format!("To retry what failed: devart workflow retry {id}"));
+            paragraphs.push(format!(
+                "To retry what failed or was cancelled: devart workflow retry {id}"
+            ));
         }
         let id = &self.run_id;
         if waits_for_users {

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::results::{self, Outcome};
+use super::row::Row;
 use super::selection::{Selected, Selection, quoted};
 use super::waits::some_of;
 use crate::commands::proposal;
@@ -138,6 +139,7 @@ pub async fn diff(it: &Selection) -> Result<()> {
         let mut first = group.first_proposal(remote).await?;
         if !it.format.json {
             group.print(&first);
+            group.print_earlier(&found.rows);
             group.print_commands(it, found.whole["merge_order"].is_object());
         }
         shown["files"] = first["files"].take();
@@ -249,6 +251,16 @@ impl Group {
             one_line(&plain(&first["issue"]["repository"]))
         );
         proposal::print_files(first);
+    }
+
+    fn print_earlier(&self, rows: &[Row]) {
+        let is_member = |row: &&Row| self.members.iter().any(|it| it.assignment_id == row.id);
+        let earlier = rows.iter().filter(|it| it.has_earlier_instructions);
+        let names = Vec::from_iter(earlier.filter(is_member).map(|it| it.repository.clone()));
+        if !names.is_empty() {
+            let names = some_of(&names);
+            say!("\nMade with EARLIER INSTRUCTIONS, and not merged without --redo: {names}");
+        }
     }
 
     fn print_commands(&self, it: &Selection, is_merged: bool) {

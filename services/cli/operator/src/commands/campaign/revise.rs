@@ -9,9 +9,10 @@ use devart_common::text_file;
 use serde_json::{Value, json};
 
 use super::actions::{self, Action, Step};
-use super::results;
+use super::results::{self, Kind, Outcome};
 use super::review::{self, Voter};
 use super::row::Row;
+use super::selection::Selected;
 use crate::commands::assign::instructions::{Instructions, joined};
 use crate::remote::{Remote, without_nulls};
 use crate::table::{counted, plain};
@@ -108,8 +109,14 @@ pub async fn run(it: &Revise) -> Result<()> {
     }
     let is_named = |row: &Row| found.is_assignment || selection.names(&row.repository);
     let rows = found.rows.iter();
-    let rows =
-        rows.filter(|it| it.has_earlier_instructions && it.state != "merged" || is_named(it));
+    let takes_all = it.redo && !selection.is_filtered() && !found.is_assignment;
+    let retried = match takes_all {
+        true => retry_failed_runs(remote, &found).await?,
+        false => Vec::new(),
+    };
+    let rows = rows
+        .filter(|it| it.has_earlier_instructions && it.status != "DONE" || is_named(it))
+        .filter(|row| retried.iter().all(|it| it.id != row.id));
     let steps = Vec::from_iter(rows.map(|row| Step {
         row,
         route: "redo",
@@ -129,12 +136,34 @@ pub async fn run(it: &Revise) -> Result<()> {
     // A redone diff needs the same approval as any other, so only an open pull request is a reason
     // to ask.
     let is_agreed = it.action.yes || !steps.iter().any(|it| it.row.has_open_pull());
-    let outcomes = actions::ask_and_send(remote, &steps, is_agreed, "Redo").await?;
+    let mut outcomes = actions::ask_and_send(remote, &steps, is_agreed, "Redo").await?;
+    outcomes.extend(retried);
     if outcomes.is_empty() {
         warn!("No selected repository has work from earlier instructions.");
     }
     results::print(selection.format, revision, &outcomes);
     results::require_no_failure(&outcomes)
+}
+
+/// A run that has failed takes its assignments back only as a whole.
+async fn retry_failed_runs(remote: &Remote, found: &Selected) -> Result<Vec<Outcome>> {
+    let mut outcomes = Vec::new();
+    let runs = found.whole["runs"].as_array().into_iter().flatten();
+    for run in runs.filter(|it| it["status"] == "FAILED") {
+        let rows = found.rows.iter().filter(|it| run["id"] == it.run_id);
+        let failed = Vec::from_iter(rows.filter(|it| it.status == "FAILED"));
+        if failed.iter().any(|it| it.has_earlier_instructions) {
+            let path = format!("/api/workflow-runs/{}/retry", plain(&run["id"]));
+            remote.post(&path, &json!({})).await?;
+            outcomes.extend(failed.into_iter().map(|row| Outcome {
+                id: row.id.clone(),
+                repository: row.repository.clone(),
+                kind: Kind::Accepted,
+                message: "It starts again with its run.".to_owned(),
+            }));
+        }
+    }
+    Ok(outcomes)
 }
 
 async fn request_changes(it: &Revise, group: &String, comment: &str) -> Result<()> {

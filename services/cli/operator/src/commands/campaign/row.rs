@@ -14,6 +14,7 @@ pub const FINISHED: [&str; 4] = ["DONE", "FAILED", "CANCELLED", "SKIPPED"];
 #[serde(default)]
 pub struct Row {
     pub id: String,
+    pub run_id: String,
     pub key: String,
     pub repository: String,
     pub status: String,
@@ -73,7 +74,10 @@ impl Row {
 
     /// Whether `--redo` takes it without `--repo`.
     pub fn can_be_redone(&self) -> bool {
-        self.has_earlier_instructions && !self.is_declined() && self.state != "merged"
+        self.has_earlier_instructions
+            && !self.is_declined()
+            && self.status != "DONE"
+            && self.shown_state() != "changed_by_user"
     }
 
     pub fn waits_for_user(&self) -> bool {
