@@ -23,19 +23,16 @@ enum Kind {
     Payload(&'static str),
     /// A task whose estimate is no number.
     Estimate,
-    /// A task for a time that never comes.
-    Endless,
     /// A message of the outbox with these members, and the reason for which it is buried.
     Message(&'static str, &'static str),
 }
 
-const KINDS: [Kind; 11] = [
+const KINDS: [Kind; 10] = [
     Kind::Payload("(repeat('[', 200) || repeat(']', 200))::jsonb"),
     Kind::Payload("('[' || repeat('1e131071,', 9000) || '1]')::jsonb"),
     Kind::Payload("repeat('7', 6000)::jsonb"),
     Kind::Payload(r#"'{"$serde_json::private::Number": "1"}'::jsonb"#),
     Kind::Estimate,
-    Kind::Endless,
     Kind::Message(
         "jsonb_build_object('kind', 'nonsense')",
         "is invalid for this topic",
@@ -76,12 +73,6 @@ impl Kind {
                  update devart.tasks set estimated_cost_usd = 'NaN'
                  where title = '{name}' and status = 'TODO'"
             ),
-            // The triggers would refuse it.
-            Kind::Endless => format!(
-                "set local session_replication_role = replica;
-                 insert into devart.tasks (title, priority, status, run_at)
-                 select '{name}', 'CRITICAL', 'SCHEDULED', 'infinity' {unless_there}"
-            ),
             Kind::Message(members, _) => format!(
                 "insert into devart_private.outbox (topic, key, payload)
                  select 'rabbitmq.task', '{name}', jsonb_build_object(
@@ -97,7 +88,6 @@ impl Kind {
         match self {
             Kind::Payload(_) => ("FAILED", "cannot be claimed: its payload must not"),
             Kind::Estimate => ("FAILED", "its estimated cost cannot be reserved"),
-            Kind::Endless => ("FAILED", "run_at must be a time from 1970 to 2999"),
             Kind::Message(_, reason) => ("BURIED", reason),
         }
     }

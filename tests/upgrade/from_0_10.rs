@@ -143,6 +143,7 @@ fn text_of_pull(hosted: &Hosted, number: u32) -> Value {
 fn verified_text(issue: u32, commit: &str) -> String {
     format!(
         "Done.\n\nCloses #{issue}\n\n\
-         devart verified commit {commit}. Passed: `tests`. <!-- devart:verification -->"
+         devart verified commit {commit}. Tests were not counted. \
+         The commands are the repository's own. Passed: `tests`. <!-- devart:verification -->"
     )
 }

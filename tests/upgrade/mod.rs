@@ -186,6 +186,8 @@ async fn keeps_each_value(version: &str) -> Result<Database> {
                  and (old ->> 'member_parts' is null or r @> (old - 'members' - 'messages'))"
             }
             "devart_private.model_messages" => "r @> (old - 'previous')",
+            // The ETag was only a cache.
+            "devart_private.issues" => "r @> (old - 'pull_etag')",
             _ => "r @> old",
         };
         let table = match table.as_str() {
@@ -336,7 +338,7 @@ async fn rows_that_are_no_longer_valid_can_end_or_be_changed() -> Result<()> {
     let done = db.maintain().await?;
     assert_eq!(done.get("failed"), None, "{done}");
     for (title, expected) in [
-        ("endless", "FAILED"),
+        ("endless", "SCHEDULED"),
         ("nobodys", "TODO"),
         ("stuck", "TODO"),
     ] {

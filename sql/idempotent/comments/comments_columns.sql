@@ -171,8 +171,3 @@ comment on column devart.workflows.definition is
     'The definition as it was submitted.';
 comment on column devart.workflows.item_id is
     'The marketplace item that it was installed from.';
-
-comment on column devart.model_calls.finish_reason is
-    'length, content_filter or tool_calls. Null for any other end, or if it was not recorded.';
-comment on column devart.task_templates.strict_for_each is
-    'Whether for_each fails on a field of text that is not JSON. False in some old versions.';

@@ -136,7 +136,8 @@ begin
             'has_voted', exists (
                 select from devart.approval_votes v
                 where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
-        ) order by k.position, lower(r ->> 'repository') collate "C", t.id), '[]')
+        ) order by k.position, case when k.assign ->> 'repositories' is not null
+            then lower(r ->> 'repository') end collate "C", t.id), '[]')
         from unnest(p_task_ids) g (id) join devart.tasks t on t.id = g.id
         join devart.task_templates k on k.id = t.template_id
         cross join lateral devart_private.row_of_campaign(t) r

@@ -60,25 +60,21 @@ async fn a_declined_turn_says_once_that_it_waits_and_why_has_the_reason() -> Res
 async fn the_comment_names_the_script_that_failed_without_its_output() -> Result<()> {
     let mut it = Issues::create().await?;
     let cases = [
+        ("setup_failed", "`setup` in `.github/devart.yml` failed,"),
         (
-            "setup in .github/devart.yml failed (exit status: 1)",
-            "`setup` in `.github/devart.yml` failed,",
-        ),
-        (
-            "services in .github/devart.yml failed (it changed tracked files)",
+            "services_changed_files",
             "`services` in `.github/devart.yml` changed tracked files,",
         ),
-        ("--setup failed (SECRET)", "The runner's `--setup` failed,"),
-        (
-            "SECRET\nsetup in .github/devart.yml failed",
-            "The work failed,",
-        ),
+        ("runner_setup_failed", "The runner's `--setup` failed,"),
+        ("another_cause", "The work failed,"),
     ];
-    for (number, (error, expected)) in (1..).zip(cases) {
+    for (number, (cause, expected)) in (1..).zip(cases) {
         let task = it.label(number).await?;
         let token = it.begin(task).await?.lease_token;
-        let fail =
-            format!("select devart.report_task_failure($1, '{token}', '{error}\nSECRET', false)");
+        let fail = format!(
+            "select devart.report_task_failure($1, '{token}',
+                'setup in .github/devart.yml failed: SECRET', false, cause => '{cause}')"
+        );
         it.read(&fail, task).await?;
         let comments = it.comments().await?.concat();
         assert!(

@@ -165,7 +165,11 @@ async fn only_a_pass_of_the_stored_commands_on_the_proposed_tree_needs_no_approv
             "not_verified",
             "--no-sandbox",
         ),
-        (Value::Null, "not_verified", "SDK or an older runner"),
+        (
+            Value::Null,
+            "not_verified",
+            "an SDK, which does not run verify",
+        ),
     ];
     for (number, (given, status, reason)) in (1..).zip(cases) {
         let proposal = it.proposed(number, json!({"verification": given})).await?;
@@ -286,8 +290,8 @@ async fn the_inbox_and_the_cli_show_a_failure_and_all_that_would_be_published() 
     let proposal = it.propose(task, fields).await?;
     let inbox = it.get("/api/inbox").await?;
     let row = &inbox["items"][0]["approval"]["detail"]["proposal"];
-    let text = "Verification failed: test. It also fails without this change, so devart cannot \
-                tell whether the change broke more. Repairs: 2.";
+    let text = "Verification failed: test. Tests were not counted. It also fails without this \
+                change, so devart cannot tell whether the change broke more. Repairs: 2.";
     assert_fields(
         row,
         json!({

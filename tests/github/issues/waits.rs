@@ -11,17 +11,18 @@ use crate::support::queue;
 async fn a_turn_waits_a_day_for_its_provider_without_retries_and_says_so() -> Result<()> {
     let mut it = Issues::create().await?;
     let task = it.label(1).await?;
-    let decline = async |it: &mut Issues, reason: &str| {
+    let decline = async |it: &mut Issues, cause: &str| {
         let token = it.begin(task).await?.lease_token;
         // An agent retries for minutes before it exits.
         it.run("update devart.tasks set claimed_at = claimed_at - interval '5 minutes'")
             .await?;
         it.world.db.maintain().await?;
-        let call =
-            format!("select status from devart.decline_task($1, '{token}', '{reason}', true)");
+        let call = format!(
+            "select status from devart.decline_task($1, '{token}', 'SECRET', true, {cause})"
+        );
         anyhow::Ok(it.read(&call, task).await?)
     };
-    let outage = "the model''s provider is unavailable (SECRET)";
+    let outage = "'provider_unavailable'";
     for _ in 0..5 {
         assert_eq!(decline(&mut it, outage).await?, "SCHEDULED");
         it.run(
@@ -37,7 +38,7 @@ async fn a_turn_waits_a_day_for_its_provider_without_retries_and_says_so() -> Re
         ["\"The model's provider is unavailable. devart keeps trying for up to a day.\""]
     );
 
-    assert_eq!(decline(&mut it, "no sandbox").await?, "SCHEDULED");
+    assert_eq!(decline(&mut it, "null").await?, "SCHEDULED");
     assert!(
         it.comments()
             .await?

@@ -121,15 +121,23 @@ async fn only_breaks_are_paid(broken: usize, plain: usize, done: usize) -> Resul
         .ok()
         .stdout;
 
-    let _scripts = start_without_agent(&site)?;
     let secret = format!("--env NPM_TOKEN={SECRET}");
     let mut runner = site.start_agent(&secret)?;
+    // Until a runner with an agent is online, the other would propose a break as failed.
+    site.until("select count(*) > 0 from devart.tasks where agent_id is not null")
+        .await;
+    let _scripts = start_without_agent(&site)?;
     site.until("select count(*) > 0 from devart.task_logs where message = 'begun'")
         .await;
     runner.kill().await?;
     std::fs::remove_file(hang)?;
+    // Only the killed runner's lease ends. The other runner keeps working.
+    site.sql(
+        "update devart.tasks set lease_expires_at = now() - interval '1 hour'
+         where status = 'IN_PROGRESS'
+           and id in (select task_id from devart.task_logs where message = 'begun')",
+    )?;
     let _runner = site.start_agent(&secret)?;
-    site.expire_leases().await;
     let states = [vec!["needs_approval"; needing], vec!["not_needed"; done]].concat();
     let rows = until_states(&site, &run, &states).await?;
 

@@ -92,8 +92,9 @@ async fn a_pull_request_has_the_agents_words_a_reviewer_and_a_current_verificati
         "See [a]({FILES}/{first}/src/a#L1), @\u{200b}acme/all. Fixes issue #9.\n\nCloses #1"
     );
     let noted = |note: String| format!("{text}\n\n{note} <!-- devart:verification -->");
+    let own = "Tests were not counted. The commands are the repository's own.";
     let passed = noted(format!(
-        "devart verified commit {first}. Passed: `lint`, `tests`."
+        "devart verified commit {first}. {own} Passed: `lint`, `tests`."
     ));
     assert_eq!(pull("body"), passed);
     assert_eq!(pull("title"), "fix(cart): round");
@@ -125,7 +126,7 @@ async fn a_pull_request_has_the_agents_words_a_reviewer_and_a_current_verificati
         .await?;
     work.decide_on(&id, "approve").await?;
     let second = work.published_commit(&id).await?;
-    let failed = "failed devart's verification.** Failed: `tests`. Passed: `lint`.";
+    let failed = format!("failed devart's verification.** {own} Failed: `tests`. Passed: `lint`.");
     assert_eq!(pull("body"), noted(format!("**Commit {second} {failed}")));
     assert_eq!(pull("title"), "fix: cents");
     let next = work.ask_on(2).await?;

@@ -87,13 +87,8 @@ pub(super) fn add(verdict: &mut Verdict, facts: &Facts, commands: &[Run]) {
 }
 
 fn test_changes(facts: &Facts, commands: &[Run]) -> Vec<String> {
-    let is_script = |path: &str| {
-        let words = commands.iter().filter(|it| it.stage == "verify");
-        let mut words = words.flat_map(|it| it.command.split_whitespace());
-        // A program that a command only checks, as in `python3 cart.py`, is the work itself.
-        let is_shell = path.ends_with(".sh") || !path.contains('.');
-        is_shell && words.any(|it| it.trim_start_matches("./") == path)
-    };
+    let checks = || commands.iter().filter(|it| it.stage == "verify");
+    let is_script = |path: &str| checks().any(|it| may_run(&it.command, path));
     let edited = facts.edited_paths.iter().filter(|path| {
         chooses_tests(path) || is_script(path) || facts.edited_manifests.contains(path)
     });
@@ -101,6 +96,22 @@ fn test_changes(facts: &Facts, commands: &[Run]) -> Vec<String> {
     let removed = facts.removed_paths.iter().filter(|it| is_test_file(it));
     let all = BTreeSet::from_iter(edited.chain(added).chain(removed));
     all.into_iter().cloned().collect()
+}
+
+/// A program that a command only checks, as in `python3 cart.py`, is the work itself. So is a file
+/// that it only reads.
+fn may_run(command: &str, path: &str) -> bool {
+    const READERS: [&str; 7] = ["[", "test", "grep", "git", "cmp", "diff", "wc"];
+    let is_shell = path.ends_with(".sh") || !path.contains('.');
+    let runs = |part: &str| {
+        let mut words = part.split_whitespace().skip_while(|it| *it == "!");
+        let is_reader = words.clone().next().is_some_and(|it| READERS.contains(&it));
+        !is_reader && words.any(|it| it.trim_start_matches("./") == path)
+    };
+    is_shell
+        && command
+            .split(['\n', ';', '&', '|', '(', ')', '`'])
+            .any(runs)
 }
 
 fn summary(verdict: &Verdict) -> String {
@@ -168,6 +179,19 @@ mod tests {
             facts[name] = value.clone();
         }
         judge(&serde_json::from_value(facts).expect("facts"))
+    }
+
+    #[test]
+    fn a_file_that_a_command_only_reads_is_not_its_script() {
+        for (command, is_run) in [
+            ("./check", true),
+            ("test -x check && sh check; true", true),
+            (r#"test -n "$(./check)""#, true),
+            ("test -s check", false),
+            ("make; ! grep -q bad check", false),
+        ] {
+            assert_eq!(super::may_run(command, "check"), is_run, "{command}");
+        }
     }
 
     #[test]

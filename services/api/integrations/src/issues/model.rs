@@ -64,6 +64,8 @@ pub struct Checkout {
     pub pull_request_title: Option<String>,
     pub generated_files: Option<GeneratedFiles>,
     pub goal: Option<Goal>,
+    /// Only a turn has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub plan: Option<TurnPlan>,
     /// The limit on a proposal's changed files.
     pub max_files: i64,
