@@ -17,3 +17,4 @@ mod rabbitmq;
 mod repositories;
 mod reviews;
 mod sandboxed_agents;
+mod verdicts;
