@@ -8700,7 +8700,8 @@ set local role devart_owner;
 
 -- A request that was stored as two chains of parts becomes two lists.
 create function devart_private.chain_as_list(p_day date, p_owner_id uuid, p_last uuid)
-returns uuid[] language sql stable as $$
+returns uuid[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
     with recursive chain (digest, depth) as (
         select p_last, 0
         union all
@@ -8735,7 +8736,7 @@ comment on column devart.model_calls.finish_reason is
 comment on column devart.task_templates.strict_for_each is
     'Whether for_each fails on a field of text that is not JSON. False only for some old versions.';
 reset role;
-insert into devart_private.migrations (name, sha256) values ('1303_old_records.sql', '3701fb60b7b5a6d9e184d50917e0f1aaed4804442ed36f6a3f819d7c8751ec71');
+insert into devart_private.migrations (name, sha256) values ('1303_old_records.sql', '2870dcf4070b5f3c69ba6c114adf24cff44fdf9c697561edba7e9307978d66d4');
 commit;
 
 -- ---- sql/incremental/1304_coding_conversations.sql ----
@@ -60463,13 +60464,17 @@ begin;
 
 -- The revisions that apply to a run. Each is named by the version of the workflow that it stored.
 create or replace function devart_private.revisions_of_run(p_run_id uuid)
-returns table (version int, changes jsonb) language sql stable
+returns table (version int, changes jsonb) language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_column
+begin
+    return query
     select n.version, c.changes
     from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
     join devart.workflows n on (n.project_id, n.name) = (w.project_id, w.name)
     join devart_private.campaign_revisions c on c.workflow_id = n.id
-    where r.id = p_run_id and n.version > w.version
+    where r.id = p_run_id and n.version > w.version;
+end
 $$;
 
 -- The instructions of a conversation's assignment up to this revision, or with all of them. They
@@ -60514,7 +60519,7 @@ set search_path = pg_catalog, pg_temp as $$
             '')
 $$;
 
--- The last revision that changes the work itself, or 0.
+-- The last revision that a turn reads, or 0.
 create or replace function devart_private.newest_revision(p_issue_id uuid)
 returns int language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -60540,12 +60545,23 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
+-- A revision of the labels, the reviewers or the description is only for later pull requests.
 create or replace function devart_private.has_earlier_instructions(p_issue_id uuid)
-returns boolean language sql stable
+returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when n = 0 then false
-        else coalesce(devart_private.revision_of_work(p_issue_id) < n, false) end
-    from devart_private.newest_revision(p_issue_id) n
+declare
+    v_newest constant int := (
+        select max(r.version)
+        from devart_private.assignments a join devart.tasks t on t.id = a.task_id,
+            devart_private.revisions_of_run(t.workflow_run_id) r
+        where a.issue_id = p_issue_id
+          and r.changes - '{max_open,labels,reviewers,pr_body}'::text[] <> '{}');
+begin
+    if v_newest is null then
+        return false;
+    end if;
+    return coalesce(devart_private.revision_of_work(p_issue_id) < v_newest, false);
+end
 $$;
 
 -- Null unless the conversation is that of an assignment without a prompt.
@@ -61952,7 +61968,10 @@ begin
         else 'The goal is not met, so a change is needed.' end;
     if v_status = 'broken' then
         perform devart.report_task_failure(task_id, lease_token,
-            concat_ws(e'\n', v_message, nullif(right(run ->> 'output', 2000), '')), false);
+            -- A program names an unknown option first, and then prints its long usage.
+            concat_ws(e'\n', v_message, nullif(case when run ->> 'output' ~ '(?ni)^usage: '
+                then substring(left(run ->> 'output', 600) from '(?i)^(.*?)(?:\nusage: |$)')
+                else right(run ->> 'output', 2000) end, '')), false);
     elsif v_ends then
         perform devart.complete_task(task_id, lease_token, to_jsonb(v_message));
     end if;
@@ -61980,6 +61999,20 @@ set search_path = pg_catalog, pg_temp as $$
     where a.issue_id = p_issue.id
 $$;
 
+-- Whether a pull request conflicts with its base, and has only the script's work. The script can
+-- then make its change again on the base's head.
+create or replace function devart_private.has_conflict_of_script(p_turn devart_private.coding_turns)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_turn.merge_commit is not null and p_turn.continues is null and exists (
+        select from devart_private.pull_readings r, devart_private.proposals p
+        where r.issue_id = p_turn.issue_id and r.is_own and r.pull ->> 'head' = p_turn.commit_id
+          and r.pull ->> 'merge_state' = 'DIRTY' and p.made_by = 'script'
+          and p.id = (devart_private.proposals_up_to(p_turn.issue_id, p_turn.commit_id))[1]);
+end
+$$;
+
 -- Fixes a turn's revision, its environment and whether it runs the script, once it has its commit.
 -- A script runs on the base's files, so that turn continues no patch.
 create or replace function devart_private.fix_instructions(p_task_id uuid)
@@ -62000,7 +62033,9 @@ begin
             else coalesce(v_earlier.revision, 0) end;
     v_instructions := devart_private.instructions_of_turn(v_turn);
     v_turn.runs_script := v_instructions ? 'script' and v_turn.kind <> 'screening' and (
-        v_turn.kind = 'redo' or v_turn.is_on_branch is not true and (
+        v_turn.kind = 'redo'
+        or v_turn.kind = 'update' and devart_private.has_conflict_of_script(v_turn)
+        or v_turn.is_on_branch is not true and (
             v_turn.continues is null or v_turn.revision <> coalesce(v_earlier.revision, 0)
             or (v_turn.kind = 'outdated' or v_turn.is_afresh is true) and exists (
                 select from devart_private.proposals p
@@ -62008,7 +62043,6 @@ begin
     update devart_private.coding_turns u
     set revision = v_turn.revision, runs_script = v_turn.runs_script,
         continues = case when v_turn.runs_script is not true then u.continues end,
-        merge_commit = case when v_turn.runs_script is not true then u.merge_commit end,
         environment = coalesce(u.environment, v_instructions -> 'environment'),
         has_given_environment = u.environment is null and v_instructions ? 'environment'
     where u.task_id = p_task_id;
@@ -62572,9 +62606,9 @@ begin
             p_reason || ' No turn follows, because the repository no longer has a work rule.');
         return;
     elsif p_kind = 'revision' and devart_private.why_no_model(v_issue.id) is not null then
-        perform devart_private.end_proposal(
-            p_id, 'refused', p_reason || ' ' || devart_private.why_no_model(v_issue.id));
-        return;
+        -- The error undoes the vote, so the diff keeps waiting.
+        perform devart_private.refuse_argument(
+            'decision', devart_private.why_no_model(v_issue.id), '55000');
     end if;
     perform devart_private.end_proposal(
         p_id, case p_kind when 'outdated' then 'outdated' else 'returned' end,
@@ -62652,14 +62686,18 @@ $$;
 -- The oldest unfinished turn, or else the last.
 create or replace function devart_private.current_turn_of_issue(p_issue_id uuid)
 returns table (id uuid, status devart.task_status, turns bigint, first_at timestamptz)
-language sql stable
+language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_column
+begin
+    return query
     select t.id, t.status, count(*) over (), min(u.created_at) over ()
     from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and u.subject is not null
     order by case when t.status <> all (devart_private.finished_statuses())
         then u.created_at end, u.created_at desc
-    limit 1
+    limit 1;
+end
 $$;
 
 -- Whether an assignment has only checked its goal.
@@ -62834,50 +62872,57 @@ $$;
 
 -- Whose commands a turn runs: repository, assignment or inferred. Null without any.
 create or replace function devart_private.commands_from(p_task_id uuid)
-returns text language sql stable
+returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when u.not_covered is not null then 'inferred'
-        when u.has_given_environment then 'assignment' else 'repository' end
-    from devart_private.coding_turns u where u.task_id = p_task_id and u.environment is not null
-      and (u.has_given_environment is not true
-          or jsonb_strip_nulls(u.environment) not in ('{}', '{"verify": []}'))
+begin
+    return (
+        select case when u.not_covered is not null then 'inferred'
+            when u.has_given_environment then 'assignment' else 'repository' end
+        from devart_private.coding_turns u where u.task_id = p_task_id and u.environment is not null
+          and (u.has_given_environment is not true
+              or jsonb_strip_nulls(u.environment) not in ('{}', '{"verify": []}')));
+end
 $$;
 
 -- The Verdict of pg_devart/core/src/coding/verification.rs.
 create or replace function devart_private.verdict_of_proposal(p_id uuid)
-returns jsonb language sql stable
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.judge_verification(jsonb_build_object(
-        'environment', u.environment, 'record', p.verification, 'tree', p.tree,
-        'source', case when u.has_given_environment then 'assignment'
-            when u.not_covered <> '{}' then 'inferred'
-            when i.base is null then 'default_branch' else 'base_branch' end,
-        -- The bridge stores the diff only after it has derived the same tree from the files.
-        'is_tree_confirmed', p.diff is not null,
-        'changes_only_title', p.files = '[]' and p.merge_commit is null,
-        'edited_paths', array(
-            select coalesce(f.previous_path, f.path)
-            from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
-            where f.status <> 'added'),
-        'added_paths', jsonb_path_query_array(
-            coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
-        'removed_paths', array(
-            select coalesce(f.previous_path, f.path)
-            from devart_private.coding_turns o
-            join devart_private.proposals e on e.task_id = o.task_id,
-                jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
-            where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed') and (e.id = p.id
-                or e.state = 'published' and e.created_at < p.created_at
-                    and u.runs_script is not true)),
-        'edited_manifests', jsonb_path_query_array(
-            coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
-        'goal', (
-            select jsonb_build_object(
-                'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
-            from devart_private.instructions_of_turn(u) g where g ? 'goal')))
-    from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
-    join devart_private.coding_conversations i on i.id = u.issue_id
-    where p.id = p_id
+begin
+    return (
+        select devart_private.judge_verification(jsonb_build_object(
+            'environment', u.environment, 'record', p.verification, 'tree', p.tree,
+            'source', case when u.has_given_environment then 'assignment'
+                when u.not_covered <> '{}' then 'inferred'
+                when i.base is null then 'default_branch' else 'base_branch' end,
+            -- The bridge stores the diff only after it has derived the same tree from the files.
+            'is_tree_confirmed', p.diff is not null,
+            'changes_only_title', p.files = '[]' and p.merge_commit is null,
+            'edited_paths', array(
+                select coalesce(f.previous_path, f.path)
+                from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
+                where f.status <> 'added'),
+            'added_paths', jsonb_path_query_array(
+                coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
+            'removed_paths', array(
+                select coalesce(f.previous_path, f.path)
+                from devart_private.coding_turns o
+                join devart_private.proposals e on e.task_id = o.task_id,
+                    jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
+                where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed')
+                  and (e.id = p.id
+                    or e.state = 'published' and e.created_at < p.created_at
+                        and u.runs_script is not true)),
+            'edited_manifests', jsonb_path_query_array(
+                coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
+            'goal', (
+                select jsonb_build_object(
+                    'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
+                from devart_private.instructions_of_turn(u) g where g ? 'goal')))
+        from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
+        join devart_private.coding_conversations i on i.id = u.issue_id
+        where p.id = p_id);
+end
 $$;
 
 create or replace function devart_private.verification_runs(
@@ -62898,55 +62943,64 @@ $$;
 create or replace function devart_private.goal_in_verification(
     p_task_id uuid, p_verdict jsonb, p_record jsonb, p_has_output boolean
 )
-returns jsonb language sql stable
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_verdict || jsonb_build_object(
-        'command', devart_private.instructions_of_turn(u) -> 'goal',
-        'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
-        'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
-        case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
-    from devart_private.coding_turns u, lateral (
-        select case when p_verdict ->> 'status' <> 'not_run' then p_record #> '{commands,-1}' end
-    ) r (run)
-    where u.task_id = p_task_id and p_verdict <> 'null'
+begin
+    return (
+        select p_verdict || jsonb_build_object(
+            'command', devart_private.instructions_of_turn(u) -> 'goal',
+            'exit_code', (r.run -> 'exit_code')::int, 'problem', r.run -> 'problem',
+            'seconds', r.run -> 'seconds', 'output_file', r.run -> 'output_file', 'output',
+            case when p_has_output and r.run is not null then coalesce(r.run ->> 'output', '') end)
+        from devart_private.coding_turns u, lateral (
+            select case when p_verdict ->> 'status' <> 'not_run'
+                then p_record #> '{commands,-1}' end
+        ) r (run)
+        where u.task_id = p_task_id and p_verdict <> 'null');
+end
 $$;
 
 -- It omits a record that does not count, whose commands could be taken for a pass.
 create or replace function devart_private.verification_of(
     p_id uuid, p_has_output boolean default false
 )
-returns jsonb language sql stable
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
-        'failed_tests', jsonb_path_query_array(
-            coalesce(case when p_has_output then v.record end, '{}'),
-                '$.commands.tests.failures[*]'),
-        'missing_tests', jsonb_path_query_array(
-            coalesce(case when p_has_output then v.record end, '{}'),
-            '$.commands.tests.missing_names[*]'),
-        'not_covered', array(
-            select case when p_has_output then n
-                else regexp_replace(n, e'(\n|, most often because of ).*', '') end
-            from devart_private.coding_turns u, unnest(u.not_covered) n
-            where u.task_id = p.task_id),
-        'goal', devart_private.goal_in_verification(
-            p.task_id, w.verdict -> 'goal', v.record, p_has_output),
-        'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
-        'agent', (
-            select a.name from devart.agents a where a.id = p.agent_id and v.record is not null),
-        'commands',
-            devart_private.verification_runs(coalesce(v.record -> 'commands', '[]'), p_has_output),
-        'parent_commands',
-            devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
-        'earlier_commands', case when w.verdict -> 'is_flaky' = 'true' then
-            devart_private.verification_runs(v.record -> 'earlier_commands', p_has_output, true)
-            end,
-        'repairs', coalesce((v.record -> 'repairs')::int, 0),
-        'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
-    from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
-        lateral (select case when w.verdict -> 'has_record' = 'true' then p.verification end)
-            v (record)
-    where p.id = p_id
+begin
+    return (
+        select w.verdict - 'is_required' - 'has_record' || jsonb_build_object(
+            'failed_tests', jsonb_path_query_array(
+                coalesce(case when p_has_output then v.record end, '{}'),
+                    '$.commands.tests.failures[*]'),
+            'missing_tests', jsonb_path_query_array(
+                coalesce(case when p_has_output then v.record end, '{}'),
+                '$.commands.tests.missing_names[*]'),
+            'not_covered', array(
+                select case when p_has_output then n
+                    else regexp_replace(n, e'(\n|, most often because of ).*', '') end
+                from devart_private.coding_turns u, unnest(u.not_covered) n
+                where u.task_id = p.task_id),
+            'goal', devart_private.goal_in_verification(
+                p.task_id, w.verdict -> 'goal', v.record, p_has_output),
+            'tree', v.record -> 'tree', 'commands_from', devart_private.commands_from(p.task_id),
+            'agent', (
+                select a.name from devart.agents a
+                where a.id = p.agent_id and v.record is not null),
+            'commands',
+                devart_private.verification_runs(
+                    coalesce(v.record -> 'commands', '[]'), p_has_output),
+            'parent_commands',
+                devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
+            'earlier_commands', case when w.verdict -> 'is_flaky' = 'true' then
+                devart_private.verification_runs(v.record -> 'earlier_commands', p_has_output, true)
+                end,
+            'repairs', coalesce((v.record -> 'repairs')::int, 0),
+            'repaired_paths', coalesce(v.record -> 'repaired_paths', '[]'))
+        from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) w (verdict),
+            lateral (select case when w.verdict -> 'has_record' = 'true' then p.verification end)
+                v (record)
+        where p.id = p_id);
+end
 $$;
 
 -- The result of verification_of in one line, for chat. It has no text that the agent wrote.
@@ -63037,6 +63091,8 @@ begin
         when i.pull_number is null and i.number is null
             then devart_private.title_of_files(p_new.files)
         when i.pull_number is null then left(i.title, 200)
+        when u.kind = 'update' then 'Merge the base branch'
+        when u.kind = 'redo' then 'Follow the revised instructions'
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
     into p_new.title
     from devart_private.coding_turns u
@@ -63495,11 +63551,13 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 create or replace function devart_private.changes_workflows(p_proposal_id uuid)
-returns boolean language sql stable
+returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select exists (
+begin
+    return exists (
         select from devart_private.proposals p, jsonb_array_elements(p.files) f
-        where p.id = p_proposal_id and f ->> 'path' ~* '^[.]github/workflows(/|$)')
+        where p.id = p_proposal_id and f ->> 'path' ~* '^[.]github/workflows(/|$)');
+end
 $$;
 
 -- The approval that still covers a merge of the base, or null. Each of the pull request's files has
@@ -64763,112 +64821,10 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/coding/campaign_revisions.sql ----
+-- ---- sql/idempotent/coding/further_turns.sql ----
 
 begin;
--- Corrects a campaign: revises its instructions, sends work back, and merges the base into it.
-
--- The workflow's only template with assign. Errors: 55000.
-create or replace function devart_private.revisable_template(p_workflow devart.workflows)
-returns devart.task_templates language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    perform devart_private.refuse_argument('name', format('The workflow %s must have exactly one '
-        'template with assign to be revised. Change its file instead.', p_workflow.name), '55000')
-    from devart.task_templates k where k.workflow_id = p_workflow.id and k.assign is not null
-    having count(*) <> 1;
-    perform devart_private.refuse_argument('name', 'The assignments of this campaign need approval '
-        'to start, and that does not cover a revision. Close it, and start a new run.', '55000')
-    from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
-    where (w.project_id, w.name) = (p_workflow.project_id, p_workflow.name)
-      and r.status in ('RUNNING', 'PAUSED') and exists (
-          select from devart.tasks t
-          where t.workflow_run_id = r.id and t.kind = 'assignment' and t.needs_approval);
-    return (
-        select k from devart.task_templates k
-        where k.workflow_id = p_workflow.id and k.assign is not null);
-end
-$$;
-
--- A template of a workflow's definition with these changes.
-create or replace function devart_private.revised_template(p_template jsonb, p_changes jsonb)
-returns jsonb language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select p_template || jsonb_strip_nulls(jsonb_build_object(
-        'max_parallel', p_changes -> 'max_open',
-        'assign', (p_template -> 'assign') || (p_changes - 'note' - 'max_open')
-            || jsonb_strip_nulls(jsonb_build_object(
-                -- A revision's prompt has no placeholders.
-                'prompt', replace(replace(
-                    p_changes ->> 'prompt', '{{', '{{ ''{{'' }}'), '{%', '{{ ''{%'' }}'),
-                'notes', coalesce(p_template #> '{assign,notes}', '[]') || (p_changes -> 'note')))))
-$$;
-
--- changes has any of prompt, goal, only_if, script, environment, pr_title, pr_body, labels,
--- reviewers, max_open and note. An empty text removes its member. It also ends the campaign's hold
--- after failures. Errors: P0002, 22023, 23505 a concurrent change, 55000, 42501.
-create or replace function devart.revise_campaign(name text, changes jsonb)
-returns jsonb language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-#variable_conflict use_variable
-declare
-    v_old devart.workflows;
-    v_new devart.workflows;
-    v_template devart.task_templates;
-begin
-    perform devart_private.require_supervisor('tasks');
-    perform devart_private.check_proposed_json('changes', coalesce(changes, 'null'), '{
-        "type": "object", "additionalProperties": false, "properties": {
-            "prompt": {"type": "string", "minLength": 1}, "goal": {}, "only_if": {}, "script": {},
-            "environment": {}, "pr_title": {}, "pr_body": {}, "labels": {}, "reviewers": {},
-            "max_open": {"type": "integer", "minimum": 1, "maximum": 10000},
-            "note": {"type": "string", "minLength": 1, "maxLength": 10000}}}');
-    select w.* into v_old from devart.workflows w
-    where w.project_id = (select devart.current_project()) and w.name = name
-    order by w.version desc limit 1;
-    if not found then
-        perform devart_private.refuse_argument(
-            'name', format('No campaign has the name %s.', left(name, 100)), 'P0002');
-    end if;
-    v_template := devart_private.revisable_template(v_old);
-    if changes ? 'prompt' and v_template.assign -> 'has_variable_prompt' = 'true' then
-        perform devart_private.refuse_argument('prompt', 'The campaign''s prompt has placeholders, '
-            'so it is part of each assignment''s key. Add a note instead.', '55000');
-    elsif changes ? 'max_open' and v_template.max_parallel is null then
-        perform devart_private.refuse_argument(
-            'max_open', 'The campaign has no limit, so all of its assignments have begun.',
-            '55000');
-    elsif changes ? 'note'
-        and coalesce(changes ->> 'prompt', v_template.assign ->> 'prompt') is null
-    then
-        perform devart_private.refuse_argument('note', 'needs a prompt', '55000');
-    end if;
-    select coalesce(jsonb_object_agg(e.key, nullif(e.value, '""')), '{}') into changes
-    from jsonb_each(changes) e;
-    v_new := devart.create_workflow(jsonb_set(v_old.definition - 'version', '{templates}', (
-        select jsonb_agg(case when t.value ->> 'assign' is null then t.value
-            else devart_private.revised_template(t.value, changes) end order by t.ordinality)
-        from jsonb_array_elements(v_old.definition -> 'templates') with ordinality t
-    )), false, v_old.id);
-    -- The stored template has the environment in its normal form.
-    insert into devart_private.campaign_revisions
-    select v_new.id, changes || case when changes ->> 'environment' is null then '{}'
-        else jsonb_build_object('environment', jsonb_strip_nulls(k.assign -> 'environment')) end
-    from devart.task_templates k
-    where k.workflow_id = v_new.id and k.assign is not null and changes <> '{}'
-    on conflict (workflow_id) do update
-        set changes = campaign_revisions.changes || (excluded.changes - 'note');
-    delete from devart_private.campaign_failures f
-    where f.project_id = v_new.project_id and f.name = name;
-    insert into devart_private.due_runs (run_id)
-    select r.id from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
-    where w.project_id = v_new.project_id and w.name = name and r.status in ('RUNNING', 'PAUSED');
-    return jsonb_build_object('revision', v_new.version, 'message', case
-        when v_new.id = v_old.id then 'The instructions are unchanged, and the campaign continues.'
-        else format('Work that has not begun follows the revision. It is also stored as version %s '
-            'of the workflow %s, which later runs and schedules use.', v_new.version, name) end);
-end
-$$;
+-- Sends an assignment's work back, and merges the base into its pull request.
 
 -- Why a conversation cannot get a turn within its assignment's run and budget, or null.
 create or replace function devart_private.why_no_further_turn(
@@ -64878,6 +64834,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when p_issue.pull_state = 'merged' then 'Its pull request was merged.'
+        when t.status = 'DONE' then 'It has ended. To look at it again, repeat devart assign.'
         when t.status is distinct from 'WAITING'
             then format('The assignment is not open. To resume it: devart task retry %s', t.id)
         when (devart_private.rule_of_issue(p_issue)).assignable is not true
@@ -64936,7 +64893,20 @@ begin
         when v_task.needs_approval then 'Its approval to start does not cover a revision.'
         when v_task.result ->> 'outcome' = 'declined' and declined is not true
             then 'It was declined. To propose it again, name its repository with --repo.'
+        when v_is_retry and exists (
+            select from devart.workflow_runs r
+            where r.id = v_task.workflow_run_id and r.status = 'FAILED')
+                and v_task.status = 'FAILED'
+            then format('Its run has failed. To redo all of its failures: devart workflow retry %s',
+                v_task.workflow_run_id)
         when v_is_retry then null
+        -- A condition is about the base, and a turn on an open pull request has its branch.
+        when v_issue.pull_state = 'open' and nullif(
+            devart_private.instructions_of(v_issue.id, null) ->> 'only_if',
+            devart_private.instructions_of(
+                v_issue.id, devart_private.revision_of_work(v_issue.id)) ->> 'only_if') is not null
+            then format('A revised condition cannot run on an open pull request. To start again: '
+                'devart campaign close %1$s, and then devart task retry %1$s', id)
         when exists (
             select from devart_private.open_turns(v_issue.id) u
             where u.is_afresh and u.commit_id is null) then 'It has already been sent back.'
@@ -65136,6 +65106,9 @@ begin
         'has_earlier_instructions', devart_private.has_earlier_instructions(p_issue.id) is true,
         'misses_goal', (devart_private.instructions_of(p_issue.id, null) ? 'goal') is true
             and v_verdict #>> '{goal,status}' is distinct from 'met',
+        'is_empty', exists (
+            select from devart_private.pull_readings r
+            where r.issue_id = p_issue.id and r.pull -> 'changed_files' = '0'),
         'is_verified', (v_verdict -> 'is_verified' = 'true') is true,
         'is_each_commit_approved', v_ids is not null and not exists (
             select from devart_private.proposals p
@@ -65162,6 +65135,12 @@ set search_path = pg_catalog, pg_temp as $$
                 'was_ready', (bool_or(r.was_ready) or bool_or(a.action = 'ready'
                     and (a.state <> 'refused' or a.is_attempted))) is true,
                 'updates', count(*) filter (where a.action = 'update' and a.order_id = p_order_id),
+                'was_update_rejected', exists (
+                    select from devart_private.coding_turns u
+                    join devart_private.proposals p on p.task_id = u.task_id
+                    join devart_private.pull_readings l on l.pull ->> 'head' = p.parent
+                    where u.issue_id = p_issue.id and l.issue_id = p_issue.id
+                      and u.kind = 'update' and p.state = 'rejected'),
                 'was_enqueued', bool_or(a.state = 'enqueued' and a.head = r.pull ->> 'head')
                     is true,
                 'was_refused', bool_or(a.action = 'merge' and a.is_attempted
@@ -66931,7 +66910,9 @@ begin
         ), devart_private.wait_json('waiting',
             case when devart_private.is_known_needed(p_issue.id) then 'The change is needed.' end,
             'a place under --max-open', p_task.created_at));
-    elsif p_state = 'in_review' then
+    elsif p_state = 'in_review' or p_state = 'failed' and p_issue.pull_state = 'open'
+        and p_task.status = 'WAITING'
+    then
         v_status := devart_private.pull_status(p_issue);
         return v_status || jsonb_strip_nulls(jsonb_build_object(
             'state', case v_status ->> 'state' when 'unread' then 'in_review' end,
@@ -67136,16 +67117,19 @@ $$;
 create or replace function devart_private.digest_of_change(
     p_it devart_private.proposals, p_verification jsonb
 )
-returns text language sql stable
+returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select encode(sha256(convert_to(jsonb_build_array(
-        d, p_it.state, p_it.opens_pull_request, v -> 'status', v -> 'is_verified',
-        v -> 'has_no_new_failures', v -> 'is_flaky', v #> '{goal,status}', v -> 'commands_from',
-        v -> 'also_fails_without_change', v -> 'ran_same_tests', v -> 'edited_tests',
-        v -> 'unchecked_test_changes', v #> '{tests,missing}' > '0')::text, 'UTF8')), 'hex')
-    from coalesce(p_verification) v, devart_private.digest_of_diff(p_it.diff,
-        not v @> '{"is_verified": true}' or devart_private.changes_workflows(p_it.id)) d
-    where p_it.merge_commit is null and d is not null
+begin
+    return (
+        select encode(sha256(convert_to(jsonb_build_array(
+            d, p_it.state, p_it.opens_pull_request, v -> 'status', v -> 'is_verified',
+            v -> 'has_no_new_failures', v -> 'is_flaky', v #> '{goal,status}', v -> 'commands_from',
+            v -> 'also_fails_without_change', v -> 'ran_same_tests', v -> 'edited_tests',
+            v -> 'unchecked_test_changes', v #> '{tests,missing}' > '0')::text, 'UTF8')), 'hex')
+        from coalesce(p_verification) v, devart_private.digest_of_diff(p_it.diff,
+            not v @> '{"is_verified": true}' or devart_private.changes_workflows(p_it.id)) d
+        where p_it.merge_commit is null and d is not null);
+end
 $$;
 reset role;
 commit;
@@ -67591,13 +67575,16 @@ begin;
 
 -- The last proposal of a conversation. Null if it has no diff, or a later turn has taken it over.
 create or replace function devart_private.shown_proposal(p_issue_id uuid)
-returns uuid language sql stable
+returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
-        then p.id end
-    from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
-    where u.issue_id = p_issue_id and u.subject is not null
-    order by p.created_at desc limit 1
+begin
+    return (
+        select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
+            then p.id end
+        from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = p_issue_id and u.subject is not null
+        order by p.created_at desc limit 1);
+end
 $$;
 
 -- The columns for shown_proposal.
@@ -67645,6 +67632,7 @@ begin
 end
 $$;
 
+-- The functions that it calls are in PL/pgSQL, since Postgres plans an SQL function at each call.
 create or replace function devart_private.row_of_campaign(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -67656,9 +67644,10 @@ declare
 begin
     select i.* into v_issue from devart_private.assignments a
     join devart_private.coding_conversations i on i.id = a.issue_id where a.task_id = p_task.id;
-    select c.id, c.status, u.goal_on_base, (devart_private.last_proposal(c.id)).state into v_turn
+    select c.id, c.status, t.last_error, u.goal_on_base,
+        (devart_private.last_proposal(c.id)).state into v_turn
     from devart_private.current_turn_of_issue(v_issue.id) c
-    join devart_private.coding_turns u on u.task_id = c.id;
+    join devart_private.coding_turns u on u.task_id = c.id join devart.tasks t on t.id = c.id;
     if p_task.status = 'WAITING' and v_turn.status = any (devart_private.finished_statuses()) then
         v_step := devart_private.step_of_assignment(p_task);
     end if;
@@ -67675,7 +67664,9 @@ begin
         'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
             then devart_private.error_in_campaign(p_task.last_error, coalesce(v_turn.id, (
                 select a.screening_id from devart_private.assignments a
-                where a.task_id = p_task.id))) end,
+                where a.task_id = p_task.id)))
+            when v_state = 'failed' and v_step ->> 'step' = 'needs_attention'
+                then devart_private.error_in_campaign(v_turn.last_error, v_turn.id) end,
         'needs_attention', case when v_step ->> 'step' = 'needs_attention'
             then v_step -> 'detail' end,
         'goal', case when not devart_private.instructions_of(v_issue.id, null) ? 'goal' then null
@@ -67718,7 +67709,8 @@ begin
             'has_voted', exists (
                 select from devart.approval_votes v
                 where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
-        ) order by k.position, lower(r ->> 'repository') collate "C", t.id), '[]')
+        ) order by k.position, case when k.assign ->> 'repositories' is not null
+            then lower(r ->> 'repository') end collate "C", t.id), '[]')
         from unnest(p_task_ids) g (id) join devart.tasks t on t.id = g.id
         join devart.task_templates k on k.id = t.template_id
         cross join lateral devart_private.row_of_campaign(t) r
@@ -68110,6 +68102,115 @@ begin
             'shown for other repositories. Read the diffs again.', to_jsonb(group_id)), 'P0002');
     end if;
     return v_groups;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workflows/campaign_revisions.sql ----
+
+begin;
+-- Revises a campaign's instructions.
+
+-- The workflow's only template with assign. Errors: 55000.
+create or replace function devart_private.revisable_template(p_workflow devart.workflows)
+returns devart.task_templates language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_argument('name', format('The workflow %s must have exactly one '
+        'template with assign to be revised. Change its file instead.', p_workflow.name), '55000')
+    from devart.task_templates k where k.workflow_id = p_workflow.id and k.assign is not null
+    having count(*) <> 1;
+    perform devart_private.refuse_argument('name', 'The assignments of this campaign need approval '
+        'to start, and that does not cover a revision. Close it, and start a new run.', '55000')
+    from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+    where (w.project_id, w.name) = (p_workflow.project_id, p_workflow.name)
+      and r.status in ('RUNNING', 'PAUSED') and exists (
+          select from devart.tasks t
+          where t.workflow_run_id = r.id and t.kind = 'assignment' and t.needs_approval);
+    return (
+        select k from devart.task_templates k
+        where k.workflow_id = p_workflow.id and k.assign is not null);
+end
+$$;
+
+-- A template of a workflow's definition with these changes.
+create or replace function devart_private.revised_template(p_template jsonb, p_changes jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_template || jsonb_strip_nulls(jsonb_build_object(
+        'max_parallel', p_changes -> 'max_open',
+        'assign', (p_template -> 'assign') || (p_changes - 'note' - 'max_open')
+            || jsonb_strip_nulls(jsonb_build_object(
+                -- A revision's prompt has no placeholders.
+                'prompt', replace(replace(
+                    p_changes ->> 'prompt', '{{', '{{ ''{{'' }}'), '{%', '{{ ''{%'' }}'),
+                'notes', coalesce(p_template #> '{assign,notes}', '[]') || (p_changes -> 'note')))))
+$$;
+
+-- changes has any of prompt, goal, only_if, script, environment, pr_title, pr_body, labels,
+-- reviewers, max_open and note. An empty text removes its member. It also ends the campaign's hold
+-- after failures. Errors: P0002, 22023, 23505 a concurrent change, 55000, 42501.
+create or replace function devart.revise_campaign(name text, changes jsonb)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_old devart.workflows;
+    v_new devart.workflows;
+    v_template devart.task_templates;
+begin
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.check_proposed_json('changes', coalesce(changes, 'null'), '{
+        "type": "object", "additionalProperties": false, "properties": {
+            "prompt": {"type": "string", "minLength": 1}, "goal": {}, "only_if": {}, "script": {},
+            "environment": {}, "pr_title": {}, "pr_body": {}, "labels": {}, "reviewers": {},
+            "max_open": {"type": "integer", "minimum": 1, "maximum": 10000},
+            "note": {"type": "string", "minLength": 1, "maxLength": 10000}}}');
+    select w.* into v_old from devart.workflows w
+    where w.project_id = (select devart.current_project()) and w.name = name
+    order by w.version desc limit 1;
+    if not found then
+        perform devart_private.refuse_argument(
+            'name', format('No campaign has the name %s.', left(name, 100)), 'P0002');
+    end if;
+    v_template := devart_private.revisable_template(v_old);
+    if changes ? 'prompt' and v_template.assign -> 'has_variable_prompt' = 'true' then
+        perform devart_private.refuse_argument('prompt', 'The campaign''s prompt has placeholders, '
+            'so it is part of each assignment''s key. Add a note instead.', '55000');
+    elsif changes ? 'max_open' and v_template.max_parallel is null then
+        perform devart_private.refuse_argument(
+            'max_open', 'The campaign has no limit, so all of its assignments have begun.',
+            '55000');
+    elsif changes ? 'note'
+        and coalesce(changes ->> 'prompt', v_template.assign ->> 'prompt') is null
+    then
+        perform devart_private.refuse_argument('note', 'needs a prompt', '55000');
+    end if;
+    select coalesce(jsonb_object_agg(e.key, nullif(e.value, '""')), '{}') into changes
+    from jsonb_each(changes) e;
+    v_new := devart.create_workflow(jsonb_set(v_old.definition - 'version', '{templates}', (
+        select jsonb_agg(case when t.value ->> 'assign' is null then t.value
+            else devart_private.revised_template(t.value, changes) end order by t.ordinality)
+        from jsonb_array_elements(v_old.definition -> 'templates') with ordinality t
+    )), false, v_old.id);
+    -- The stored template has the environment in its normal form.
+    insert into devart_private.campaign_revisions
+    select v_new.id, changes || case when changes ->> 'environment' is null then '{}'
+        else jsonb_build_object('environment', jsonb_strip_nulls(k.assign -> 'environment')) end
+    from devart.task_templates k
+    where k.workflow_id = v_new.id and k.assign is not null and changes <> '{}'
+    on conflict (workflow_id) do update
+        set changes = campaign_revisions.changes || (excluded.changes - 'note');
+    delete from devart_private.campaign_failures f
+    where f.project_id = v_new.project_id and f.name = name;
+    insert into devart_private.due_runs (run_id)
+    select r.id from devart.workflows w join devart.workflow_runs r on r.workflow_id = w.id
+    where w.project_id = v_new.project_id and w.name = name and r.status in ('RUNNING', 'PAUSED');
+    return jsonb_build_object('revision', v_new.version, 'message', case
+        when v_new.id = v_old.id then 'The instructions are unchanged, and the campaign continues.'
+        else format('Work that has not begun follows the revision. It is also stored as version %s '
+            'of the workflow %s, which later runs and schedules use.', v_new.version, name) end);
 end
 $$;
 reset role;
@@ -78528,11 +78629,6 @@ comment on column devart.workflows.definition is
     'The definition as it was submitted.';
 comment on column devart.workflows.item_id is
     'The marketplace item that it was installed from.';
-
-comment on column devart.model_calls.finish_reason is
-    'length, content_filter or tool_calls. Null for any other end, or if it was not recorded.';
-comment on column devart.task_templates.strict_for_each is
-    'Whether for_each fails on a field of text that is not JSON. False in some old versions.';
 reset role;
 commit;
 

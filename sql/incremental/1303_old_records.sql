@@ -4,7 +4,8 @@ set local role devart_owner;
 
 -- A request that was stored as two chains of parts becomes two lists.
 create function devart_private.chain_as_list(p_day date, p_owner_id uuid, p_last uuid)
-returns uuid[] language sql stable as $$
+returns uuid[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
     with recursive chain (digest, depth) as (
         select p_last, 0
         union all

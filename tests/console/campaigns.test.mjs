@@ -72,7 +72,7 @@ async function look(name) {
 
 test("every diff is decided by keyboard, and equal changes at once", async () => {
   await row("broken").getByText("npm ci exited with 1").waitFor();
-  assert.match(await row("a1").innerText(), /Needs approval\s+Met\s+Passed\s+Agent\s+1 file/);
+  assert.match(await row("a1").innerText(), /Needs approval\s+(now|.* ago)\s+Met\s+Passed\s+Agent\s+1 file/);
   assert.doesNotMatch(await row("b-unmet").innerText(), /Passed|Met/);
   await main.getByRole("button", { name: `Review ${waiting} diffs` }).waitFor();
   await look("table");

@@ -97,6 +97,10 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
             "add --egress packages.invalid:443",
         ),
         (
+            json!({"verify": {"a": "curl -f https://packages.invalid"}}),
+            "add --egress packages.invalid:443",
+        ),
+        (
             json!({"services": "echo 2 >code", "verify": {"a": "true"}}),
             "services in .github/devart.yml failed (it changed",
         ),
@@ -116,6 +120,9 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
         let error = check(&home, &file, &[])?;
         assert!(error.contains(cause), "{file}: {error}");
     }
+    let telemetry = json!({"verify": {"a": "curl -s https://packages.invalid; exit 3"}});
+    let error = check(&home, &telemetry, &[])?;
+    assert!(error.contains("status: 3") && !error.contains("--egress"));
     assert_eq!(
         check(&home, &json!({"setup": "true && echo 2 >code\ntrue"}), &[])?,
         ""

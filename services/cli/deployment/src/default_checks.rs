@@ -63,7 +63,7 @@ async fn problems(db: &mut PgConnection) -> sqlx::Result<Vec<(String, String)>> 
                     "correct its goal, and apply the workflow again".to_owned(),
                 ));
             }
-            checked => drop(checked?),
+            checked => _ = checked?,
         }
     }
     Ok(problems)

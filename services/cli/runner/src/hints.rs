@@ -20,6 +20,8 @@ const OFFLINE: [&str; 5] = [
     "EAI_AGAIN",
     "ENETUNREACH",
 ];
+/// How clients report that a proxy has refused them, in lower case.
+const REFUSED: [&str; 4] = ["403", "forbidden", "proxy", "tunnel"];
 const ADVICE: [(&[&str], &str); 3] = [
     (
         &MISSING,
@@ -43,4 +45,10 @@ pub fn of(printed: &Printed) -> impl Iterator<Item = String> {
     let found = ADVICE.iter();
     let found = found.filter(move |(signs, _)| signs.iter().any(|it| text.contains(it)));
     found.map(|it| it.1.to_owned())
+}
+
+/// Whether the output suggests that a refused connection caused the failure.
+pub fn blames_proxy(printed: &Printed) -> bool {
+    let text = printed.ends().to_lowercase();
+    REFUSED.iter().any(|it| text.contains(it))
 }

@@ -21,6 +21,7 @@ use crate::access::Access;
 use crate::cache::Cache;
 use crate::checkout::{Goal, Repository, Stage};
 use crate::environment::{self, Variables};
+use crate::hints;
 use crate::reports::{self, Moment};
 use crate::shell::{Ended, Group, Shell};
 use crate::{directory, executable};
@@ -215,7 +216,10 @@ impl<'a> Scripts<'a> {
         for Check { name, command } in commands {
             let name = format!("verify.{name}");
             let began = Moment::now(shell.directory)?;
-            let ended = self.run(shell, group, &name, command).await?;
+            let mut ended = self.run(shell, group, &name, command).await?;
+            // Test tools also connect for telemetry and updates. The log names every refusal.
+            let is_related = hints::blames_proxy(&ended.printed);
+            ended.refusal.take_if(|_| !is_related);
             let hidden = self.count_tests(shell, began, &ended).await;
             let can_go_on = self.start != Start::Clean && ended.status.is_ok();
             let error = ended.error(&self.title(&name)).or(hidden);

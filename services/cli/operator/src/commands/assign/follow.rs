@@ -104,7 +104,10 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
         ["repository", "title", "state"].map(|name| one_line(&plain(&it[name])));
     let state = it["outcome"].as_str().unwrap_or(&state).replace('_', " ");
     let cost = decimal(&it["cost_usd"]).unwrap_or_default().normalize();
-    say!("{repository}: {title}\n{state}, ${cost} so far");
+    // The title of a campaign's task already begins with its repository.
+    let prefix = format!("{repository}: ");
+    let title = title.strip_prefix(&prefix).unwrap_or(&title);
+    say!("{prefix}{title}\n{state}, ${cost} so far");
     if let Some(goal) = it["goal"].as_str() {
         say!("goal: {}", one_line(goal));
     }
