@@ -58,8 +58,8 @@ async fn only_changed_and_always_run_files_are_reapplied() -> Result<()> {
     assert_eq!(devart_migrate::outstanding(&db.url()).await?, 1);
     let report = migrate(&db.url()).await?;
     assert_eq!(
-        report.idempotent, 4,
-        "the file, grants, limits of roles and owners"
+        report.idempotent, 5,
+        "the file, two of grants, limits of roles and owners"
     );
     assert_eq!(migrate(&db.url()).await?.idempotent, 0);
     Ok(())

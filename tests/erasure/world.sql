@@ -194,7 +194,7 @@ create function probe.multiply_call(total int) returns void language sql as $$
         where c.kind = 'settle'),
     messages as (
         insert into devart_private.model_messages
-        select m.day, m.owner_id, ids.id, m.previous, m.content
+        select m.day, m.owner_id, ids.id, m.content
         from devart_private.model_messages m, ids where m.content like '%Zorblat%')
     insert into devart_private.model_bodies select n.* from devart_private.model_bodies b, ids,
         jsonb_populate_record(b, jsonb_build_object(

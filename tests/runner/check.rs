@@ -120,7 +120,7 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
         let error = check(&home, &file, &[])?;
         assert!(error.contains(cause), "{file}: {error}");
     }
-    let telemetry = json!({"verify": {"a": "curl -s https://packages.invalid; exit 3"}});
+    let telemetry = json!({"verify": {"a": "curl -s https://packages.invalid || exit 3"}});
     let error = check(&home, &telemetry, &[])?;
     assert!(error.contains("status: 3") && !error.contains("--egress"));
     assert_eq!(

@@ -14,7 +14,7 @@ use crate::support::{Database, run_sql, sqlstate};
 const MOST: i32 = 1_000_000_000;
 
 /// Integers that nothing adds to.
-const NOT_COUNTED: [&str; 18] = [
+const NOT_COUNTED: [&str; 20] = [
     "devart.agent_sandboxes.exit_code",
     "devart.model_calls.attempt",
     "devart.model_calls.duration_ms",
@@ -27,6 +27,8 @@ const NOT_COUNTED: [&str; 18] = [
     "devart.tasks.concurrency_limit",
     "devart.tasks.lane_id",
     "devart_private.call_cost_days.lane_id",
+    "devart_private.coding_turns.failure_line",
+    "devart_private.coding_turns.revision",
     "devart_private.disk_probe.id",
     "devart_private.idempotency.status",
     "devart_private.key_queue.concurrency_limit",

@@ -90,7 +90,7 @@ async fn assign_previews_and_starts_a_campaign_through_the_api() -> Result<()> {
         &[
             "VERIFICATION",
             "acme/r2",
-            "2 assignments: 2 queued. $0 of $7 spent.",
+            "2 assignments: 1 queued, 1 waiting. $0 of $7 spent.",
         ],
     );
 
