@@ -153,6 +153,9 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
         "eligible_people" => json!([id_of("person", number)]),
         // Another one than that of the path.
         "substitute_service_id" => id_of("service", number + 5),
+        "name" if path.ends_with("/revisions") => json!("revised"),
+        "name" if path.starts_with("/api/campaigns/") => json!("campaign"),
+        "only_if" => json!("true"),
         "name" => json!(format!("named {}", Uuid::now_v7())),
         "templates" => json!([{"key": "a", "title_template": "A"}]),
         "scope" if path == "/api/budgets" => json!("task"),
