@@ -110,6 +110,8 @@ async fn only_a_change_that_keeps_every_test_passing_is_verified() -> Result<()>
         Ok(())
     };
     push(&|files| files)?;
+    site.until("select count(*) > 7 from devart_private.github_repositories")
+        .await;
     let _runner = site.start_with_toolchains(REGISTRIES)?;
 
     // A new first line changes the test files and the name of the doctest.

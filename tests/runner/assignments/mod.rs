@@ -207,7 +207,7 @@ impl Site {
     }
 
     /// Waits for a condition, and skips the delays of requeued turns meanwhile.
-    async fn until(&self, condition: &str) {
+    pub async fn until(&self, condition: &str) {
         let due = "update devart.tasks set run_at = now() where status = 'SCHEDULED'";
         eventually(condition, async || {
             let _ = self.sql(due);
