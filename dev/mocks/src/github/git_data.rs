@@ -63,7 +63,7 @@ fn reference(bare: &Bare, branch: &str) -> Result<Value> {
 
 fn commit(bare: &Bare, id: &str) -> Result<Value> {
     let shown = bare.git(&["log", "-1", "--format=%T %P%n%B", object(id)?])?;
-    let (ids, message) = shown.split_once('\n').context("not a commit")?;
+    let (ids, message) = shown.split_once('\n').unwrap_or((&shown, ""));
     let mut ids = ids
         .split_whitespace()
         .map(|it| json!({"sha": it, "url": URL, "html_url": URL}));
