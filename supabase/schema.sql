@@ -61970,7 +61970,7 @@ begin
         perform devart.report_task_failure(task_id, lease_token,
             -- A program names an unknown option first, and then prints its long usage.
             concat_ws(e'\n', v_message, nullif(case when run ->> 'output' ~ '(?ni)^usage: '
-                then substring(left(run ->> 'output', 600) from '(?i)^(.*?)(?:\nusage: |$)')
+                then substring(left(run ->> 'output', 600) from e'(?i)^(.*?)(?:\nusage: |$)')
                 else right(run ->> 'output', 2000) end, '')), false);
     elsif v_ends then
         perform devart.complete_task(task_id, lease_token, to_jsonb(v_message));
