@@ -113,6 +113,7 @@ struct Book {
     received: Mutex<Vec<Received>>,
     /// For requests with these words in method and path.
     troubles: Mutex<Vec<(String, Trouble)>>,
+    latency: Mutex<Duration>,
     tells: bool,
 }
 
@@ -162,6 +163,7 @@ impl StandIn {
             world: Mutex::default(),
             received: Mutex::default(),
             troubles: Mutex::default(),
+            latency: Mutex::default(),
             tells,
         });
         let served = Arc::clone(&book);
@@ -226,6 +228,11 @@ impl StandIn {
     /// From now on, a new token gets 404 from hosted repositories for this long.
     pub fn delay_tokens(&self, delay: Duration) {
         lock(&self.book.world).grants.delay = delay;
+    }
+
+    /// From now on, every request waits this long, including those of git.
+    pub fn add_latency(&self, latency: Duration) {
+        *lock(&self.book.latency) = latency;
     }
 
     /// From now on, git gets 401 without a token, as it does from an address that GitHub throttles.
@@ -329,6 +336,10 @@ impl Book {
         self: Arc<Self>,
         request: Request<Incoming>,
     ) -> io::Result<axum::response::Response> {
+        let latency = *lock(&self.latency);
+        if !latency.is_zero() {
+            tokio::time::sleep(latency).await;
+        }
         let path = request.uri().path();
         if let Some(job) = path.strip_prefix("/_logs/") {
             let log = job.parse().ok().and_then(|it| lock(&self.world).log(it));

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use devart_kit::http_client;
-use devart_mocks::github::{StandIn, Trouble};
+use devart_mocks::github::StandIn;
 use devart_tests::support::wait::eventually;
 use reqwest::{Client, Method};
 use serde_json::{Value, json};
@@ -75,14 +75,13 @@ pub async fn run(cluster: &BenchCluster, count: u32, report: &mut Report) -> Res
     })
     .await;
 
+    github.add_latency(LATENCY);
     for (script, what, target) in [
         ("", "a dry run", 1.25),
         (SCRIPT, "a script with its tests", 1.5),
     ] {
         let mut seconds = [Vec::new(), Vec::new()];
         for turn in turns(3) {
-            github.recover();
-            github.plan("", (0..50 * count).map(|_| Trouble::Slow(LATENCY)));
             let (elapsed, needed) = match turn {
                 0 => shell_loop(&github, &names, script).await?,
                 _ => bench.dry_run(script).await?,
