@@ -1,7 +1,9 @@
 //! The router: endpoints, API documentation and middleware.
 
 use axum::Router;
+use axum::body::Bytes;
 use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::routing::get;
 use devart_api_access::sign_in::providers::IdentityProviders;
@@ -11,7 +13,7 @@ use tower_http::cors::CorsLayer;
 use utoipa::OpenApi;
 use utoipa::openapi::OpenApi as Document;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_swagger_ui::SwaggerUi;
+use utoipa_swagger_ui::{Config, SwaggerUi};
 
 use crate::console;
 use crate::http::{address_limit, base_path, observe, security_headers, timeout, token_cors};
@@ -22,13 +24,16 @@ pub fn router(
     state: AppState,
     providers: Option<IdentityProviders>,
     cors: Option<CorsLayer>,
-) -> Router {
+) -> serde_json::Result<Router> {
     let (endpoints, document) = endpoints(providers).split_for_parts();
-    let document = with_optional_bodies(document);
+    // The document's structures take many times the memory of its text.
+    let document = Bytes::from(with_optional_bodies(document).to_json()?);
+    let send_document = move || async move { ([(CONTENT_TYPE, "application/json")], document) };
     let mcp = devart_api_mcp::router(endpoints.clone().with_state(state.clone()));
     let router = endpoints
         .merge(mcp)
-        .merge(SwaggerUi::new(DOCS_PATH).url(DOCUMENT_PATH, document))
+        .merge(SwaggerUi::new(DOCS_PATH).config(Config::from(DOCUMENT_PATH)))
+        .route(DOCUMENT_PATH, get(send_document))
         .method_not_allowed_fallback(method_not_allowed)
         .layer(from_fn_with_state(
             state.clone(),
@@ -54,7 +59,7 @@ pub fn router(
         .layer(from_fn_with_state(state.clone(), security_headers::add))
         .layer(from_fn(observe::observe))
         .with_state(state);
-    base_path::accept(prefix, router)
+    Ok(base_path::accept(prefix, router))
 }
 
 /// `providers` is `None` with Supabase Auth.

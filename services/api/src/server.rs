@@ -16,6 +16,7 @@ use devart_api_base::state::AppState;
 use devart_kit::config::comma_separated;
 use devart_kit::connections::{self, Handlers, Tls};
 use devart_kit::listener::{Listener, Wakeups};
+use devart_kit::memory;
 use devart_kit::startup_check::StartupCheck;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::{TcpListener, TcpSocket};
@@ -89,11 +90,13 @@ pub async fn serve(
         });
     }
     let handlers = Handlers {
-        router: app::router(state.clone(), providers, cors),
+        router: app::router(state.clone(), providers, cors)?,
         turned_away: too_many_connections,
         tls,
         unreadable,
     };
+    // Building the router has freed the structures of the OpenAPI document.
+    memory::give_free_memory_back();
     let (scheme, bind) = (
         if state.speaks_tls { "https" } else { "http" },
         socket.local_addr()?,
