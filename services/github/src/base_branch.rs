@@ -44,8 +44,8 @@ impl BaseBranch {
                 ),
             }));
         };
-        let root = remote.commit(&commit).await?.tree.sha;
-        let trees = Trees::read(remote, root, &[PATH, submodules::PATH]).await?;
+        // GitHub lists a commit's tree by the commit's id too, which saves a request.
+        let trees = Trees::read(remote, commit.clone(), &[PATH, submodules::PATH]).await?;
         Ok(Self {
             name: name.to_owned(),
             is_default: name == default,

@@ -239,6 +239,13 @@ async fn only_a_clear_answer_rules_a_repository_out() -> Result<()> {
             "needed",
             "",
         ),
+        // The fetch has just used the API's port in the same sandbox.
+        (
+            change,
+            r#"--only-if "test -e code </dev/tcp/127.0.0.1/${DEVART_API_URL##*:}""#,
+            "failed",
+            "Connection refused",
+        ),
     ]
     .into_iter()
     .enumerate()

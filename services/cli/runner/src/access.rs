@@ -12,8 +12,6 @@ pub struct Access {
     pub readable: Option<PathBuf>,
     /// Whether `HOME` has the same path for every task. Cached files contain that path.
     pub has_fixed_home: bool,
-    /// Whether the hosts of `--egress` are closed to it.
-    pub is_offline: bool,
 }
 
 impl Access {

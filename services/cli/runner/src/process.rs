@@ -82,6 +82,9 @@ impl Process {
         BTreeSet::new()
     }
 
+    /// Only a sandbox has a network of its own.
+    pub async fn disconnect(&mut self) {}
+
     pub fn tree(&self) -> Tree {
         self.groups.clone()
     }

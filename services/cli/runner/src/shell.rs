@@ -41,6 +41,11 @@ pub struct Group {
 }
 
 impl Group {
+    /// Takes the network from a sandbox for good.
+    pub async fn disconnect(&mut self) {
+        self.process.disconnect().await;
+    }
+
     pub async fn end(self) {
         self.process.end().await;
         for output in self.outputs {

@@ -12,7 +12,7 @@ use crate::refusal::Refusal;
 use crate::remote::Remote;
 
 pub struct Trees {
-    /// The id of the parent's tree.
+    /// The id by which the root was read.
     pub root: String,
     /// By path, which is empty for the root.
     folders: BTreeMap<String, Tree>,

@@ -160,6 +160,11 @@ impl Process {
         self.refused.send_replace(BTreeSet::new())
     }
 
+    /// Closes the proxies and their connections, which are a sandbox's only network.
+    pub async fn disconnect(&mut self) {
+        self.proxies.shutdown().await;
+    }
+
     /// The command's processes.
     pub fn tree(&self) -> Tree {
         self.tree.clone()

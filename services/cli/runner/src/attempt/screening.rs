@@ -8,7 +8,7 @@ use tokio::sync::oneshot::Receiver;
 
 use super::{Attempt, Outcome};
 use crate::access::Access;
-use crate::checkout::{Checkout, Goal, Repository, Stage};
+use crate::checkout::{Checkout, Goal, Repository};
 use crate::directory::{self, Directory};
 use crate::obstacle::Interruption;
 use crate::scripts::{Run, Scripts, Start};
@@ -56,22 +56,28 @@ impl Attempt<'_> {
         let secrets = [token].into_iter().chain(self.program.secrets.clone());
         let shell = &mut self.shell(&directory.path, secrets.collect(), interrupted);
         let repository = Repository::create(base, &directory.path)?;
-        if let Err(error) = repository.run(shell, Stage::FetchOne(&remote)).await {
-            return Err(self.failed_fetch(&remote, error).await);
-        }
         let variables = environment::with(&self.program.passed);
         let scripts = Scripts::new(base.file(), &repository, Start::Clean, variables);
-        let offline = Access {
-            is_offline: true,
+        // A sandbox takes longer to start than most searches take, so the fetch shares theirs.
+        let access = Access {
+            services: vec![remote.url.clone()],
             ..Access::for_scripts()
         };
-        for check in checks {
-            let mut group = shell.open(&offline).await?;
-            let run = scripts.run_goal(shell, &mut group, check).await;
-            group.end().await;
-            self.report_on_base(&run?).await?;
-        }
-        Ok(())
+        let mut group = shell.open(&access).await?;
+        let searching = async {
+            if let Err(error) = repository.fetch_one(shell, &mut group, &remote).await {
+                return Err(self.failed_fetch(&remote, error).await);
+            }
+            group.disconnect().await;
+            for check in checks {
+                let run = scripts.run_goal(shell, &mut group, check).await?;
+                self.report_on_base(&run).await?;
+            }
+            Ok(())
+        };
+        let outcome = searching.await;
+        group.end().await;
+        outcome
     }
 
     /// Reports a run before any change. The error is the outcome of a turn that it has ended.

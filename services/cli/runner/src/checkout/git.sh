@@ -234,8 +234,9 @@ carry() {
     [ -z "$MERGE" ] || commands_git update-ref HEAD "$(start)"
 }
 
-# In a fresh checkout: commits the change that $REMOTE has collected, with the message $1.
+# Makes a fresh checkout, and commits the change that $REMOTE has collected, with the message $1.
 commit_change() {
+    fetch
     patched "$COMMIT" "$REMOTE/proposal.patch" >"$GIT_DIR/carried"
     change=$(git commit-tree -p "$COMMIT" ${MERGE:+-p "$MERGE"} -m "$1" "$(carried)")
     # Every file is written again, because the change may have edited .gitattributes.

@@ -15,7 +15,7 @@ use crate::access::Access;
 use crate::directory::{OWN_FOLDER, REPOSITORY};
 use crate::environment;
 use crate::files::MAX_BYTES;
-use crate::shell::Shell;
+use crate::shell::{Group, Shell};
 
 /// Names the earlier turn's side in conflict markers.
 pub const CONFLICT_LABEL: &str = "the unpublished change of an earlier turn";
@@ -57,8 +57,6 @@ const OUTAGE_SIGNS: [&str; 12] = [
 #[derive(Clone, Copy)]
 pub enum Stage<'a> {
     Fetch(&'a Remote),
-    /// Checks out the commit without its history.
-    FetchOne(&'a Remote),
     /// Adds this commit to a repository that has been fetched.
     Download(&'a Remote, &'a str),
     /// Checks out the submodule at this path.
@@ -72,7 +70,7 @@ pub enum Stage<'a> {
     Collect,
     Recollect,
     MergeBase,
-    /// Commits the change that another repository has collected, with this message.
+    /// Fetches from another repository, and commits the change that it has collected, with this message.
     CommitChange(&'a Remote, &'a str),
 }
 
@@ -111,7 +109,6 @@ impl<'a> Repository<'a> {
     pub async fn run(&self, shell: &mut Shell<'_>, stage: Stage<'_>) -> Result<()> {
         let (arguments, remote) = match stage {
             Stage::Fetch(remote) => (vec!["fetch"], Some(remote)),
-            Stage::FetchOne(remote) => (vec!["fetch_one"], Some(remote)),
             Stage::Download(remote, commit) => (vec!["download", commit], Some(remote)),
             Stage::Submodule(remote, path) => (vec!["submodule", path], Some(remote)),
             Stage::HideConfiguration => (vec!["hide_configuration"], None),
@@ -140,13 +137,28 @@ impl<'a> Repository<'a> {
         };
         let name = &self.checkout.repository;
         Err(GitFailed(cause)).context(match stage {
-            Stage::Fetch(_) | Stage::FetchOne(_) | Stage::Download(..) => {
-                format!("cannot fetch {name}")
-            }
+            Stage::Fetch(_) | Stage::Download(..) => format!("cannot fetch {name}"),
             Stage::Submodule(_, path) => format!("cannot fetch the submodule {path:?}"),
             Stage::MergeBase => format!("cannot merge the base branch of {name}"),
             _ => format!("git cannot read the checkout of {name}"),
         })
+    }
+
+    /// Checks out the commit without its history, in a group that can reach `remote`.
+    pub async fn fetch_one(
+        &self,
+        shell: &mut Shell<'_>,
+        group: &mut Group,
+        remote: &Remote,
+    ) -> Result<()> {
+        let command = self.command(&["fetch_one"], Some(remote));
+        let ended = shell.run_script(group, command).await?;
+        let cause = match ended.status {
+            Ok(status) if status.success() => return Ok(()),
+            Ok(_) => ended.printed.ends(),
+            Err(timeout) => timeout,
+        };
+        Err(GitFailed(cause)).context(format!("cannot fetch {}", self.checkout.repository))
     }
 
     /// The commit at which the branch left, or last merged, the base branch.

@@ -97,9 +97,6 @@ impl Sandbox {
             services: access.services.iter().filter_map(|it| host(it)).collect(),
             ..self.confinement()
         };
-        if access.is_offline {
-            confinement.egress = Egress::read(&[])?;
-        }
         let home = directory.join("home");
         if access.has_fixed_home {
             confinement.aliases.push((home, FIXED_HOME.into()));

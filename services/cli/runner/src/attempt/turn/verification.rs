@@ -265,7 +265,6 @@ impl Turn<'_, '_> {
             self.repository.as_remote(),
             Repository::create(checkout, &directory.path)?,
         );
-        fresh.run(shell, Stage::Fetch(&source)).await?;
         if let Some(Draft { change, text, .. }) = draft {
             let message = text
                 .commit_message
@@ -278,6 +277,8 @@ impl Turn<'_, '_> {
                 fresh.text("carried")? == change.tree,
                 "the fresh checkout does not have the proposed tree"
             );
+        } else {
+            fresh.run(shell, Stage::Fetch(&source)).await?;
         }
         for path in &self.checked_out.submodules {
             fresh.run(shell, Stage::Submodule(&source, path)).await?;
