@@ -46,7 +46,11 @@ pub async fn run(it: &Assign, prompt: Option<&str>) -> Result<()> {
     if !it.follow {
         warn!("To see its progress: devart workflow status {id} --follow");
         let name = quoted(&plain(&definition["name"]));
-        warn!("To review and merge its changes: devart campaign status {name}");
+        let purpose = match assign["dry_run"] == true {
+            true => "see its results",
+            false => "review and merge its changes",
+        };
+        warn!("To {purpose}: devart campaign status {name}");
         return Ok(());
     }
     follow::show(&remote, id.parse()?, true).await
