@@ -58010,12 +58010,15 @@ create or replace trigger github_rules_audit after insert or update or delete
 create or replace function devart_private.rule_of_repository(
     p_repository text, p_event text, p_action text default null
 )
-returns devart.github_rules language sql stable
+returns devart.github_rules language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select r.* from devart.github_rules r
-    where r.event in (p_event, p_event || '.' || p_action) and lower(r.repository) in (
-        lower(p_repository), lower(split_part(p_repository, '/', 1)) || '/*', '*')
-    order by r.repository = '*', r.repository like '%/*', r.event = p_event limit 1
+begin
+    return (
+        select r from devart.github_rules r
+        where r.event in (p_event, p_event || '.' || p_action) and lower(r.repository) in (
+            lower(p_repository), lower(split_part(p_repository, '/', 1)) || '/*', '*')
+        order by r.repository = '*', r.repository like '%/*', r.event = p_event limit 1);
+end
 $$;
 
 -- Whether devart publishes agents' changes on this branch or ref. No rule trusts it.
@@ -60465,7 +60468,9 @@ begin;
 -- The revisions that apply to a run. Each is named by the version of the workflow that it stored.
 create or replace function devart_private.revisions_of_run(p_run_id uuid)
 returns table (version int, changes jsonb) language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_column
 begin
     return query
@@ -60481,7 +60486,9 @@ $$;
 -- have `revised` if a revision has changed the prompt or added a note. Null for an issue.
 create or replace function devart_private.instructions_of(p_issue_id uuid, p_revision int)
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_task constant devart.tasks := (
         select t from devart_private.assignments a join devart.tasks t on t.id = a.task_id
@@ -60548,7 +60555,9 @@ $$;
 -- A revision of the labels, the reviewers or the description is only for later pull requests.
 create or replace function devart_private.has_earlier_instructions(p_issue_id uuid)
 returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_newest constant int := (
         select max(r.version)
@@ -61073,11 +61082,14 @@ begin;
 -- The turns of a conversation: starting and cancelling them.
 
 create or replace function devart_private.issue_of_task(p_task_id uuid)
-returns devart_private.coding_conversations language sql stable
+returns devart_private.coding_conversations language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.coding_turns u
-    join devart_private.coding_conversations i on i.id = u.issue_id
-    where u.task_id = p_task_id
+begin
+    return (
+        select i from devart_private.coding_turns u
+        join devart_private.coding_conversations i on i.id = u.issue_id
+        where u.task_id = p_task_id);
+end
 $$;
 
 create or replace function devart_private.open_turns(p_issue_id uuid)
@@ -62340,6 +62352,19 @@ begin
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
     end if;
+    v_issue := devart_private.issue_of_task(task_id);
+    v_checkout := v_checkout || jsonb_build_object(
+        'commit', null, 'branch', v_issue.branch, 'issue_number', v_issue.number);
+    v_awaits_bridge := devart_private.awaits_base(v_turn);
+    -- The caller repeats its request until the bridge has responded, so that case is kept cheap.
+    if v_awaits_bridge and exists (
+        select from devart_private.outbox o
+        where o.topic = 'github.checkout'
+          and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
+          and o.buried_at is null and o.payload ->> 'id' = task_id::text
+    ) then
+        return v_checkout;
+    end if;
     v_turn :=
         devart_private.note_features(v_turn, v_task.agent_id, lease_token, runs_goals, features);
     v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
@@ -62348,14 +62373,7 @@ begin
     elsif inferred is not null then
         v_turn := devart_private.store_inferred_commands(v_turn, inferred);
     end if;
-    v_issue := devart_private.issue_of_task(task_id);
-    v_awaits_bridge := devart_private.awaits_base(v_turn);
-    if v_awaits_bridge and not exists (
-        select from devart_private.outbox o
-        where o.topic = 'github.checkout'
-          and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
-          and o.buried_at is null and o.payload ->> 'id' = task_id::text
-    ) then
+    if v_awaits_bridge then
         if not devart_private.message_about_issue(
             'github.checkout', v_issue, jsonb_build_object(
                 'id', task_id, 'base', v_issue.base, 'kind', v_turn.kind,
@@ -62365,14 +62383,14 @@ begin
         ) then
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
         end if;
+        return v_checkout;
     end if;
     select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id,
         'merge_commit', devart_private.merge_in_patch(u.task_id))
     into v_patch from devart_private.coding_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || devart_private.plan_of_turn(v_task, v_turn, v_issue) || jsonb_build_object(
-        'commit', case when not v_awaits_bridge then v_turn.commit_id end,
-        'branch', v_issue.branch, 'issue_number', v_issue.number,
+        'commit', v_turn.commit_id,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,
@@ -62687,7 +62705,9 @@ $$;
 create or replace function devart_private.current_turn_of_issue(p_issue_id uuid)
 returns table (id uuid, status devart.task_status, turns bigint, first_at timestamptz)
 language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_column
 begin
     return query
@@ -64185,19 +64205,26 @@ begin;
 create or replace function devart_private.work_of_template(
     p_template devart.task_templates, p_prompt text
 )
-returns bytea language sql stable
+returns bytea language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select sha256(convert_to(jsonb_build_array(w.project_id, w.name, p_template.key,
-        case when p_template.assign -> 'has_variable_prompt' = 'true' then p_prompt end
-    )::text, 'UTF8'))
-    from devart.workflows w where w.id = p_template.workflow_id
+begin
+    return (
+        select sha256(convert_to(jsonb_build_array(w.project_id, w.name, p_template.key,
+            case when p_template.assign -> 'has_variable_prompt' = 'true' then p_prompt end
+        )::text, 'UTF8'))
+        from devart.workflows w where w.id = p_template.workflow_id);
+end
 $$;
 
 -- The work of an assignment as other runs have rendered it, when its repository had another name.
 -- A prompt can have the name with or without the owner.
 create or replace function devart_private.work_under_other_names(p_task_id uuid, p_repository text)
-returns setof bytea language sql stable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+returns setof bytea language plpgsql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_hashjoin = off
+set enable_mergejoin = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
     select distinct devart_private.work_of_template(k, regexp_replace(t.description,
         '(?<![\w-])' || replace(n.own, '.', '\.') || '(?![\w-])', n.other, 'g'))
     from devart.tasks t join devart.task_templates k on k.id = t.template_id, lateral (
@@ -64210,7 +64237,8 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
         ) m (name), coalesce(t.payload ->> 'repository') w (name), lateral (values
             (w.name, m.name), (split_part(w.name, '/', 2), split_part(m.name, '/', 2))
         ) n (own, other)
-    where t.id = p_task_id and k.assign -> 'has_variable_prompt' = 'true' and n.own <> n.other
+    where t.id = p_task_id and k.assign -> 'has_variable_prompt' = 'true' and n.own <> n.other;
+end
 $$;
 
 -- Of the keys that an assignment could have, one that is taken, or else one that is in use.
@@ -64405,8 +64433,11 @@ $$;
 create or replace function devart_private.begin_conversation(
     p_project_id uuid, p_repository text, p_title text, p_base text
 )
-returns uuid language sql
+returns uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
     insert into devart_private.coding_conversations (
         project_id, repository, name, title, base, conversation, branch)
     select p_project_id, lower(p_repository), p_repository, p_title, p_base,
@@ -64414,7 +64445,9 @@ set search_path = pg_catalog, pg_temp as $$
         concat((devart_private.rule_of_repository(p_repository, 'work')).branch_prefix,
             'devart/task-', h)
     from left(gen_random_uuid()::text, 8) h
-    returning id
+    returning id into v_id;
+    return v_id;
+end
 $$;
 
 -- The turn that finished last.
@@ -67633,9 +67666,12 @@ end
 $$;
 
 -- The functions that it calls are in PL/pgSQL, since Postgres plans an SQL function at each call.
+-- Their plans must use indexes, because a session keeps those that it made for small tables.
 create or replace function devart_private.row_of_campaign(p_task devart.tasks)
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_issue devart_private.coding_conversations;
     v_turn record;

@@ -4,19 +4,26 @@
 create or replace function devart_private.work_of_template(
     p_template devart.task_templates, p_prompt text
 )
-returns bytea language sql stable
+returns bytea language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select sha256(convert_to(jsonb_build_array(w.project_id, w.name, p_template.key,
-        case when p_template.assign -> 'has_variable_prompt' = 'true' then p_prompt end
-    )::text, 'UTF8'))
-    from devart.workflows w where w.id = p_template.workflow_id
+begin
+    return (
+        select sha256(convert_to(jsonb_build_array(w.project_id, w.name, p_template.key,
+            case when p_template.assign -> 'has_variable_prompt' = 'true' then p_prompt end
+        )::text, 'UTF8'))
+        from devart.workflows w where w.id = p_template.workflow_id);
+end
 $$;
 
 -- The work of an assignment as other runs have rendered it, when its repository had another name.
 -- A prompt can have the name with or without the owner.
 create or replace function devart_private.work_under_other_names(p_task_id uuid, p_repository text)
-returns setof bytea language sql stable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+returns setof bytea language plpgsql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_hashjoin = off
+set enable_mergejoin = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
     select distinct devart_private.work_of_template(k, regexp_replace(t.description,
         '(?<![\w-])' || replace(n.own, '.', '\.') || '(?![\w-])', n.other, 'g'))
     from devart.tasks t join devart.task_templates k on k.id = t.template_id, lateral (
@@ -29,7 +36,8 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
         ) m (name), coalesce(t.payload ->> 'repository') w (name), lateral (values
             (w.name, m.name), (split_part(w.name, '/', 2), split_part(m.name, '/', 2))
         ) n (own, other)
-    where t.id = p_task_id and k.assign -> 'has_variable_prompt' = 'true' and n.own <> n.other
+    where t.id = p_task_id and k.assign -> 'has_variable_prompt' = 'true' and n.own <> n.other;
+end
 $$;
 
 -- Of the keys that an assignment could have, one that is taken, or else one that is in use.

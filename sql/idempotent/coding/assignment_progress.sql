@@ -13,8 +13,11 @@ $$;
 create or replace function devart_private.begin_conversation(
     p_project_id uuid, p_repository text, p_title text, p_base text
 )
-returns uuid language sql
+returns uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
     insert into devart_private.coding_conversations (
         project_id, repository, name, title, base, conversation, branch)
     select p_project_id, lower(p_repository), p_repository, p_title, p_base,
@@ -22,7 +25,9 @@ set search_path = pg_catalog, pg_temp as $$
         concat((devart_private.rule_of_repository(p_repository, 'work')).branch_prefix,
             'devart/task-', h)
     from left(gen_random_uuid()::text, 8) h
-    returning id
+    returning id into v_id;
+    return v_id;
+end
 $$;
 
 -- The turn that finished last.

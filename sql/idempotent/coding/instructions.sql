@@ -3,7 +3,9 @@
 -- The revisions that apply to a run. Each is named by the version of the workflow that it stored.
 create or replace function devart_private.revisions_of_run(p_run_id uuid)
 returns table (version int, changes jsonb) language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_column
 begin
     return query
@@ -19,7 +21,9 @@ $$;
 -- have `revised` if a revision has changed the prompt or added a note. Null for an issue.
 create or replace function devart_private.instructions_of(p_issue_id uuid, p_revision int)
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_task constant devart.tasks := (
         select t from devart_private.assignments a join devart.tasks t on t.id = a.task_id
@@ -86,7 +90,9 @@ $$;
 -- A revision of the labels, the reviewers or the description is only for later pull requests.
 create or replace function devart_private.has_earlier_instructions(p_issue_id uuid)
 returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_newest constant int := (
         select max(r.version)

@@ -187,6 +187,19 @@ begin
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
     end if;
+    v_issue := devart_private.issue_of_task(task_id);
+    v_checkout := v_checkout || jsonb_build_object(
+        'commit', null, 'branch', v_issue.branch, 'issue_number', v_issue.number);
+    v_awaits_bridge := devart_private.awaits_base(v_turn);
+    -- The caller repeats its request until the bridge has responded, so that case is kept cheap.
+    if v_awaits_bridge and exists (
+        select from devart_private.outbox o
+        where o.topic = 'github.checkout'
+          and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
+          and o.buried_at is null and o.payload ->> 'id' = task_id::text
+    ) then
+        return v_checkout;
+    end if;
     v_turn :=
         devart_private.note_features(v_turn, v_task.agent_id, lease_token, runs_goals, features);
     v_declined := devart_private.decline_unless_goal_runs(task_id, lease_token);
@@ -195,14 +208,7 @@ begin
     elsif inferred is not null then
         v_turn := devart_private.store_inferred_commands(v_turn, inferred);
     end if;
-    v_issue := devart_private.issue_of_task(task_id);
-    v_awaits_bridge := devart_private.awaits_base(v_turn);
-    if v_awaits_bridge and not exists (
-        select from devart_private.outbox o
-        where o.topic = 'github.checkout'
-          and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
-          and o.buried_at is null and o.payload ->> 'id' = task_id::text
-    ) then
+    if v_awaits_bridge then
         if not devart_private.message_about_issue(
             'github.checkout', v_issue, jsonb_build_object(
                 'id', task_id, 'base', v_issue.base, 'kind', v_turn.kind,
@@ -212,14 +218,14 @@ begin
         ) then
             perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
         end if;
+        return v_checkout;
     end if;
     select jsonb_build_object('task_id', u.task_id, 'file_id', f, 'parent', u.commit_id,
         'merge_commit', devart_private.merge_in_patch(u.task_id))
     into v_patch from devart_private.coding_turns u, devart_private.patch_of_turn(u.task_id) f
     where u.task_id = v_turn.continues and num_nulls(f, u.commit_id) = 0;
     return v_checkout || devart_private.plan_of_turn(v_task, v_turn, v_issue) || jsonb_build_object(
-        'commit', case when not v_awaits_bridge then v_turn.commit_id end,
-        'branch', v_issue.branch, 'issue_number', v_issue.number,
+        'commit', v_turn.commit_id,
         'patch', v_patch, 'base_ref', v_turn.base_ref, 'base_commit', v_turn.base_commit,
         'merge_commit', v_turn.merge_commit, 'pull_request_title', v_turn.pull_request_title,
         'pull_base_ref', v_turn.pull_base_ref, 'pull_base_commit', v_turn.pull_base_commit,

@@ -49,7 +49,9 @@ $$;
 create or replace function devart_private.current_turn_of_issue(p_issue_id uuid)
 returns table (id uuid, status devart.task_status, turns bigint, first_at timestamptz)
 language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_column
 begin
     return query

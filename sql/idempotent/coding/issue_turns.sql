@@ -1,11 +1,14 @@
 -- The turns of a conversation: starting and cancelling them.
 
 create or replace function devart_private.issue_of_task(p_task_id uuid)
-returns devart_private.coding_conversations language sql stable
+returns devart_private.coding_conversations language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.* from devart_private.coding_turns u
-    join devart_private.coding_conversations i on i.id = u.issue_id
-    where u.task_id = p_task_id
+begin
+    return (
+        select i from devart_private.coding_turns u
+        join devart_private.coding_conversations i on i.id = u.issue_id
+        where u.task_id = p_task_id);
+end
 $$;
 
 create or replace function devart_private.open_turns(p_issue_id uuid)

@@ -10,12 +10,15 @@ create or replace trigger github_rules_audit after insert or update or delete
 create or replace function devart_private.rule_of_repository(
     p_repository text, p_event text, p_action text default null
 )
-returns devart.github_rules language sql stable
+returns devart.github_rules language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select r.* from devart.github_rules r
-    where r.event in (p_event, p_event || '.' || p_action) and lower(r.repository) in (
-        lower(p_repository), lower(split_part(p_repository, '/', 1)) || '/*', '*')
-    order by r.repository = '*', r.repository like '%/*', r.event = p_event limit 1
+begin
+    return (
+        select r from devart.github_rules r
+        where r.event in (p_event, p_event || '.' || p_action) and lower(r.repository) in (
+            lower(p_repository), lower(split_part(p_repository, '/', 1)) || '/*', '*')
+        order by r.repository = '*', r.repository like '%/*', r.event = p_event limit 1);
+end
 $$;
 
 -- Whether devart publishes agents' changes on this branch or ref. No rule trusts it.

@@ -60,9 +60,12 @@ end
 $$;
 
 -- The functions that it calls are in PL/pgSQL, since Postgres plans an SQL function at each call.
+-- Their plans must use indexes, because a session keeps those that it made for small tables.
 create or replace function devart_private.row_of_campaign(p_task devart.tasks)
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_issue devart_private.coding_conversations;
     v_turn record;

@@ -36,9 +36,9 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Get a task's checkout
 ///
-/// Repeat the request until it has a commit. Returns 404 if the task has no checkout. A turn with
-/// a goal is declined unless `runs_goals` is true, and the response is then 409 `lease_lost`.
-/// So is any turn of a `devart agent run` that is too old for this server.
+/// Repeat the request until it has a commit, since it is incomplete before that. Returns 404 if the
+/// task has no checkout. A turn with a goal is declined unless `runs_goals` is true, and the response
+/// is then 409 `lease_lost`. So is any turn of a `devart agent run` that is too old for this server.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/checkout", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = CheckoutRequest, responses((status = 200, body = Checkout), Problems),
