@@ -164,12 +164,14 @@ def run_a_task_in_the_runner() -> None:
 
 def approve_across_a_restart(key: str) -> None:
     """Check that a task that waits for approval survives a restart, and pays for one call."""
+    # The only admin has created both the agent and the task.
+    cli("settings set self_approval true")
     task = cli("task create first --capability chat")
     attempt(key)
     assert (status(task), emails) == ("AWAITING_APPROVAL", [])
     sh("docker compose restart")
     assert_all_services_work()
-    cli(f"approve --task {task}")
+    cli(f"approve --task {task} --as admin@devart.local")
     attempt(key)
     assert (status(task), model_calls, emails) == ("DONE", ["first"], ["About first"])
 
@@ -190,7 +192,7 @@ def back_up_and_restore(key: str) -> None:
     """Check that an email that was sent after the backup is not sent again after the restore."""
     task = cli("task create second --capability chat")
     attempt(key)
-    cli(f"approve --task {task}")
+    cli(f"approve --task {task} --as admin@devart.local")
     sh(block("backup.md", "./backup"))
     [backup] = (project / "backups").iterdir()
     assert not [it for it in (backup, *backup.iterdir()) if it.stat().st_mode & 0o077]
