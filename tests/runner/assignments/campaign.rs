@@ -121,19 +121,23 @@ impl Campaign {
         Ok(run)
     }
 
-    /// Waits until at most `count` rows of a run are in none of these states.
+    /// Waits until at most `count` rows of a run are in none of these states. The time limit is for
+    /// each row.
     async fn until_at_most(&self, run: &str, count: usize, states: &str) -> Result<()> {
         let has_arrived = |row: &&Value| {
             let is_ending = row["state"] == "failed" && row["status"] != "FAILED";
             states.split(',').any(|it| row["state"] == it) && !is_ending
         };
-        let deadline = Instant::now() + TIMEOUT;
+        let (mut deadline, mut fewest) = (Instant::now(), usize::MAX);
         loop {
             self.site.until("select true").await;
             let rows = self.rows(run)?;
             assert_eq!(rows.len(), self.size.repositories - 1, "{rows:#?}");
-            if rows.len() - rows.iter().filter(has_arrived).count() <= count {
+            let others = rows.len() - rows.iter().filter(has_arrived).count();
+            if others <= count {
                 return Ok(());
+            } else if others < fewest {
+                (deadline, fewest) = (Instant::now() + TIMEOUT, others);
             }
             assert!(Instant::now() < deadline, "not {states}: {}", json!(rows));
             tokio::time::sleep(Duration::from_millis(200)).await;

@@ -51,6 +51,10 @@ async fn follow(repositories: usize) -> Result<()> {
     // The command asks on a terminal.
     site.sh(&format!("echo yes | script -qec '{merge}' /dev/null"))?
         .ok();
+    for opened in 1..=repositories {
+        let count = "select count(pull_number) from devart_private.coding_conversations";
+        site.until(&format!("select ({count}) >= {opened}")).await;
+    }
     for merged in 1..=repositories {
         site.until(&format!(
             "with hurried as ({HURRY}) select count(*) >= {merged} from devart.tasks
