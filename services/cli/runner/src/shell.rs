@@ -41,7 +41,7 @@ pub struct Group {
 }
 
 impl Group {
-    /// Takes the network from a sandbox for good.
+    /// Closes a sandbox's network. It cannot be opened again.
     pub async fn disconnect(&mut self) {
         self.process.disconnect().await;
     }
