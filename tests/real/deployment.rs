@@ -6,13 +6,13 @@ use devart_stack::postgres::Postgres;
 use crate::support::program;
 use crate::support::python::python;
 
-async fn run(script: &str) -> Result<()> {
+async fn run(script: &str, arguments: &[&str]) -> Result<()> {
     let mut command = python("../tests/real")?;
     command.args(["-B", script]);
     for program in [program::path("devart")?, Postgres::require()?.bin("initdb")] {
         command.arg(program.parent().context("a folder")?);
     }
-    let output = command.output().await?;
+    let output = command.args(arguments).output().await?;
     let said = [output.stdout, output.stderr].concat();
     ensure!(
         output.status.success(),
@@ -24,17 +24,22 @@ async fn run(script: &str) -> Result<()> {
 
 #[tokio::test]
 async fn a_failover_under_load_loses_nothing_that_was_acknowledged() -> Result<()> {
-    run("failover.py").await
+    run("failover.py", &[]).await
 }
 
 /// Needs root, and Debian's patroni, python3-etcd, etcd-server and haproxy.
 #[tokio::test]
 #[cfg_attr(no_root, ignore = "needs root")]
 async fn patroni_switches_over_and_loses_its_primary_without_a_second_payment() -> Result<()> {
-    run("patroni_trial.py").await
+    run("patroni_trial.py", &[]).await
 }
 
 #[tokio::test]
 async fn work_in_flight_on_0_3_0_is_finished_after_the_upgrade() -> Result<()> {
-    run("upgrade.py").await
+    run("upgrade.py", &["0.3.0", "71ad8185"]).await
+}
+
+#[tokio::test]
+async fn work_in_flight_on_0_11_0_is_finished_after_the_upgrade() -> Result<()> {
+    run("upgrade.py", &["0.11.0", "f7d3bfde"]).await
 }

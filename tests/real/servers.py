@@ -1,6 +1,6 @@
 """Postgres, RabbitMQ and devart's programs on loopback, for the failover and upgrade tests.
 
-Each test takes two arguments: the folder of devart's programs, and that of PostgreSQL's.
+Each test's first two arguments are the folder of devart's programs, and that of PostgreSQL's.
 """
 
 from __future__ import annotations
@@ -183,13 +183,22 @@ def machine() -> Iterator[Machine]:
 
 
 class Postgres:
-    """A server with the database `postgres`, or a standby of another."""
+    """A server with the database `postgres`, or a standby of another.
 
-    def __init__(self, machine: Machine, name: str, primary: Postgres | None = None) -> None:
+    `libraries` is a folder with another build of pg_devart than the installed one.
+    """
+
+    def __init__(
+        self,
+        machine: Machine,
+        name: str,
+        primary: Postgres | None = None,
+        libraries: Path | None = None,
+    ) -> None:
         self.machine, self.name, self.port = machine, name, free_port()
         self.password: str = primary.password if primary else secrets.token_hex(16)
         self.url = f"postgres://postgres:{self.password}@127.0.0.1:{self.port}/postgres"
-        data = machine.directory(name, "postgres")
+        data = self._data = machine.directory(name, "postgres")
         if primary:
             options = ["-d", primary.url, "--write-recovery-conf", "--checkpoint=fast"]
             self._run("pg_basebackup", "-D", data, "--no-sync", *options)
@@ -200,7 +209,19 @@ class Postgres:
             options = ["--auth=scram-sha-256", f"--pwfile={secret}", "--encoding=UTF8"]
             self._run("initdb", "-D", data, "-U", "postgres", "--no-sync", *options)
             secret.unlink()
+        self._start(f"{libraries}:$libdir" if libraries else "$libdir")
+
+    def restart(self) -> None:
+        """Shut down cleanly, and start with the installed build of pg_devart."""
+        process = self.machine.processes[self.name]
+        process.send_signal(signal.SIGINT)
+        process.wait(PATIENCE_SECONDS)
+        self._start("$libdir")
+
+    def _start(self, library_path: str) -> None:
+        machine, name, data = self.machine, self.name, self._data
         settings = [
+            f"dynamic_library_path={library_path}",
             f"port={self.port}",
             "listen_addresses=127.0.0.1",
             "unix_socket_directories=",

@@ -1,14 +1,18 @@
-"""Upgrades a 0.3.0 database with work in flight, as docs/operations/upgrade.md says.
+"""Upgrades a release's database with work in flight, as docs/operations/upgrade.md says.
 
-The work is begun through 0.3.0's SQL functions, and finished through today's API and gateway.
-The native functions of both versions come from today's library.
+The work is begun with that release's extension, which is built from its commit, and finished
+through today's API and gateway. The last two arguments are the release's version and its commit.
 """
 
 from __future__ import annotations
 
 import gzip
 import json
+import os
 import secrets
+import shutil
+import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +21,8 @@ from servers import Machine, Postgres, is_ready, machine, wait_until
 
 from devart import AgentSDK
 
-DUMP = Path(__file__).parent.parent / "upgrade/0.3.0.sql.gz"
+ROOT = Path(__file__).resolve().parents[2]
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "devart"
 WORKFLOW = {
     "name": "in-flight",
     "templates": [
@@ -30,21 +35,27 @@ WORKFLOW = {
         },
     ],
 }
-# The rows that 0.3.0's reserve_charge wrote. Today's library cannot reserve in that schema.
-HOLD = """
-    with service as (
-        update devart.service_registry set held_usd = 2 where id = '{service}' returning *
-    ), hold as (
-        insert into devart.holds
-            (service_id, window_id, amount_usd, task_id, agent_id, attempt, dispatched, expires_at)
-        select id, window_id, 2, '{task}', '{agent}', 1, true, now() + interval '1 hour'
-        from service returning *
-    )
-    insert into devart.charges
-        (id, hold_id, service_id, window_id, task_id, agent_id, attempt, amount_usd, kind)
-    select id, id, service_id, window_id, task_id, agent_id, attempt, amount_usd, 'hold'
-    from hold returning id
-"""
+
+
+def build_extension(it: Machine, commit: str) -> Path:
+    """Compile pg_devart as it was at a commit. Return a folder that Postgres can load it from."""
+    source, target = CACHE / "releases" / commit, CACHE / "releases" / f"{commit}-target"
+    source.mkdir(parents=True, exist_ok=True)
+    archive = subprocess.check_output(["git", "archive", commit], cwd=ROOT)
+    subprocess.run(["tar", "-x"], input=archive, cwd=source, check=True)
+    env = {
+        "CARGO_TARGET_DIR": str(target),
+        "CARGO_PROFILE_DEV_DEBUG": "false",
+        "PGRX_PG_CONFIG_PATH": str(it.postgres / "pg_config"),
+        "PGRX_HOME": str(CACHE / "pgrx"),
+    }
+    major = it.run([it.postgres / "pg_config", "--version"]).split()[1].split(".")[0]
+    features = ["--no-default-features", f"--features=pg{major}"]
+    command = ["cargo", "build", "--quiet", "--locked", *features]
+    subprocess.run(command, cwd=source / "pg_devart", env=os.environ | env, check=True)
+    libraries = it.directory("libraries", "postgres")
+    shutil.copy(target / "debug/libpg_devart.so", libraries / "pg_devart.so")
+    return libraries
 
 
 def begin_work(db: Postgres) -> dict[str, Any]:
@@ -67,7 +78,10 @@ def begin_work(db: Postgres) -> dict[str, Any]:
     db.sql(f"select devart.await_event('{waits['task_id']}', '{waits['lease_token']}', 'go')")
     create("Leased")
     leased = claim()
-    hold = db.sql(HOLD.format(service=service, task=leased["task_id"], agent=agent["id"]))
+    lease = f"task_id => '{leased['task_id']}', lease_token => '{leased['lease_token']}'"
+    hold = db.sql(
+        f"select devart.reserve_charge('{service}', 2, {lease}, ttl => '1 hour') ->> 'hold_id'"
+    )
     db.sql("select devart.set_setting('lease_seconds', '5')")
     create("Abandoned")
     claim()
@@ -77,8 +91,9 @@ def begin_work(db: Postgres) -> dict[str, Any]:
 
 
 def upgrade(it: Machine, db: Postgres, api_password: str) -> str:
-    """Migrate, add the gateway, and start the services. Return the API's URL."""
+    """Replace the extension, migrate, and start the services. Return the API's URL."""
     it.devart(db.url, "backup", str(it.folder / "backup"))
+    db.restart()
     it.devart(db.url, "migrate", "--database-url", db.url)
     password = secrets.token_hex(16)
     it.devart(db.url, "init", "--no-env-files", DEVART_PASSWORD_GATEWAY=password)
@@ -101,7 +116,7 @@ def upgrade(it: Machine, db: Postgres, api_password: str) -> str:
 
 
 def finish_work(db: Postgres, api: str, work: dict[str, Any]) -> None:
-    """Continue with the key, the lease token and the hold that 0.3.0 gave out."""
+    """Continue with the key, the lease token and the hold that the old release gave out."""
     headers = {"x-agent-key": work["key"]}
     leased = work["leased"]
     with httpx.Client(base_url=f"{api}/api", headers=headers, trust_env=False, timeout=60) as http:
@@ -139,20 +154,20 @@ def finish_work(db: Postgres, api: str, work: dict[str, Any]) -> None:
     assert sorted(titles) == ["Abandoned", "Follows", "Queued", "Waits"], titles
 
 
-def main(it: Machine) -> None:
+def main(it: Machine, release: str, commit: str) -> None:
     """Run the test."""
-    db = Postgres(it, "postgres")
-    db.sql(gzip.decompress(DUMP.read_bytes()).decode())
+    db = Postgres(it, "postgres", libraries=build_extension(it, commit))
+    db.sql(gzip.decompress((ROOT / f"tests/upgrade/{release}.sql.gz").read_bytes()).decode())
     api_password = secrets.token_hex(16)
     db.sql(f"alter role authenticator password '{api_password}'")
     work = begin_work(db)
     version = "select extversion from pg_extension where extname = 'pg_devart'"
-    assert db.sql(version) == "0.3.0"
+    assert db.sql(version) == release
     assert not db.rows("select * from devart_private.audit_budgets()")
 
     finish_work(db, upgrade(it, db, api_password), work)
 
-    assert db.sql(version) != "0.3.0"
+    assert db.sql(version) != release
     run = f"select status from devart.workflow_runs where id = '{work['run']}'"
     wait_until("the workflow is completed", lambda: db.sql(run) == "COMPLETED")
     task = work["leased"]["task_id"]
@@ -165,4 +180,4 @@ def main(it: Machine) -> None:
 
 if __name__ == "__main__":
     with machine() as this:
-        main(this)
+        main(this, *sys.argv[3:])
