@@ -84,7 +84,7 @@ async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
             "a search of devart's own docs",
             "found by keyword search",
             "the agent has proposed a change",
-            "Campaigns: one prompt",
+            "Campaigns: one script",
             totals,
             "3 diffs wait for approval",
             "a comment on a pull request is waiting for your approval",
