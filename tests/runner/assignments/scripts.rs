@@ -41,6 +41,10 @@ async fn site(codes: &[&str], script: &str, agent: &str) -> Result<Site> {
             json!({"code": code, ".github/devart.yml": FILE}),
         )?;
     }
+    // The preview of `devart assign` reuses a list that is less than five seconds old.
+    let listed = "from devart_private.github_repositories where name like 'acme/r%'";
+    site.until(&format!("select count(*) = {} {listed}", codes.len()))
+        .await;
     Ok(site)
 }
 
