@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 /* global latest:writable, reached, unseen */
 import { test } from "node:test";
-import { allPages, isLoaded, makeThings, pressed, signedIn, startGrafana } from "./surroundings.mjs";
+import { allPages, isLoaded, makeThings, pressed, ROOT, signedIn, sql, sqlFile, startGrafana } from "./surroundings.mjs";
 
 /** After `g`. */
 const pages = {
@@ -11,6 +11,7 @@ const pages = {
   g: "Issues",
   w: "Workflows",
   r: "Runs",
+  ".": "Campaigns",
   d: "Schedules",
   a: "Agents",
   n: "Tools",
@@ -44,6 +45,8 @@ const MOST_STOPS = 300;
 const STOPS = Array.from({ length: 10 }, () => "Tab");
 
 makeThings();
+sqlFile(`${ROOT}/tests/support/staged_campaign.sql`);
+sql("select stage.allow('{billing,cart}'); select stage.start('ioutil', 2)");
 await startGrafana();
 const page = await signedIn("admin");
 

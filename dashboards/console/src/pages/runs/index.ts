@@ -17,6 +17,7 @@ export const campaigns = definePage({
   path: "/campaigns",
   ...texts.campaigns,
   icon: Layers,
+  go: ".",
   under: "/workflows",
   listed: "with-agents",
   load: () => import("./campaign/CampaignsPage"),

@@ -12,7 +12,7 @@ const POLL_MS = 10_000;
 
 export default function CampaignsPage() {
   const query = useQuery({ ...apiQuery("/api/campaigns", {}), refetchInterval: POLL_MS });
-  const command = devartCommand("assign", texts.examplePrompt, "--repo", "acme/*", "--name", "ioutil");
+  const rule = devartCommand("github", "rules", "set", "acme/*", "--event", "work", "--capability", "coding", "--assignable");
   return (
     <Page title={texts.title}>
       <Async query={query}>
@@ -24,7 +24,7 @@ export default function CampaignsPage() {
             label={texts.title}
             rowTone={(it) => (it.waiting_diffs > 0 ? "person" : undefined)}
             empty={
-              <EmptyState title={texts.noCampaigns} command={command}>
+              <EmptyState title={texts.noCampaigns} command={rule}>
                 {texts.noCampaignsBody}
               </EmptyState>
             }
