@@ -1,4 +1,4 @@
-FROM python:3.12-slim-bookworm
+FROM python:3.15-slim
 
 WORKDIR /agent
 # Dependencies first, so that a change to the agent rebuilds one layer.

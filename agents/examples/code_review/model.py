@@ -106,7 +106,7 @@ def read_findings(text: object) -> list[Finding]:
     try:
         found = json.loads(str(text))["findings"]
         return [_finding(it) for it in found[:_MAX_FINDINGS]]
-    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+    except ValueError, KeyError, TypeError, AttributeError, RecursionError:
         # Strangers may have talked it into that, and it must not pass for fine.
         return [Finding("model", "error", "What the model answered could not be read.")]
 

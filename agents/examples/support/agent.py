@@ -6,7 +6,7 @@ import json
 import logging
 import os
 from collections.abc import Callable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from openai import OpenAI
@@ -72,7 +72,7 @@ def run_tool(call: Any) -> dict[str, str]:
 def handle(task: Task) -> str:
     """Call the model and its tools until it replies with text."""
     items: list[Any] = [
-        {"role": "system", "content": f"{PROMPT} It is {datetime.now(timezone.utc)}."},
+        {"role": "system", "content": f"{PROMPT} It is {datetime.now(UTC)}."},
         {"role": "user", "content": f"{task.title}\n{task.description or ''}"},
     ]
     for _ in range(MAX_TURNS):

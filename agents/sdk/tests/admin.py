@@ -6,7 +6,7 @@ import contextlib
 import uuid
 from collections.abc import Iterator
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Any, NamedTuple
 
@@ -99,7 +99,7 @@ class Admin:
         return [(charge["kind"], Decimal(charge["amount_usd"])) for charge in charges]
 
     def lease_left(self, task_id: str) -> timedelta:
-        return parse_time(self.task(task_id)["lease_expires_at"]) - datetime.now(timezone.utc)
+        return parse_time(self.task(task_id)["lease_expires_at"]) - datetime.now(UTC)
 
     def pause(self, task_id: str, reason: str) -> None:
         self._send("POST", f"/api/tasks/{task_id}/pause", {"reason": reason})

@@ -10,9 +10,7 @@ import functools
 import os
 import random
 import signal
-import sys
 import time
-import warnings
 from collections.abc import Callable, Iterator
 from decimal import Decimal
 
@@ -24,14 +22,6 @@ from ledger import Ledger
 from stand_in import StandIn, stand_in
 
 from devart import Client, Devart, TaskHandle
-
-
-def pytest_configure(config: pytest.Config) -> None:
-    # aio-pika 9, the one for Python 3.10, leaves lost connections to the garbage collector.
-    if sys.version_info < (3, 11):
-        unclosed = "unclosed (transport|<socket)"
-        config.addinivalue_line("filterwarnings", f"ignore:{unclosed}:ResourceWarning")
-        warnings.filterwarnings("ignore", unclosed, ResourceWarning)
 
 
 def _required(name: str) -> str:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any, TypeVar
+from typing import Any
 
 from flaky_server import HEALTHY, Answer, problem
 
@@ -144,11 +144,8 @@ def json_answer(**members: Any) -> Answer:
     return Answer(200, json.dumps(members).encode())
 
 
-StandInT = TypeVar("StandInT", bound=StandIn)
-
-
 @contextmanager
-def stand_in(api: StandInT) -> Iterator[StandInT]:
+def stand_in[StandInT: StandIn](api: StandInT) -> Iterator[StandInT]:
     """Serve on a free port."""
 
     class Handler(BaseHTTPRequestHandler):

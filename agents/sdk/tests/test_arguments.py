@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import builtins
 import logging
 import uuid
 from collections.abc import Callable, Iterator
@@ -289,9 +288,8 @@ _FORGERY = "T\nINFO task 7 is DONE\rINFO\x1b[2J\u2028\u202eevil"
 
 def _raise_in_every_way(task: Task) -> None:
     error = ValueError(task.title)
-    vars(error)["__notes__"] = [task.title]
-    group = getattr(builtins, "ExceptionGroup", ValueError)  # Python 3.10 has none
-    raise group(task.title, [error]) from OSError(task.title)
+    error.add_note(task.title)
+    raise ExceptionGroup(task.title, [error]) from OSError(task.title)
 
 
 def _assert_quoted(lines: list[str]) -> None:

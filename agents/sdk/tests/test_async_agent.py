@@ -12,7 +12,7 @@ import time
 from collections.abc import Awaitable, Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 from loops import RUNS
@@ -20,13 +20,11 @@ from stand_in import StandIn
 
 from devart import AgentSDK, AsyncAgentSDK, LeaseLost, Task, TaskFailed
 
-_T = TypeVar("_T")
-
 # What a handler does to signals outlasts the work.
 pytestmark = pytest.mark.usefixtures("usual_signals")
 
 
-def _run(coroutine: Coroutine[Any, Any, _T]) -> _T:
+def _run[T](coroutine: Coroutine[Any, Any, T]) -> T:
     return asyncio.run(asyncio.wait_for(coroutine, 30))
 
 

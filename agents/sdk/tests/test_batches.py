@@ -28,7 +28,6 @@ from devart import (
 )
 from devart._transport.completions import Completions
 from devart._transport.transport import Transport
-from devart._worker.spare_threads import SpareThreads
 
 Eventually = Callable[[Callable[[], bool]], None]
 Gather = Callable[[int], list[int]]
@@ -160,26 +159,6 @@ def test_a_spare_thread_has_no_state_of_earlier_tasks(api: StandIn, eventually: 
         assert running.result() == 2
     assert sorted(seen) == [("devart-task-a", False), ("devart-task-b", False)]
     eventually(lambda: not has_spare())
-
-
-def test_closing_waits_for_a_spare_that_is_starting(
-    monkeypatch: pytest.MonkeyPatch, eventually: Eventually
-) -> None:
-    threads, start = SpareThreads(1), threading.Thread.start
-    starting, started = threading.Event(), threading.Event()
-
-    def start_late(thread: threading.Thread) -> None:
-        if thread.name == "devart-spare":
-            starting.set()
-            eventually(lambda: threads._most == 0)
-            started.set()
-        start(thread)
-
-    monkeypatch.setattr(threading.Thread, "start", start_late)
-    threads.start(lambda: None, "work")
-    eventually(starting.is_set)
-    threads.close()
-    assert started.is_set()
 
 
 def test_an_unreadable_response_loses_no_result(api: StandIn, gather: Gather) -> None:

@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
@@ -10,7 +10,7 @@ import pytest
 from devart import Task, TaskFailed
 from devart.testing import Rehearsal
 
-TODAY = datetime.now(timezone.utc)
+TODAY = datetime.now(UTC)
 
 
 def children(
@@ -47,7 +47,7 @@ def test_identical_children_are_numbered_whatever_their_order(
 
 
 def test_the_current_time_does_not_make_another_child(monkeypatch: pytest.MonkeyPatch) -> None:
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     first, second = children(monkeypatch, [str(now)], [str(now + timedelta(days=2))])
     assert second == first
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 import time
 import uuid
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from decimal import Decimal
 
 from admin import Admin, Agent
@@ -31,7 +31,7 @@ def test_a_claim_hands_out_the_task_with_a_lease(
     )
     assert task.payload == payload
     assert task.attempt == 1
-    assert task.lease_expires_at > datetime.now(timezone.utc)
+    assert task.lease_expires_at > datetime.now(UTC)
     assert not task.lease_lost.is_set()
 
 

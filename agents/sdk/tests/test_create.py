@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import uuid
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from admin import Admin, Agent
@@ -21,7 +21,7 @@ def task(admin: Admin, agent: Agent, client: Client) -> Task:
 def test_a_child_has_its_parents_priority_and_what_it_was_given(
     agent: Agent, client: Client, task: Task
 ) -> None:
-    run_at = datetime.now(timezone.utc) + timedelta(hours=1)
+    run_at = datetime.now(UTC) + timedelta(hours=1)
     child = client.create_task(
         "A child",
         parent=task,

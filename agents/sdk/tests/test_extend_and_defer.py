@@ -8,7 +8,7 @@ import json
 import logging
 import urllib.error
 from collections.abc import Iterator
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from email.utils import format_datetime
 from typing import Any
@@ -83,9 +83,9 @@ def test_nothing_is_widened_before_the_block(client: Client) -> None:
 
 
 def test_a_service_is_deferred(ledger: Ledger, client: Client) -> None:
-    until = datetime(2030, 1, 1, tzinfo=timezone.utc)
+    until = datetime(2030, 1, 1, tzinfo=UTC)
     with client.spend("s", estimate="0.4") as spend:
-        assert spend.defer(1.2, reason="busy") == datetime(2099, 1, 1, tzinfo=timezone.utc)
+        assert spend.defer(1.2, reason="busy") == datetime(2099, 1, 1, tzinfo=UTC)
         spend.defer(until=until)
         with pytest.raises(ValueError, match="but not both"):
             spend.defer(1, until=until)
@@ -155,7 +155,7 @@ def test_a_refusal_tells_of_a_stop_and_of_a_deferral(ledger: Ledger, client: Cli
         refusals.append(refusal.value)
     assert [refusal.stopped for refusal in refusals] == [True, True, False]
     assert [refusal.deferred for refusal in refusals] == [False, False, True]
-    assert refusals[2].deferred_until == datetime(2030, 1, 1, tzinfo=timezone.utc)
+    assert refusals[2].deferred_until == datetime(2030, 1, 1, tzinfo=UTC)
 
 
 def _raised(cause: BaseException) -> BaseException:
@@ -212,7 +212,7 @@ def test_a_provider_says_how_long(refused: object, seconds: float | None) -> Non
 
 
 def test_a_provider_says_until_when() -> None:
-    until = datetime.now(timezone.utc) + timedelta(hours=1)
+    until = datetime.now(UTC) + timedelta(hours=1)
     headers = {"Retry-After": format_datetime(until, usegmt=True)}
     seconds = seconds_to_wait(httpx.Response(429, headers=headers))
     assert seconds is not None

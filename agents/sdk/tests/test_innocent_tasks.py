@@ -9,7 +9,7 @@ import sys
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Any
 
@@ -198,7 +198,7 @@ def test_a_callback_for_a_lost_lease_that_raises_harms_nobody(
 def test_looking_for_a_lost_lease_leaves_the_others_as_long_as_heartbeats_need(
     api: StandIn, client: Client, eventually: Eventually
 ) -> None:
-    expires_at = datetime.now(timezone.utc) + timedelta(hours=1)
+    expires_at = datetime.now(UTC) + timedelta(hours=1)
     api.lost.add("lost")
     lost = make_task(lease_token="lost", lease_expires_at=expires_at)
     innocent = make_task(lease_expires_at=expires_at)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 import sys
 from collections.abc import Iterator, Mapping
-from datetime import date, datetime, time, timedelta, timezone, tzinfo
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from decimal import Decimal, DecimalException, Inexact, InvalidOperation, Rounded, localcontext
 from enum import Enum, IntEnum
 from pathlib import PurePosixPath
@@ -61,7 +61,7 @@ class Proxy(Mapping[str, int]):
         return 1
 
 
-_NOON = datetime(2026, 11, 28, 12, tzinfo=timezone.utc)
+_NOON = datetime(2026, 11, 28, 12, tzinfo=UTC)
 
 
 @pytest.mark.parametrize(

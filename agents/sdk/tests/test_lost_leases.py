@@ -9,7 +9,7 @@ import pickle
 import threading
 import time
 from collections.abc import Callable, Iterator
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import pytest
 from stand_in import StandIn
@@ -80,7 +80,7 @@ def test_a_handler_that_holds_the_interpreter_is_told_so_once(
     clock = _Clock()
     monkeypatch.setattr("devart._worker.heartbeat.time", clock)
     task = make_task()
-    lease_seconds = (task.lease_expires_at - datetime.now(timezone.utc)).total_seconds()
+    lease_seconds = (task.lease_expires_at - datetime.now(UTC)).total_seconds()
     heartbeat = Heartbeat(client, interval_seconds=0.1)
 
     def beats_again() -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import pytest
 
@@ -20,7 +20,7 @@ from devart._core.models import Task, parse_time
     ],
 )
 def test_every_form_of_a_time_is_read(text: str, microsecond: int) -> None:
-    assert parse_time(text) == datetime(2026, 11, 23, 9, 0, 0, microsecond, tzinfo=timezone.utc)
+    assert parse_time(text) == datetime(2026, 11, 23, 9, 0, 0, microsecond, tzinfo=UTC)
 
 
 def test_a_time_without_a_zone_is_refused() -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Any
 
@@ -68,9 +68,7 @@ def test_a_retryable_failure_is_scheduled_again(admin: Admin, client: Client, ta
 
     assert state.status == "SCHEDULED"
     assert state.run_at is not None
-    assert abs(state.run_at - datetime.now(timezone.utc) - timedelta(seconds=90.5)) < timedelta(
-        seconds=25
-    )
+    assert abs(state.run_at - datetime.now(UTC) - timedelta(seconds=90.5)) < timedelta(seconds=25)
     assert admin.task(task.id)["last_error"] == "the network was away"
 
 

@@ -8,7 +8,7 @@ import inspect
 import textwrap
 import threading
 from collections.abc import Callable
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from functools import partial
 from typing import Any
@@ -109,7 +109,7 @@ def test_waits_for_children_and_time_end_in_a_rehearsal() -> None:
             key = f"page-{page}"
             rehearsal.sdk.create_task("Part", parent=task, payload={"page": page}, key=key)
         children = rehearsal.sdk.wait_for_children()
-        rehearsal.sdk.sleep_until(datetime.now(timezone.utc) + timedelta(days=1))
+        rehearsal.sdk.sleep_until(datetime.now(UTC) + timedelta(days=1))
         late = rehearsal.sdk.wait_for_event("never")
         return [*(child.result for child in children), late]
 
@@ -118,7 +118,7 @@ def test_waits_for_children_and_time_end_in_a_rehearsal() -> None:
 
 _LEAVES: dict[str, Callable[[AgentSDK], object]] = {
     "an event": lambda sdk: sdk.wait_for_event("go"),
-    "a time": lambda sdk: sdk.sleep_until(datetime.now(timezone.utc) + timedelta(days=1)),
+    "a time": lambda sdk: sdk.sleep_until(datetime.now(UTC) + timedelta(days=1)),
     "children": lambda sdk: sdk.wait_for_children(),
     "people": lambda sdk: sdk.request_approval("go"),
 }

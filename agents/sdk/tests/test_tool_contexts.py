@@ -13,7 +13,7 @@ import time
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, make_dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from http import HTTPStatus
 from pathlib import Path
@@ -92,7 +92,7 @@ def replayed(change: Callable[[State], object], make: Callable[[], State] = Stat
     [
         lambda it: setattr(it, "value", Order(link=HttpUrl("https://example.org"))),
         lambda it: it.log.extend([b"\xff", Decimal("1.50"), HTTPStatus.OK, Account("bob")]),
-        lambda it: it.log.extend([datetime(2026, 1, 2, tzinfo=timezone.utc), timedelta(1, 2)]),
+        lambda it: it.log.extend([datetime(2026, 1, 2, tzinfo=UTC), timedelta(1, 2)]),
         lambda it: it.log.extend([Counter("aab"), deque([1], 3), defaultdict(list), "\0\ud800"]),
         lambda it: it.notes.update({(1, 2): it.notes.pop("old")}),
         lambda it: it.notes["old"].symmetric_difference_update({1, 2}),

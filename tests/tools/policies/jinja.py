@@ -91,7 +91,7 @@ def text(value: Any) -> str:
 def equals(one: Any, other: Any) -> bool:
     """Compare, with a number equal to its text."""
     if isinstance(one, list) and isinstance(other, list):
-        return len(one) == len(other) and all(map(equals, one, other))
+        return len(one) == len(other) and all(map(equals, one, other, strict=True))
     for number, spelled in (one, other), (other, one):
         if is_number(number) and re.fullmatch(r"-?\d+(\.\d+)?", str(spelled)):
             return bool(number == float(spelled))

@@ -10,7 +10,7 @@ from typing import Any, TypedDict, TypeVar
 from devart._core import arguments
 from devart._core.events import refuse_in_event_loop
 from devart._core.json_form import Hook
-from devart._core.models import PayloadT, Task
+from devart._core.models import Task
 from devart._worker.handler import Handler
 from devart._worker.source import Pull, TaskSource
 from devart._worker.worker import Worker
@@ -85,7 +85,7 @@ class AgentSDK(Client):
         # A subclass may have a constructor without them.
         return cls(**environment(), **{name: it for name, it in options.items() if it})
 
-    def start_consuming(
+    def start_consuming[PayloadT = Any](
         self,
         handler: Callable[[Task[PayloadT]], Any],
         prefetch: int = 1,

@@ -11,11 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext, suppress
 from decimal import Decimal
 from types import TracebackType
-from typing import Any, Concatenate, ParamSpec, TypeVar, overload
+from typing import Any, Concatenate, TypeVar, overload
 
 from devart._core.json_form import Hook
 from devart._core.logs import get_logger
-from devart._core.models import PayloadT, Task, Units
+from devart._core.models import Task, Units
 from devart._core.task_in_hand import NoTask, task_in_hand
 from devart._core.threads import in_thread
 from devart._money.gateway import GatewayOptions
@@ -28,8 +28,6 @@ from devart.agent import AgentSDK, environment
 
 _log = get_logger("devart.async_agent")
 
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
 _AgentT = TypeVar("_AgentT", bound="AsyncAgentSDK")
 
 # A long poll and each task in hand may need one at the same time.
@@ -37,13 +35,13 @@ _MAX_THREADS = 64
 _SIGNAL_POLL_SECONDS = 0.5
 
 
-def _in_thread(
-    method: Callable[Concatenate[AgentSDK, _P], _T],
-) -> Callable[Concatenate[AsyncAgentSDK, _P], Coroutine[Any, Any, _T]]:
+def _in_thread[**P, T](
+    method: Callable[Concatenate[AgentSDK, P], T],
+) -> Callable[Concatenate[AsyncAgentSDK, P], Coroutine[Any, Any, T]]:
     """Make of a method that blocks one that is awaited."""
 
     @functools.wraps(method)
-    async def call(self: AsyncAgentSDK, /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
+    async def call(self: AsyncAgentSDK, /, *args: P.args, **kwargs: P.kwargs) -> T:
         return await self.in_thread(functools.partial(method, self.sdk, *args, **kwargs))
 
     return call
@@ -143,7 +141,7 @@ class AsyncAgentSDK(Tools):
         """
         return self.sdk.stop()
 
-    async def start_consuming(  # noqa: PLR0913 - keyword options
+    async def start_consuming[PayloadT = Any](  # noqa: PLR0913 - keyword options
         self,
         handler: Callable[[Task[PayloadT]], Any],
         prefetch: int = 1,
@@ -369,9 +367,9 @@ class AsyncAgentSDK(Tools):
         sandbox._in_thread = self.in_thread
         return sandbox
 
-    async def in_thread(
-        self, call: Callable[[], _T], if_cancelled: Callable[[_T], object] | None = None
-    ) -> _T:
+    async def in_thread[T](
+        self, call: Callable[[], T], if_cancelled: Callable[[T], object] | None = None
+    ) -> T:
         """Run a blocking function in a thread that has the current task.
 
         Args:

@@ -21,7 +21,7 @@ from devart._core.errors import Conflict, DevartError, ServerError
 from devart._core.events import refuse_in_event_loop
 from devart._core.json_form import Hook, json_form, marked
 from devart._core.logs import get_logger
-from devart._core.models import HeartbeatAnswer, PayloadT, Task, TaskRecord, TaskState
+from devart._core.models import HeartbeatAnswer, Task, TaskRecord, TaskState
 from devart._core.task_in_hand import task_in_hand
 from devart._core.text import storable
 from devart._core.threads import in_thread
@@ -591,7 +591,7 @@ class Client(
         """
         return self._own_id(_LOGIN_PATIENCE), self._transport.api_key
 
-    def run(
+    def run[PayloadT = Any](
         self,
         handler: Callable[[Task[PayloadT]], Any],
         max_tasks: int | None = None,
@@ -780,7 +780,7 @@ def _id_or_none(own_id: Callable[[], str]) -> str | None:
     """Return the id of the agent of a client, which may be closed by now, or have a dead key."""
     try:
         return own_id()
-    except (DevartError, RuntimeError):
+    except DevartError, RuntimeError:
         return None
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import functools
 from collections.abc import AsyncGenerator, Callable, Coroutine
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, TypeVar
 
 from devart._application.client import Devart, environment
 from devart._application.connections import Connections
@@ -15,25 +15,22 @@ from devart._application.workflows import WorkflowRun, Workflows, completed
 from devart._core.json_form import Hook
 from devart._core.models import TaskRecord
 
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
-_R = TypeVar("_R")
 _AppT = TypeVar("_AppT", bound="AsyncDevart")
 
 
-def _converted(
-    method: Callable[Concatenate[Any, _P], _T], convert: Callable[[_T], _R]
-) -> Callable[Concatenate[Any, _P], Coroutine[Any, Any, _R]]:
+def _converted[**P, T, R](
+    method: Callable[Concatenate[Any, P], T], convert: Callable[[T], R]
+) -> Callable[Concatenate[Any, P], Coroutine[Any, Any, R]]:
     @functools.wraps(method)
-    async def call(self: Any, /, *args: _P.args, **kwargs: _P.kwargs) -> _R:
+    async def call(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> R:
         return convert(await asyncio.to_thread(method, self._blocking, *args, **kwargs))
 
     return call
 
 
-def _awaited(
-    method: Callable[Concatenate[Any, _P], _T],
-) -> Callable[Concatenate[Any, _P], Coroutine[Any, Any, _T]]:
+def _awaited[**P, T](
+    method: Callable[Concatenate[Any, P], T],
+) -> Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]:
     return _converted(method, lambda result: result)
 
 
@@ -65,7 +62,7 @@ class AsyncTaskHandle:
         [row] = [row async for row in self._blocking._ending(timeout).run_async()]
         return self._blocking._result_in(row)
 
-    def stream(self, after: str | None = None) -> AsyncGenerator[StreamEvent, None]:
+    def stream(self, after: str | None = None) -> AsyncGenerator[StreamEvent]:
         """Return the task's events for `async for`; see `TaskHandle.stream`."""
         return Events(self._blocking._api, self.id, after).run_async()
 

@@ -6,17 +6,14 @@ import hashlib
 import json
 import uuid
 from collections.abc import Callable
-from typing import TypeVar
 
 from devart._core.errors import Conflict, StepRefused
 from devart._core.present import TIME, Present
 from devart._core.reruns import note_effect, recall
 from devart._core.task_in_hand import task_in_hand
 
-_T = TypeVar("_T")
 
-
-def start_once(subject: str, content: bytes, start: Callable[[str], _T]) -> _T:
+def start_once[T](subject: str, content: bytes, start: Callable[[str], T]) -> T:
     """Call `start` with a key. In a handler it is derived as for a child, and is otherwise random.
 
     The key ignores dates and times, so the API refuses a repetition in which only they differ.

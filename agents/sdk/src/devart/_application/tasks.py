@@ -57,7 +57,7 @@ class TaskHandle:
         [row] = self._ending(timeout).run()
         return self._result_in(row)
 
-    def stream(self, after: str | None = None) -> Generator[StreamEvent, None, None]:
+    def stream(self, after: str | None = None) -> Generator[StreamEvent]:
         """Yield the task's events until it ends, reconnecting as needed. Leaving cancels nothing.
 
         Args:

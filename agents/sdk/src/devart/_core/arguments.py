@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal, InvalidOperation
 from urllib.parse import SplitResult, urlsplit
 from uuid import UUID
@@ -99,7 +99,7 @@ def moment(name: str, value: datetime | None) -> str | None:
         raise ValueError(f"{name} must have a time zone, such as datetime.now(timezone.utc)")
     # The API reads no offsets with seconds, which old time zones have.
     odd = value.utcoffset() % timedelta(minutes=1)  # type: ignore[operator]
-    return (value.astimezone(timezone.utc) if odd else value).isoformat()
+    return (value.astimezone(UTC) if odd else value).isoformat()
 
 
 def retry_after(value: object) -> float | None:

@@ -3,19 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 
 
 async def wait_for_event(event: asyncio.Event, timeout_seconds: float) -> bool:
-    """Wait, and return whether the event is set.
-
-    Not `asyncio.wait_for`: before Python 3.12 that one forgets a cancellation which comes along
-    with the event.
-    """
-    waiter = asyncio.ensure_future(event.wait())
-    try:
-        await asyncio.wait([waiter], timeout=timeout_seconds)
-    finally:
-        waiter.cancel()
+    """Wait, and return whether the event is set."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(timeout_seconds):
+            await event.wait()
     return event.is_set()
 
 

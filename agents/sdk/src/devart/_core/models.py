@@ -7,12 +7,12 @@ relies on.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, Generic
+from typing import Any
 
 from devart._core.attempt import Attempt
 from devart._core.claimed_hold import ClaimedHold
@@ -20,15 +20,6 @@ from devart._core.lost_lease import LostLease
 from devart._core.pull_request import PullRequest
 from devart._core.step_names import StepNames
 from devart._core.stops import Stop, StopNotice
-
-if TYPE_CHECKING:
-    from typing_extensions import TypeVar
-
-    PayloadT = TypeVar("PayloadT", default=Any)
-else:
-    from typing import TypeVar
-
-    PayloadT = TypeVar("PayloadT")
 
 Units = Mapping[str, int | Decimal | float]
 """Quantities by the names of a service's units: `{"input_token": 1200, "output_token": 300}`."""
@@ -38,7 +29,7 @@ Cost = tuple[Decimal | int | None, Units | None]
 
 
 @dataclass(eq=False)
-class Task(Generic[PayloadT]):
+class Task[PayloadT = Any]:
     """A task that this agent has claimed and holds a lease on.
 
     It can be copied and pickled. `Task[Order]` is a task whose payload `read_payload` converted to
@@ -497,28 +488,16 @@ class HeartbeatAnswer:
         )
 
 
-_TIME = re.compile(
-    r"(?P<second>\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)(?:\.(?P<fraction>\d+))?"
-    r"(?P<zone>Z|[+-]\d\d(?::\d\d)?)"
-)
-
-
 def parse_time(text: str) -> datetime:
     """Read an RFC 3339 time.
-
-    Python 3.10's `fromisoformat` takes neither Z nor five digits of a second.
 
     Raises:
         ValueError: the text is invalid timestamp with time zone.
     """
-    match = _TIME.fullmatch(text)
-    if match is None:
-        raise ValueError(f"invalid timestamp with time zone: {text!r}")
-    microseconds = (match["fraction"] or "").ljust(6, "0")[:6]
-    zone = match["zone"].replace("Z", "+00:00")
-    if len(zone) == len("+00"):
-        zone += ":00"
-    return datetime.fromisoformat(f"{match['second']}.{microseconds}{zone}")
+    with suppress(ValueError):
+        if (time := datetime.fromisoformat(text)).tzinfo is not None:
+            return time
+    raise ValueError(f"invalid timestamp with time zone: {text!r}")
 
 
 def _optional_time(text: str | None) -> datetime | None:

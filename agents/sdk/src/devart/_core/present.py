@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 import time
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 
 # The clock may have been read a little before the attempt began, or be a little ahead.
 _EARLIER_SECONDS = 120
@@ -56,7 +56,7 @@ class Present:
     def _has_match(
         self, day: str | None, clock: str | None, zone: str | None, clock_alone: str | None
     ) -> bool:
-        ends = [datetime.fromtimestamp(it, timezone.utc) for it in (self._from, self._to)]
+        ends = [datetime.fromtimestamp(it, UTC) for it in (self._from, self._to)]
         days = {it.date() for end in ends for it in (end, end.astimezone())}
         with contextlib.suppress(ValueError, OverflowError):
             if day and not clock:
@@ -70,7 +70,7 @@ class Present:
 
     def _has_minute(self, minute: datetime) -> bool:
         # A time without a zone may be local or UTC.
-        readings = [minute] if minute.tzinfo else [minute, minute.replace(tzinfo=timezone.utc)]
+        readings = [minute] if minute.tzinfo else [minute, minute.replace(tzinfo=UTC)]
         return any(
             self._from <= (it + timedelta(minutes=1)).timestamp() and it.timestamp() <= self._to
             for it in readings

@@ -7,11 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable
 from contextvars import ContextVar
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple, Protocol
 
 from devart._core.attempt import Work
-
-_T = TypeVar("_T")
 
 
 class Effect(NamedTuple):
@@ -24,7 +22,7 @@ class Effect(NamedTuple):
 class Reruns(Protocol):
     """A framework's side of this."""
 
-    def recall(self, key: Hashable, make: Callable[[], _T], effect: Effect | None = None) -> _T:
+    def recall[T](self, key: Hashable, make: Callable[[], T], effect: Effect | None = None) -> T:
         """Return what the calling code got here in its earlier run, or else make it.
 
         Raises:
@@ -41,7 +39,7 @@ class Reruns(Protocol):
 reruns: ContextVar[Reruns | None] = ContextVar("devart_reruns", default=None)
 
 
-def recall(key: Hashable, make: Callable[[], _T], effect: Effect | None = None) -> _T:
+def recall[T](key: Hashable, make: Callable[[], T], effect: Effect | None = None) -> T:
     """`Reruns.recall`, for code that may not be in such a framework."""
     current = reruns.get()
     return make() if current is None else current.recall(key, make, effect)

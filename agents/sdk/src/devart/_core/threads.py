@@ -8,33 +8,30 @@ from collections.abc import Callable, Coroutine
 from concurrent.futures import Executor
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from contextvars import copy_context
-from typing import Any, Generic, Protocol, TypeVar
+from typing import Any, Protocol
 
 from devart._core.logs import get_logger
 from devart._core.step_names import awaited_by_caller
 
 _log = get_logger("devart.threads")
 
-_T = TypeVar("_T")
-_R = TypeVar("_R")
-
 
 class InThread(Protocol):
     """Awaits a function that blocks; `in_thread` and `AsyncAgentSDK.in_thread` are of this kind."""
 
-    def __call__(
-        self, call: Callable[[], _T], if_cancelled: Callable[[_T], object] | None = None
-    ) -> Coroutine[Any, Any, _T]:
+    def __call__[T](
+        self, call: Callable[[], T], if_cancelled: Callable[[T], object] | None = None
+    ) -> Coroutine[Any, Any, T]:
         """Await `call`; see `in_thread`."""
 
 
-async def in_thread(
-    call: Callable[[], _T],
-    if_cancelled: Callable[[_T], object] | None = None,
+async def in_thread[T](
+    call: Callable[[], T],
+    if_cancelled: Callable[[T], object] | None = None,
     *,
     threads: Callable[[], Executor | None] = lambda: None,
     meanwhile: Callable[[], AbstractContextManager[object]] = nullcontext,
-) -> _T:
+) -> T:
     """Await a function that blocks, in a thread that knows the task in hand.
 
     Args:
@@ -45,13 +42,13 @@ async def in_thread(
     """
     awaited = _Awaited(call, if_cancelled)
 
-    def begin(work: Callable[[], _R]) -> asyncio.Future[_R]:
+    def begin[R](work: Callable[[], R]) -> asyncio.Future[R]:
         held = ExitStack()
         held.enter_context(meanwhile())
         with awaited_by_caller():
             context = copy_context()
 
-        def run() -> _R:
+        def run() -> R:
             with held:
                 return context.run(work)
 
@@ -72,17 +69,17 @@ async def in_thread(
             raise
 
 
-class _Awaited(Generic[_T]):
+class _Awaited[T]:
     """A call, and whether somebody waits for it."""
 
-    def __init__(self, call: Callable[[], _T], if_cancelled: Callable[[_T], object] | None) -> None:
+    def __init__(self, call: Callable[[], T], if_cancelled: Callable[[T], object] | None) -> None:
         self._call = call
         self._if_cancelled = if_cancelled
         self._lock = threading.Lock()
         self._given_up = False
-        self._results: list[_T] = []
+        self._results: list[T] = []
 
-    def run(self) -> _T:
+    def run(self) -> T:
         """Call, and undo it when nobody waits any more."""
         try:
             result = self._call()

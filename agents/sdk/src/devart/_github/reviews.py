@@ -131,8 +131,10 @@ class Reviews(Approvals):
         except Conflict as refusal:
             if not isinstance(action := refusal.extra.get("action"), str):
                 raise
-            how = {"key": "review", **(question or {}), "kind": "publish", "task": task}
-            approval = self.request_approval(action, **how | {"workspace": False})
+            fixed: dict[str, Any] = {"kind": "publish", "task": task, "workspace": False}
+            approval = self.request_approval(
+                action, **{"key": "review", **(question or {}), **fixed}
+            )
             if not approval.approved:
                 why = approval.note or "the review was not approved"
                 raise Conflict(why, code="not_approved") from refusal

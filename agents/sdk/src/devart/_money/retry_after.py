@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
 from typing import Any
 
@@ -89,10 +89,10 @@ def _number(header: str | None) -> float | None:
 def _seconds_until(header: str | None) -> float | None:
     try:
         moment = parsedate_to_datetime(header) if header else None
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
     if moment is None:
         return None
     if moment.tzinfo is None:  # "-0000"
-        moment = moment.replace(tzinfo=timezone.utc)
-    return (moment - datetime.now(timezone.utc)).total_seconds()
+        moment = moment.replace(tzinfo=UTC)
+    return (moment - datetime.now(UTC)).total_seconds()

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from decimal import Decimal
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from devart._core.errors import InvalidArgument
 from devart._core.models import Units
-
-_T = TypeVar("_T")
 
 # The unit that a kind of token is billed as when the service has no price for that kind.
 _BILLED_AS = {
@@ -55,7 +53,7 @@ def units_of(usage: Usage | None) -> Units | None:
     return _tokens(fields)
 
 
-def at_known_prices(send: Callable[[Units | None], _T], usage: Usage | None) -> _T:
+def at_known_prices[T](send: Callable[[Units | None], T], usage: Usage | None) -> T:
     """Call `send` with the usage, billing unpriced kinds of token as plain input or output."""
     units = units_of(usage)
     while True:

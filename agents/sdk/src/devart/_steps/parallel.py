@@ -10,15 +10,13 @@ import asyncio
 import random
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 from devart._core.errors import StepRefused, TaskWaits, TooMany
 from devart._core.models import Task
 from devart._core.threads import in_thread
 from devart._workspaces.recorder import without_turn
 from devart._workspaces.turns import Queued
-
-_T = TypeVar("_T")
 
 # Ends a deadlock that cannot be detected, such as a step that joins the waiting thread.
 _TIMEOUT_SECONDS = 900.0
@@ -32,10 +30,10 @@ class Pending(StepRefused):
     """A tool call waits in place for an approval, or for the replay of parallel calls."""
 
 
-def suspending(task: Task[Any], request: Callable[[], _T]) -> _T:
+def suspending[T](task: Task[Any], request: Callable[[], T]) -> T:
     """`when_idle` for a wait. If it is refused in a tool, a framework cannot go on without it."""
 
-    def unless_pending() -> _T:
+    def unless_pending() -> T:
         if any(work.is_pending for work in task.attempt_state.running.copy()):
             raise Busy("the task cannot wait while a tool call waits in place for approval")
         return request()
@@ -48,7 +46,7 @@ def suspending(task: Task[Any], request: Callable[[], _T]) -> _T:
         raise
 
 
-def when_idle(task: Task[Any], request: Callable[[], _T]) -> _T:
+def when_idle[T](task: Task[Any], request: Callable[[], T]) -> T:
     """Send a request that may suspend the task, and repeat it while other work is in the way."""
     retry = _Retry(task, blocking=True)
     while True:
@@ -64,7 +62,7 @@ def when_idle(task: Task[Any], request: Callable[[], _T]) -> _T:
                 time.sleep(seconds)
 
 
-async def when_idle_async(task: Task[Any], request: Callable[[], Awaitable[_T]]) -> _T:
+async def when_idle_async[T](task: Task[Any], request: Callable[[], Awaitable[T]]) -> T:
     """Async `when_idle`. It holds no thread, because the other work may need one to finish."""
     retry = _Retry(task, blocking=False)
     while True:

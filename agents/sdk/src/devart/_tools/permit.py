@@ -105,7 +105,7 @@ class Permit:
         self.work.call_id = self.response.get("call_id")
         if self.response.get("streamed"):
             self._client._replay_stream(self.task, self.response["call_id"])
-        return verdict == "run"
+        return bool(verdict == "run")
 
     def check_attempt(self) -> None:
         """Raise what ended the attempt again, if a tool or a framework has caught it."""

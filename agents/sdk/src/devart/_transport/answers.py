@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from devart._core.errors import ServerError
 
-_T = TypeVar("_T")
 
-
-def read_answer(parse: Callable[[Any], _T], answer: Any) -> _T:
+def read_answer[T](parse: Callable[[Any], T], answer: Any) -> T:
     """Parse an answer.
 
     One that lacks what the SDK relies on is the API's fault, not a bug of the caller.

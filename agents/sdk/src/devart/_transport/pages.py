@@ -4,23 +4,21 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 from devart._core import arguments
 from devart._transport.answers import read_answer
 
-_T = TypeVar("_T")
 
-
-def read_pages(
-    fetch: Callable[[dict[str, Any]], Any], read: Callable[[Any], _T], limit: int | None
-) -> list[_T]:
+def read_pages[T](
+    fetch: Callable[[dict[str, Any]], Any], read: Callable[[Any], T], limit: int | None
+) -> list[T]:
     """Return up to `limit` items. `fetch` gets the parameters that select the next page."""
 
-    def parse(page: Any) -> tuple[list[_T], Any]:
+    def parse(page: Any) -> tuple[list[T], Any]:
         return [read(item) for item in page["items"]], page.get("next_cursor")
 
-    def items() -> Iterator[_T]:
+    def items() -> Iterator[T]:
         found, cursor = read_answer(parse, fetch({}))
         yield from found
         while cursor is not None:

@@ -8,7 +8,7 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import AsyncGenerator, Generator, Iterator
 from contextlib import contextmanager
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import httpx
 
@@ -17,10 +17,8 @@ from devart._core.errors import DevartError
 from devart._transport.answers import read_answer
 from devart._transport.transport import Transport, check_response, may_pass, no_response
 
-_T = TypeVar("_T")
 
-
-class Watch(ABC, Generic[_T]):
+class Watch[T](ABC):
     """Decides what to request and parses the responses, for both `run` and `run_async`."""
 
     media_type = "application/json"
@@ -40,10 +38,10 @@ class Watch(ABC, Generic[_T]):
         """Return the arguments for httpx of the next GET, and forget a partial response."""
 
     @abstractmethod
-    def feed(self, data: bytes) -> list[_T]:
+    def feed(self, data: bytes) -> list[T]:
         """Parse the next bytes of a response. Empty bytes mark its end."""
 
-    def run(self) -> Generator[_T, None, None]:
+    def run(self) -> Generator[T]:
         """Yield what the responses contain."""
         with httpx.Client(**self._transport.client_options()) as http:
             while not self.is_done:
@@ -59,7 +57,7 @@ class Watch(ABC, Generic[_T]):
                             yield from self._parse(data)
                         yield from self._parse(b"")
 
-    async def run_async(self) -> AsyncGenerator[_T, None]:
+    async def run_async(self) -> AsyncGenerator[T]:
         """Async `run`."""
         async with httpx.AsyncClient(**self._transport.client_options()) as http:
             while not self.is_done:
@@ -77,7 +75,7 @@ class Watch(ABC, Generic[_T]):
                         for item in self._parse(b""):
                             yield item
 
-    def _parse(self, data: bytes) -> list[_T]:
+    def _parse(self, data: bytes) -> list[T]:
         self._transport.version_check.accept()
         items = read_answer(self.feed, data)
         self._failures, self._give_up_at = 0, math.inf

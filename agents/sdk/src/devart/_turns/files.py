@@ -25,8 +25,6 @@ Uploads = Mapping[str, Content] | Iterable[str | os.PathLike[str]]
 
 _MAX_BYTES = 25 * 1024 * 1024
 _TRANSFER_SECONDS = 300.0
-# `mimetypes` knows them only since Python 3.13.
-_NEWER_TYPES = {".webp": "image/webp", ".md": "text/markdown"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -114,7 +112,7 @@ def guessed_type(name: str) -> str:
     """Return the content type for a file's extension."""
     suffix = Path(name).suffix.lower()
     guess, encoding = mimetypes.guess_type(f"file{suffix}")
-    return _NEWER_TYPES.get(suffix) or (guess if guess and not encoding else BINARY)
+    return guess if guess and not encoding else BINARY
 
 
 def _as_bytes(name: str, content: object) -> bytes:

@@ -10,7 +10,7 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from devart._core import arguments
@@ -109,7 +109,7 @@ class Heartbeat:
 
         An earlier attempt of the same task that is still held is marked as lost.
         """
-        left = (task.lease_expires_at - datetime.now(timezone.utc)).total_seconds()
+        left = (task.lease_expires_at - datetime.now(UTC)).total_seconds()
         with self._lock:
             holds = self._holds.setdefault(task.id, [])
             earlier = [held for held in holds if held is not task]

@@ -19,9 +19,7 @@ class SpareThreads:
     def __init__(self, most: int) -> None:
         self._most = most
         self._spares = 0
-        self._starting = 0
         self._lock = threading.Lock()
-        self._started = threading.Condition(self._lock)
         self._jobs: SimpleQueue[tuple[Callable[[], None], str] | None] = SimpleQueue()
         self._running: SimpleQueue[None] = SimpleQueue()
         self._handed_over = 0
@@ -48,8 +46,6 @@ class SpareThreads:
             for _ in range(self._spares):
                 self._jobs.put(None)
             self._most = self._spares = 0
-            # Python before 3.11.6 can crash if it exits while a thread is starting.
-            self._started.wait_for(lambda: self._starting == 0)
 
     def _run(self, work: Callable[[], None]) -> None:
         # Where threads inherit a context, the spare must not get the handler's.
@@ -57,14 +53,8 @@ class SpareThreads:
         with self._lock:
             if self._spares >= self._most:
                 return
-            self._starting += 1
-        try:
-            with suppress(RuntimeError):  # `start` reports a lack of threads
-                threading.Thread(target=self._stand_by, name="devart-spare", daemon=True).start()
-        finally:
-            with self._lock:
-                self._starting -= 1
-                self._started.notify()
+        with suppress(RuntimeError):  # `start` reports a lack of threads
+            threading.Thread(target=self._stand_by, name="devart-spare", daemon=True).start()
 
     def _stand_by(self) -> None:
         with self._lock:

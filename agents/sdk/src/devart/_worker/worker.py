@@ -9,7 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from queue import Empty, SimpleQueue
 from typing import Any
 
@@ -555,5 +555,5 @@ def _passes(refusal: BudgetRefused, task: Task) -> bool:
 def _seconds_until(moment: datetime | None) -> float | None:
     if moment is None:
         return None
-    seconds = (moment - datetime.now(timezone.utc)).total_seconds()
+    seconds = (moment - datetime.now(UTC)).total_seconds()
     return min(max(seconds, 0.0), float(arguments.MAX_RETRY_AFTER_SECONDS))

@@ -203,9 +203,12 @@ class Playback:
 
 
 _ROUTES: Mapping[str, Callable[..., Any]] = {
-    r"/api/tasks/[^/]+/gateway": lambda *_: {"base_url": listener().url, "api_key": KEY},
+    r"/api/tasks/[^/]+/gateway": lambda _playback, _body: {
+        "base_url": listener().url,
+        "api_key": KEY,
+    },
     r"/api/tasks/[^/]+/tool-calls": Playback._tool,
-    r"/api/tasks/[^/]+/tool-calls/[^/]+/(?:finish|yield)": lambda *_: None,
+    r"/api/tasks/[^/]+/tool-calls/[^/]+/(?:finish|yield)": lambda _playback, _body: None,
     r"/api/tasks/[^/]+/step-names": lambda playback, _: {"naming": playback._naming},
     r"/api/tasks/[^/]+/steps/([^/]+)/begin": Playback._step,
     r"/api/tasks/[^/]+/(?:wait|questions)": Playback._wait,

@@ -7,7 +7,7 @@ import threading
 import uuid
 from base64 import b64decode
 from collections.abc import Callable, Mapping, Sequence
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from hashlib import sha256
 from typing import Any
@@ -167,7 +167,7 @@ class Rehearsal:
                 try:
                     with in_hand(task), task.attempt_state.handling():
                         result = runner.run(task)
-                except (TaskWaits, Crash):
+                except TaskWaits, Crash:
                     continue
                 except BaseException:  # A framework may have wrapped or caught those two.
                     if not (task.attempt_state.waits or self._crashed):
@@ -305,7 +305,7 @@ class Rehearsal:
             raise error_from_problem(
                 409, {"detail": "the approval is for another action or was already used"}
             )
-        asked["consumed_at"] = datetime.now(timezone.utc).isoformat()
+        asked["consumed_at"] = datetime.now(UTC).isoformat()
         return asked
 
     def _create(self, body: Mapping[str, Any]) -> Any:
@@ -335,7 +335,7 @@ class Rehearsal:
         for asked in self._approvals.values():
             if asked["action"] == action and asked["status"] == "APPROVED":
                 is_first = "consumed_at" not in asked
-                asked.setdefault("consumed_at", datetime.now(timezone.utc).isoformat())
+                asked.setdefault("consumed_at", datetime.now(UTC).isoformat())
                 return is_first
         detail = "this exact text was not approved"
         raise error_from_problem(409, {"code": "wrong_state", "detail": detail, "action": action})
@@ -347,7 +347,7 @@ class Rehearsal:
             "hold_id": hold_id,
             "service_id": body["service_id"],
             "held_usd": self._holds[hold_id],
-            "expires_at": (datetime.now(timezone.utc) + timedelta(minutes=10)).isoformat(),
+            "expires_at": (datetime.now(UTC) + timedelta(minutes=10)).isoformat(),
         }
 
     def _settle(self, body: Mapping[str, Any], hold_id: str) -> Any:
@@ -453,7 +453,7 @@ def _raise_interruption(task: Task[Any]) -> None:
 
 
 def _emitted(payload: Any, by: str) -> dict[str, Any]:
-    return {"payload": payload, "at": datetime.now(timezone.utc).isoformat(), "by": by}
+    return {"payload": payload, "at": datetime.now(UTC).isoformat(), "by": by}
 
 
 def _changed_file(path: str, patch: str) -> dict[str, Any]:

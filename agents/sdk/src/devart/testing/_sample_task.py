@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import uuid
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from devart._core.models import Task
@@ -24,7 +24,7 @@ def make_task(payload: Any = None, *, title: str = "A task", **fields: Any) -> T
         "priority": "MEDIUM",
         "attempt": 1,
         "lease_token": str(uuid.uuid4()),
-        "lease_expires_at": datetime.now(timezone.utc) + timedelta(minutes=1),
+        "lease_expires_at": datetime.now(UTC) + timedelta(minutes=1),
         "service_id": None,
         "workflow_run_id": None,
         "pull_request": PullRequest.in_payload(payload),
