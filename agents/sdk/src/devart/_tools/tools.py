@@ -19,6 +19,7 @@ from devart._steps.durable import _EFFECTS
 from devart._tools.call import ToolCall
 from devart._tools.permit import Permit
 from devart._tools.rerun_call import RerunCall
+from devart._tools.signatures import signature_of, wrapping
 from devart._tools.values import Values
 
 _F = TypeVar("_F", bound=Callable[..., Any])
@@ -255,7 +256,7 @@ class _Tool:
             call = self._prepare(args, kwargs)
             return await (work() if call is None else call.run_async(work, self._client._in_thread))
 
-        wrapper = functools.wraps(self._function)(awaited if _is_async(self._function) else plain)
+        wrapper = wrapping(self._function, awaited if _is_async(self._function) else plain)
         vars(wrapper)[_MARK] = True
         return wrapper
 
@@ -330,7 +331,7 @@ class _Tool:
     ) -> object:
         """Call a function with those of the tool's arguments that it takes."""
         named = self._values.by_name(args, kwargs)
-        wanted = inspect.signature(function).parameters
+        wanted = signature_of(function).parameters
         if any(parameter.kind is parameter.VAR_KEYWORD for parameter in wanted.values()):
             return function(**named)
         return function(**{name: named[name] for name in wanted if name in named})
@@ -343,7 +344,7 @@ def is_wrapped(function: object) -> bool:
 
 def _check_identifying(function: Callable[..., Any], paths: list[str]) -> None:
     for path in paths:
-        parameters = inspect.signature(function).parameters
+        parameters = signature_of(function).parameters
         takes_any = any(it.kind is it.VAR_KEYWORD for it in parameters.values())
         if not (takes_any or path.partition(".")[0] in parameters):
             raise ValueError(f"identified_by names {path}, which is not an argument of the tool")

@@ -15,6 +15,7 @@ from typing import Any
 from devart._core.logs import get_logger
 from devart._tools.injected import Injected
 from devart._tools.objects import FRAMEWORKS, attributes, is_record, package_of
+from devart._tools.signatures import signature_of
 from devart._tools.typed_json import Decoder, Encoder, is_scalar
 from devart._transport.calls import Calls
 
@@ -31,7 +32,7 @@ class Values:
     def __init__(self, client: Calls, function: Callable[..., Any]) -> None:
         self._client = client
         self._function = function
-        self._signature = inspect.signature(function)
+        self._signature = signature_of(function)
         self.home = package_of(function)
 
     def by_name(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> dict[str, Any]:
@@ -67,7 +68,7 @@ class Values:
     def _canonical(self, arguments: object) -> str:
         try:
             form = self._form(arguments, "arguments")
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             form = self._form(_dumped(arguments, _as_given, Encoder(self.home).encode), "arguments")
         return json_text(form, "arguments", sort_keys=True)
 
@@ -82,7 +83,7 @@ class Values:
         typed = Encoder(self.home, injected.refer, convert).encode(result)
         try:
             return self._plain(result), {"typed": typed}
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             return json_text(typed, "result"), {"typed": True}
 
     def read(self, text: str, extra: Mapping[str, Any], injected: Injected) -> Any:
@@ -140,7 +141,7 @@ class Values:
         except (TypeError, ValueError) as error:
             try:  # Frameworks accept Pydantic's types, such as URLs and naive datetimes.
                 return json.loads(_adapter(Any).dump_json(value, by_alias=True))
-            except (ImportError, ValueError):
+            except ImportError, ValueError:
                 raise error from None
 
 

@@ -14,6 +14,7 @@ from langchain.agents.middleware import AgentMiddleware
 from langchain.tools import ToolRuntime
 
 from devart._core.reruns import recall
+from devart._tools.signatures import signature_of
 from devart.langchain._wrappers import around, refusal
 
 _CHANGES = inspect.Parameter(
@@ -71,7 +72,7 @@ def with_files(
     """Wrap a tool for one call. `StateBackend` writes past its result, so a context has that."""
     files = _Files(exist=_has_files(state))
     inner = around(function, before=files.start, always=files.note_changes)
-    signature = inspect.signature(function)
+    signature = signature_of(function)
     parameters = sorted([*signature.parameters.values(), _CHANGES], key=lambda it: it.kind)
     inner.__signature__ = signature.replace(parameters=parameters)
     outer = around(record(inner), before=files.recorded_arguments, always=files.replay)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Callable
 from typing import Any
 
 from devart._core.errors import StepRefused
 from devart._core.task_in_hand import task_in_hand
+from devart._tools.signatures import wrapping
 from devart._tools.tools import _is_async
 
 
@@ -40,4 +40,4 @@ def around(
         finally:
             always()
 
-    return functools.wraps(function)(awaited if _is_async(function) else plain)
+    return wrapping(function, awaited if _is_async(function) else plain)
