@@ -6,8 +6,8 @@ const js = createRequire(new URL("../../agents/sdk-ts/", import.meta.url))("@esl
 const readonly = (names) => Object.fromEntries(names.map((name) => [name, "readonly"]));
 const BROWSER = [
   "addEventListener", "document", "getComputedStyle", "history", "innerHeight", "innerWidth",
-  "localStorage", "location", "matchMedia", "MutationObserver", "navigator", "OffscreenCanvas",
-  "requestAnimationFrame", "sessionStorage", "WebSocket", "window",
+  "localStorage", "location", "matchMedia", "MutationObserver", "OffscreenCanvas",
+  "requestAnimationFrame", "sessionStorage", "window",
 ];
 
 export default [

@@ -51,7 +51,7 @@ function readGetters(object: object): string {
   const properties = prototypesOf(object).flatMap((it) =>
     Object.values(Object.getOwnPropertyDescriptors(it)),
   );
-  const texts = properties.map((property: PropertyDescriptor) => {
+  const texts = properties.map((property) => {
     try {
       return JSON.stringify(property.get?.call(object));
     } catch {

@@ -111,13 +111,17 @@ async function outputOf(
   }
 }
 
+function asText(value: unknown): string {
+  return typeof value === "string" ? value : JSON.stringify(value ?? null);
+}
+
 /** Applies the history's rules to the result of `toModelOutput`. */
 function limited(output: Output, maxBytes: number): Output {
   if (output.type === "execution-denied") return output;
   const whole =
     output.type === "content"
       ? output.value.map((it) => ("text" in it ? it.text : NO_MEDIA)).join("\n")
-      : typeof output.value === "string" ? output.value : JSON.stringify(output.value ?? null);
+      : asText(output.value);
   const value = cutText(whole, maxBytes);
   if (value === whole && output.type !== "content") return output;
   return { type: output.type.startsWith("error") ? "error-text" : "text", value };

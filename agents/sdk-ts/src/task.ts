@@ -103,13 +103,13 @@ export class Task<Payload = unknown> {
   readonly #steps: Steps;
   readonly #repository: Repository;
 
-  constructor(lease: Lease) {
+  constructor(lease: Lease, payload: Payload) {
     const { task } = lease;
     this.id = task.task_id;
     this.title = task.title;
     this.description = task.description ?? null;
     this.message = task.description || task.title;
-    this.payload = task.payload as Payload;
+    this.payload = payload;
     this.priority = task.priority;
     this.attempt = task.attempt;
     this.trust = task.trust;

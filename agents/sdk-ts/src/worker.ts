@@ -197,7 +197,8 @@ export class Worker<Payload> {
 
   async #handle(lease: Lease): Promise<Outcome | undefined> {
     try {
-      const result = await withContext({ lease, enclosing: [] }, () => this.handler(new Task(lease)));
+      const payload = lease.task.payload as Payload;
+      const result = await withContext({ lease, enclosing: [] }, () => this.handler(new Task(lease, payload)));
       await lease.stream.flush();
       if (!lease.interruption) await lease.workspace.complete();
       if (lease.interruption) throw lease.interruption;

@@ -13,7 +13,7 @@ import { Restore } from "../dist/workspace/restore.js";
 import { Tree } from "../dist/workspace/tree.js";
 import { LIST, sh, temporary } from "./workspace-support.mjs";
 
-await loadNode();
+loadNode();
 
 async function open(test, command = "", exclude) {
   const folder = await Folder.open(newPath());

@@ -47,7 +47,7 @@ export class Repository {
   ) {}
 
   async checkout(folder: string): Promise<Checkout> {
-    await loadNode();
+    loadNode();
     fs.mkdirSync(folder, { recursive: true });
     const root = fs.realpathSync(folder);
     const known = this.#checkouts.get(root);
@@ -88,7 +88,7 @@ export class Repository {
 
   async propose(folder: string, { title, body, replacesBody, pullRequestTitle }: ProposalOptions): Promise<void> {
     const { lease } = this;
-    await loadNode();
+    loadNode();
     this.#checkInHandler("propose");
     if (!lease.parallel.isIdle()) this.#refuse("call propose() after all tools and steps have finished");
     const root = fs.realpathSync(folder);

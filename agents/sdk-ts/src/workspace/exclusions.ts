@@ -13,7 +13,7 @@ export class Exclusions {
   readonly #folders: RegExp;
   readonly #files: RegExp;
 
-  constructor(names: readonly string[] = DEFAULT_EXCLUDE) {
+  constructor(names = DEFAULT_EXCLUDE) {
     this.#folders = anyName(names);
     // A file that is named `target` is no build output.
     this.#files = anyName(names.filter((it) => !DEFAULT_EXCLUDE.includes(it)));

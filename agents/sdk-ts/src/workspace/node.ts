@@ -11,23 +11,19 @@ export let stream: typeof import("node:stream");
 export let timers: typeof import("node:timers/promises");
 export let zlib: typeof import("node:zlib");
 
-const host = globalThis as { process?: { getBuiltinModule?: (id: string) => unknown } };
-
-async function load<Module>(id: string): Promise<Module> {
-  // Node.js has had `getBuiltinModule` since 20.16.
-  const module = host.process?.getBuiltinModule?.(id);
-  return (module ?? (await import(/* webpackIgnore: true */ /* @vite-ignore */ id))) as Module;
+export function hasNode(): boolean {
+  return "process" in globalThis && "getBuiltinModule" in globalThis.process;
 }
 
-export async function loadNode(): Promise<void> {
-  childProcess = await load("node:child_process");
-  crypto = await load("node:crypto");
-  events = await load("node:events");
-  fs = await load("node:fs");
-  net = await load("node:net");
-  os = await load("node:os");
-  process = await load("node:process");
-  stream = await load("node:stream");
-  timers = await load("node:timers/promises");
-  zlib = await load("node:zlib");
+export function loadNode(): void {
+  process = globalThis.process;
+  childProcess = process.getBuiltinModule("node:child_process");
+  crypto = process.getBuiltinModule("node:crypto");
+  events = process.getBuiltinModule("node:events");
+  fs = process.getBuiltinModule("node:fs");
+  net = process.getBuiltinModule("node:net");
+  os = process.getBuiltinModule("node:os");
+  stream = process.getBuiltinModule("node:stream");
+  timers = process.getBuiltinModule("node:timers/promises");
+  zlib = process.getBuiltinModule("node:zlib");
 }

@@ -5,7 +5,7 @@ import type { Lease } from "../lease.js";
 import type { Work } from "../parallel.js";
 import { asError } from "../tool-record.js";
 import { Folder, newPath } from "./folder.js";
-import { loadNode, process } from "./node.js";
+import { hasNode, loadNode } from "./node.js";
 import { checkOptions, type WorkspaceOptions } from "./options.js";
 import { openRecord } from "./store.js";
 import { Turn } from "./turn.js";
@@ -66,9 +66,10 @@ export class WorkspaceSlot {
   async #open(options: WorkspaceOptions): Promise<Workspace> {
     const { lease } = this;
     this.#options = options;
-    if (!(await loadNode().then(() => process.platform !== "win32", () => false))) {
+    if (!hasNode() || process.platform === "win32") {
       throw new StepRefused("a workspace needs Node.js on Linux or macOS");
     }
+    loadNode();
     // Work that began without a turn must not see the folder.
     await lease.parallel.idle();
     const record = await openRecord(lease, newPath());
