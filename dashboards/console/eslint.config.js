@@ -1,10 +1,11 @@
+import { defineConfig } from "eslint/config";
 import a11y from "eslint-plugin-jsx-a11y";
 import hooks from "eslint-plugin-react-hooks";
 import ts from "typescript-eslint";
 
 const LAYERS = ["lib", "texts", "api", "live", "routing", "ui", "session", "app"];
 
-export default ts.config(
+export default defineConfig(
   { ignores: ["dist", "node_modules", "src/api/schema.d.ts"] },
   {
     files: ["src/**/*.{ts,tsx}", "vite.config.ts"],

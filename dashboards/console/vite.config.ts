@@ -38,8 +38,8 @@ export default defineConfig({
   test: {
     environment: "jsdom",
     // One process for all: a browser's stand-in for each file costs more than all tests.
-    pool: "forks",
-    poolOptions: { forks: { singleFork: true, isolate: false } },
+    maxWorkers: 1,
+    isolate: false,
     include: ["src/**/*.test.{ts,tsx}"],
     setupFiles: ["src/test/setup.ts"],
   },

@@ -37,7 +37,6 @@ const components: Components = {
 function marked(nodes: Content[], phrase: string): Content[] {
   return nodes.flatMap((node): Content[] => {
     if (node.type === "element") return [{ ...node, children: marked(node.children, phrase) }];
-    if (!("value" in node)) return [node];
     // HTML becomes text here.
     return splitAt(node.value, phrase).map((value, at) =>
       at % 2 === 0 ? { type: "text", value } : { type: "element", tagName: "mark", properties: {}, children: [{ type: "text", value }] },

@@ -193,7 +193,7 @@ function Work({ activity }: { activity: AgentActivity | undefined }) {
     id: `${it.task_id}:${it.attempt}`,
     label: it.title,
     start: it.began_at,
-    end: it.ended_at ?? null,
+    end: it.ended_at,
     state: it.outcome ? taskMark(it.outcome) : ("working" as const),
   }));
   return <Waterfall label={texts.work} spans={spans} onOpen={(span) => open("task", span.split(":")[0] ?? "")} />;

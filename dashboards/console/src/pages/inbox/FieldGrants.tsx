@@ -10,7 +10,7 @@ import { type Difference, grantableFields } from "./differences";
 export function FieldGrants({ approval }: { approval: Schemas["Approval"] }) {
   const [granting, setGranting] = useState<string | null>(null);
   const fields = grantableFields((approval.detail as { changed: Difference[] }).changed);
-  const agentId = approval.requested_by ?? null;
+  const agentId = approval.requested_by;
   if (fields.length === 0) return null;
   return (
     <div className="flex flex-wrap gap-2">

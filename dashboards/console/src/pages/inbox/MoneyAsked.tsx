@@ -35,7 +35,7 @@ export function MoneyAsked({ approval }: { approval: Schemas["Approval"] }) {
           <MoneyBar
             spent={service.spent_usd}
             held={service.held_usd}
-            limit={service.budget_usd ?? null}
+            limit={service.budget_usd}
             isLimitHidden={isHidden(service)}
             label={service.name}
             isOut={raised !== null || service.status === "SUSPENDED"}

@@ -76,7 +76,7 @@ function Call({ approval, name, callId, isRepeat }: ToolAskedProps & { isRepeat:
       {call.data?.full_arguments && <p className="text-sm text-muted">{texts.withDefaults}</p>}
       {approval.subject === "step" && <p className="text-sm text-muted">{texts.toolAgainHint}</p>}
       {isGranting && (
-        <GrantForm tool={{ name, agentId: approval.requested_by ?? null }} onClose={() => setGranting(false)} />
+        <GrantForm tool={{ name, agentId: approval.requested_by }} onClose={() => setGranting(false)} />
       )}
     </Section>
   );

@@ -139,7 +139,7 @@ function RunBody({ run }: { run: Run }) {
               id: step.key,
               label: step.key,
               start: step.started_at ?? run.started_at,
-              end: step.finished_at ?? null,
+              end: step.finished_at,
               state: stateOf(step, holdOf(step)),
               cost: step.cost_usd,
             }))}

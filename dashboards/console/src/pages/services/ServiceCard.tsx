@@ -47,7 +47,7 @@ export function ServiceCard({ service, pause }: { service: ServiceStatus; pause:
         label={texts.budgetOf(service.name)}
         spent={service.spent_usd}
         held={service.held_usd}
-        limit={service.budget_usd ?? null}
+        limit={service.budget_usd}
         isLimitHidden={isHidden(service)}
         isOut={isSuspended}
       />

@@ -41,7 +41,7 @@ export default function ServiceDetails({ id }: DetailsProps) {
               label={texts.budgetOf(service.name)}
               spent={service.spent_usd}
               held={service.held_usd}
-              limit={service.budget_usd ?? null}
+              limit={service.budget_usd}
               isLimitHidden={isHidden(service)}
               isOut={service.status === "SUSPENDED"}
             />

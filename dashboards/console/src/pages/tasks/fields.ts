@@ -40,13 +40,13 @@ export function valuesOf(task: Task): TaskValues {
     priority: task.priority,
     payload: task.payload,
     required_capabilities: task.required_capabilities,
-    service_id: task.service_id ?? null,
-    estimated_cost_usd: task.estimated_cost_usd ?? null,
+    service_id: task.service_id,
+    estimated_cost_usd: task.estimated_cost_usd,
     max_retries: task.max_retries,
     run_at: task.run_at ? localTime(task.run_at) : "",
-    timeout_seconds: task.timeout_seconds ?? null,
+    timeout_seconds: task.timeout_seconds,
     concurrency_key: task.concurrency_key ?? "",
-    concurrency_limit: task.concurrency_limit ?? null,
+    concurrency_limit: task.concurrency_limit,
   };
 }
 
