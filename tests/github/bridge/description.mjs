@@ -37,8 +37,8 @@ const { schemas, parameters } = described.components;
 delete schemas["hook-delivery"].properties.id.format;
 delete schemas["hook-delivery-item"].properties.id.format;
 delete parameters["delivery-id"].schema.format;
-// This list's own copy of the schema wants each account to be both a user and an enterprise, which
-// its example is not.
-const installations = described.paths["/app/installations"].get.responses[200].content;
-installations["application/json"].schema.items = { $ref: "#/components/schemas/installation" };
+// The schema requires an account to be both a user and an enterprise. GitHub sends one or the other.
+const { account } = schemas.installation.properties;
+account.anyOf = account.allOf;
+delete account.allOf;
 writeFileSync(to, JSON.stringify(described));

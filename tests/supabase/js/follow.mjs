@@ -1,14 +1,13 @@
 // Follows urgent tasks as a page does, and writes a line for whatever it learns.
 
 import { createClient } from "@supabase/supabase-js";
-import WebSocket from "ws";
 
 const { SERVICE_URL, TOKEN, VERSION } = process.env;
 const say = (line) => console.log(JSON.stringify(line));
 
 const client = createClient(SERVICE_URL, "sb_publishable_tests", {
   accessToken: async () => TOKEN,
-  realtime: { transport: WebSocket, vsn: VERSION },
+  realtime: { vsn: VERSION },
 });
 const wanted = { event: "*", schema: "devart", table: "tasks", filter: "priority=in.(HIGH,CRITICAL)" };
 

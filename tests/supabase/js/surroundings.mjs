@@ -2,15 +2,10 @@
 // tools.
 
 import { execFileSync } from "node:child_process";
-import { webcrypto } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { after } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { createClient } from "@supabase/supabase-js";
-import WebSocket from "ws";
-
-// Node 18 has it, but not there.
-globalThis.crypto ??= webcrypto;
 
 export const { API_URL, SITE_URL, GITHUB_PORT } = process.env;
 export const PASSWORD = "correct horse battery";
@@ -25,7 +20,7 @@ if (chromium) after(chromium.stop);
 export function client(more = {}) {
   const auth = { flowType: "pkce", persistSession: false, autoRefreshToken: false, ...more };
   if (chromium) return chromium.client(auth);
-  return createClient(API_URL, "any key", { auth, realtime: { transport: WebSocket } });
+  return createClient(API_URL, "any key", { auth });
 }
 
 /** What `devart` prints. */
