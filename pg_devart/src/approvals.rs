@@ -37,7 +37,7 @@ mod devart_private {
     ) -> Result<Option<String>, ErrorReport> {
         let facts = json::read("facts", &facts, devart_core::json::MAX_READABLE_BYTES)?;
         let look = || {
-            check_for_interrupts!();
+            check_for_interrupts();
         };
         let work = Work::of_a_call(&look);
         Ok(match expression::condition(condition, &facts, &work) {

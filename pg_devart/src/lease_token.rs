@@ -8,7 +8,7 @@
 use std::rc::Rc;
 
 use aes::Aes256;
-use aes::cipher::{BlockDecrypt, BlockEncrypt, KeyInit};
+use aes::cipher::{BlockCipherDecrypt, BlockCipherEncrypt, KeyInit};
 use pgrx::datum::Uuid;
 use pgrx::prelude::*;
 

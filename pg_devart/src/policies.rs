@@ -25,7 +25,7 @@ fn read_facts(plain: &RawJsonb, arguments: &str) -> Result<Facts, Error> {
 
 fn verdict(history: &mut History, definition: &Value, with_values: bool) -> Result<Value, Error> {
     let look = || {
-        check_for_interrupts!();
+        check_for_interrupts();
     };
     Ok(json!(history.judge(
         &Policy::read(definition)?,

@@ -53,7 +53,7 @@ async fn only_tokens_signed_by_a_published_key_are_accepted() -> Result<()> {
     let (unsigned, _) = good.rsplit_once('.').context("three parts")?;
     let (_, payload) = unsigned.split_once('.').context("three parts")?;
     // The public key as a secret, which everybody has.
-    let public = EncodingKey::from_secret(rsa.public.as_bytes());
+    let public = EncodingKey::from_secret(rsa.public.as_bytes()).expect("a secret");
     let mut header = Header::new(Algorithm::HS256);
     header.kid = Some(rsa.id.clone());
     let long = with(&claims, "user_metadata", "x".repeat(20_000).into());

@@ -120,7 +120,7 @@ async fn init_takes_an_empty_database_to_a_working_one_and_can_be_repeated() -> 
 
     let token = run(&mut devart(&folder, &url, &["token", "--role", "viewer"])?)?.ok();
     let secret = stored(&folder, "api", "SUPABASE_JWT_SECRET")?;
-    let key = jsonwebtoken::DecodingKey::from_secret(secret.as_bytes());
+    let key = jsonwebtoken::DecodingKey::from_secret(secret.as_bytes()).expect("a secret");
     let mut validation = jsonwebtoken::Validation::default();
     validation.set_audience(&["authenticated"]);
     jsonwebtoken::decode::<serde_json::Value>(token.stdout.trim(), &key, &validation)?;

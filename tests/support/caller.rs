@@ -94,7 +94,7 @@ impl Caller {
 
 /// Signs claims with HS256.
 pub fn sign(claims: &Value, secret: &str) -> String {
-    let key = EncodingKey::from_secret(secret.as_bytes());
+    let key = EncodingKey::from_secret(secret.as_bytes()).expect("a secret");
     jsonwebtoken::encode(&Header::new(Algorithm::HS256), claims, &key)
         .expect("claims can be signed")
 }

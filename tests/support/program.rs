@@ -5,27 +5,18 @@ use std::path::{Path, PathBuf};
 use std::process::Child;
 use std::thread::JoinHandle;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use devart_common::layout::Layout;
 use devart_stack::setup::node;
 use tokio::process::Command;
 
-/// Where cargo puts programs: next to the folder of this test binary. Cargo does not build other
-/// packages' programs for a test, so the Makefile does.
+/// Where cargo puts programs: in the profile's folder, above this test binary. Cargo does not build
+/// other packages' programs for a test, so the Makefile does.
 pub fn path(name: &str) -> Result<PathBuf> {
     let tests = std::env::current_exe().context("where am I?")?;
-    let folder = tests
-        .parent()
-        .and_then(|deps| deps.parent())
-        .context("no target folder")?;
-    let program = folder.join(name);
-    if !program.exists() {
-        bail!(
-            "{} is missing: cargo build --locked --bins",
-            program.display()
-        );
-    }
-    Ok(program)
+    let mut places = tests.ancestors().map(|folder| folder.join(name));
+    let program = places.find(|it| it.is_file());
+    program.with_context(|| format!("{name} is missing: cargo build --locked --bins"))
 }
 
 /// A copy of one of our programs. Another process writes it: what this one has open for writing, all

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::certificate::Certificate;
 use anyhow::{Context, Result};
 use devart_common::random;
-use rustls::crypto::ring;
+use devart_kit::http_client::ring_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
@@ -64,7 +64,7 @@ impl Drop for Tls {
 pub fn trusting(authority: &Path) -> Result<ClientConfig> {
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_file(authority)?)?;
-    let config = ClientConfig::builder_with_provider(ring::default_provider().into())
+    let config = ClientConfig::builder_with_provider(ring_provider().into())
         .with_safe_default_protocol_versions()?;
     Ok(config.with_root_certificates(roots).with_no_client_auth())
 }
@@ -73,7 +73,7 @@ fn acceptor(certificate: &Certificate) -> Result<TlsAcceptor> {
     let chain = CertificateDer::pem_file_iter(&certificate.certificate)?;
     let chain: Vec<CertificateDer> = chain.collect::<Result<_, _>>()?;
     let key = PrivateKeyDer::from_pem_file(&certificate.key)?;
-    let config = ServerConfig::builder_with_provider(ring::default_provider().into())
+    let config = ServerConfig::builder_with_provider(ring_provider().into())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(chain, key)

@@ -8,6 +8,8 @@ use anyhow::{Context, Result, anyhow, ensure};
 use devart_common::layout::Layout;
 use devart_common::random;
 use devart_stack::postgres::Postgres;
+// Only for its features: see Cargo.toml.
+use jsonschema as _;
 use pgrx_sql_entity_graph::section::decode_entities;
 use pgrx_sql_entity_graph::{ControlFile, PgrxSql, SqlGraphEntity};
 

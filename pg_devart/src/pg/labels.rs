@@ -36,7 +36,10 @@ fn look_up(enumeration: pg_sys::Oid, label: &CStr) -> pg_sys::Oid {
             label.as_ptr().into(),
         );
         assert!(!entry.is_null(), "the type has no label {label:?}");
-        let oid = (*pg_sys::GETSTRUCT(entry).cast::<pg_sys::FormData_pg_enum>()).oid;
+        let oid = (*pg_sys::GETSTRUCT!(entry)
+            .get()
+            .cast::<pg_sys::FormData_pg_enum>())
+        .oid;
         pg_sys::ReleaseSysCache(entry);
         oid
     }

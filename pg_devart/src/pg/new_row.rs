@@ -132,8 +132,9 @@ impl NewRow {
                 return one != two;
             }
             let bytes = |it: pg_sys::Datum| {
-                let size = usize::try_from(column.attlen)
-                    .unwrap_or_else(|_| pgrx::varlena::varsize_any(it.cast_mut_ptr()));
+                let size = usize::try_from(column.attlen).unwrap_or_else(|_| {
+                    pg_sys::VARSIZE_ANY!(it.cast_mut_ptr::<pg_sys::varlena>()).get() as usize
+                });
                 std::slice::from_raw_parts(it.cast_mut_ptr::<u8>(), size)
             };
             bytes(one) != bytes(two)

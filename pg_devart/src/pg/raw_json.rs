@@ -77,7 +77,7 @@ impl RawJsonb {
         let bytes: *const u8 = self.words.as_ptr().cast();
         // SAFETY: `words` holds at least `length` bytes.
         let value = unsafe { std::slice::from_raw_parts(bytes, self.length) };
-        &value[pg_sys::VARHDRSZ..]
+        &value[pg_sys::VARHDRSZ as usize..]
     }
 
     fn with_text<R>(&self, read: impl FnOnce(&CStr) -> R) -> R {
@@ -85,7 +85,7 @@ impl RawJsonb {
         // SAFETY: the container follows the header and is only read. The text is zero-terminated
         // and palloc'ed.
         unsafe {
-            let container = value.add(pg_sys::VARHDRSZ).cast_mut().cast();
+            let container = value.add(pg_sys::VARHDRSZ as usize).cast_mut().cast();
             let text = pg_sys::JsonbToCString(std::ptr::null_mut(), container, self.length as i32);
             let result = read(CStr::from_ptr(text));
             pg_sys::pfree(text.cast());
@@ -123,7 +123,7 @@ impl FromDatum for RawJsonb {
         // SAFETY: a jsonb datum is a varlena, and has a four-byte header once detoasted.
         unsafe {
             let varlena = pg_sys::pg_detoast_datum(datum.cast_mut_ptr());
-            let length = pgrx::varlena::varsize_4b(varlena);
+            let length = pg_sys::VARSIZE_4B!(varlena).get() as usize;
             Some(RawJsonb::copy_of(varlena.cast(), length))
         }
     }

@@ -3,7 +3,6 @@
 
 use std::ffi::CStr;
 
-use pgrx::pg_sys::submodules::htup;
 use pgrx::prelude::*;
 
 use crate::pg::snapshot;
@@ -58,7 +57,8 @@ unsafe fn check_order(index: pg_sys::Relation, column: usize) {
 unsafe fn check_age(index: pg_sys::Relation) {
     // SAFETY: the index is open (see `check`).
     unsafe {
-        let made_by = htup::HeapTupleHeaderGetXmin((*(*index).rd_indextuple).t_data);
+        let header = (*(*index).rd_indextuple).t_data;
+        let made_by = pg_sys::HeapTupleHeaderGetXmin!(header).get().into();
         if snapshot::is_for_the_whole_transaction()
             && !pg_sys::TransactionIdPrecedes(made_by, pg_sys::TransactionXmin)
         {

@@ -49,10 +49,6 @@ struct Reserved {
 shareable!(Reserved);
 
 /// Reserves the memory at server start, so that it does not depend on spare shared memory.
-#[expect(
-    unexpected_cfgs,
-    reason = "the macro asks for versions of Postgres that this crate does not know"
-)]
 pub fn request() {
     static RESERVED: PgAtomic<Reserved> = shared_memory::atomic(NAME);
     pg_shmem_init!(

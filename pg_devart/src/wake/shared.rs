@@ -4,7 +4,6 @@
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicPtr, AtomicU32, AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
-use pgrx::prelude::*;
 use pgrx::{PgAtomic, PgLwLock, pg_shmem_init};
 
 use super::channel::Channel;
@@ -45,10 +44,6 @@ struct Board {
 shareable!(Board);
 
 /// Reserves the shared memory at server start.
-#[expect(
-    unexpected_cfgs,
-    reason = "the macro asks for versions of Postgres that this crate does not know"
-)]
 pub fn request() {
     pg_shmem_init!(BOARD);
     pg_shmem_init!(CHANNELS = [Channel::NONE; MAX_CHANNELS]);

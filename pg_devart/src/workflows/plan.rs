@@ -56,7 +56,7 @@ mod devart_private {
             .map_err(|error| Error::invalid("template", format!("cannot be read: {error}")))?;
         let context = json::read("context", &context, MAX_CONTEXT_BYTES)?;
         let look = || {
-            check_for_interrupts!();
+            check_for_interrupts();
         };
         let plan = workflow::plan(&template, &context, &Work::of_a_call(&look));
         Ok(TableIterator::new(rows(plan)))
@@ -78,7 +78,7 @@ fn rows(plan: Plan) -> Box<dyn Iterator<Item = Planned>> {
 }
 
 fn row(task: PlannedTask) -> Planned {
-    check_for_interrupts!();
+    check_for_interrupts();
     (
         "task".to_owned(),
         None,

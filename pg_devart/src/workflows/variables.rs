@@ -48,7 +48,7 @@ pub fn fill(
 
 fn with_defaults(field: &'static str, schema: &Value, given: Value) -> Result<Value, Error> {
     let look = || {
-        check_for_interrupts!();
+        check_for_interrupts();
     };
     variables::with_defaults(schema, given, &Work::of_a_call(&look))
         .map_err(|problem| Error::invalid(field, problem.to_string()))

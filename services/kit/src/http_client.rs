@@ -24,7 +24,7 @@ use crate::strong_secret::require_password;
 pub use error::{HttpError, advice, root_cause};
 pub use guarded::GuardedClients;
 pub use proxy::DefaultProxy;
-pub use tls::install_ring;
+pub use tls::{install_ring, ring_provider};
 
 const USER_AGENT: &str = concat!("devart/", env!("CARGO_PKG_VERSION"));
 

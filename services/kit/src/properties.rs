@@ -17,7 +17,7 @@ pub fn tokens(token: &str, claims: &str) {
     let Ok(claims) = serde_json::from_str::<Map<String, Value>>(claims) else {
         return;
     };
-    let key = EncodingKey::from_secret(SECRET.as_bytes());
+    let key = EncodingKey::from_secret(SECRET.as_bytes()).expect("a secret");
     let signed = jsonwebtoken::encode(&Header::default(), &claims, &key);
     if let Some(identity) = whose(&signed.expect("JSON can be signed")) {
         let named = claims["sub"]
@@ -73,7 +73,7 @@ mod tests {
     #[test]
     fn seed_claims_are_valid() {
         let claims = format!("{{{MEMBERS}}}");
-        let key = super::EncodingKey::from_secret(super::SECRET.as_bytes());
+        let key = super::EncodingKey::from_secret(super::SECRET.as_bytes()).expect("a secret");
         let claims: super::Value = serde_json::from_str(&claims).expect("JSON");
         let token = jsonwebtoken::encode(&super::Header::default(), &claims, &key);
         assert!(super::whose(&token.expect("signed")).is_some());

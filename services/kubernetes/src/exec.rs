@@ -305,7 +305,7 @@ mod tests {
 
     #[tokio::test]
     async fn output_is_drained_after_the_connection_breaks() {
-        let (written, mut writer) = tokio::io::simplex(BUFFER);
+        let (written, mut writer) = tokio::io::duplex(BUFFER);
         let over = CancellationToken::new();
         let mut written = Ended::new(written, &over);
         writer.write_all(b"half").await.expect("written");
@@ -317,7 +317,9 @@ mod tests {
 
     #[tokio::test]
     async fn command_gets_eof_when_stdin_closes() {
-        let (mut read, writer) = tokio::io::simplex(BUFFER);
+        let (mut read, stream) = tokio::io::duplex(BUFFER);
+        // The other half keeps the stream open, so that only a shutdown ends it.
+        let (_other_half, writer) = tokio::io::split(stream);
         drop(Ending::new(writer));
         let mut all = Vec::new();
         read.read_to_end(&mut all).await.expect("read");

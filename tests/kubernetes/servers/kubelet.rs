@@ -49,7 +49,10 @@ pub async fn serve(
 ) -> Result<(u16, AbortOnDropHandle<()>)> {
     let chain = CertificateDer::from_pem_file(&certificate.certificate)?;
     let key = PrivateKeyDer::from_pem_file(&certificate.key)?;
-    let config = ServerConfig::builder().with_no_client_auth();
+    let config =
+        ServerConfig::builder_with_provider(devart_kit::http_client::ring_provider().into())
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth();
     let tls = TlsAcceptor::from(Arc::new(config.with_single_cert(vec![chain], key)?));
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let port = listener.local_addr()?.port();

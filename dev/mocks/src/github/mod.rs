@@ -41,9 +41,8 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{HeaderMap, Request, Response};
 use hyper_util::rt::TokioIo;
-use rsa::RsaPrivateKey;
+use rsa::PrivateKey;
 use rsa::pkcs1::EncodeRsaPrivateKey;
-use rsa::rand_core::OsRng;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
@@ -128,7 +127,7 @@ pub fn url(port: u16) -> String {
 /// When the operating system gives no random numbers.
 pub fn private_key() -> String {
     // Nobody checks its signatures, so it may be short, and is made at once.
-    let key = RsaPrivateKey::new(&mut OsRng, 1024).expect("a key");
+    let key = PrivateKey::new(&mut rand::rng(), 1024).expect("a key");
     let key = key.to_pkcs1_der().expect("a key that was just made");
     BASE64_STANDARD.encode(key.as_bytes())
 }

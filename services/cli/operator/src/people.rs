@@ -149,7 +149,7 @@ pub fn token(secret: &str, user: Uuid, email: &str, valid: Duration) -> Result<S
     jsonwebtoken::encode(
         &Header::default(),
         &claims,
-        &EncodingKey::from_secret(secret.as_bytes()),
+        &EncodingKey::from_secret(secret.as_bytes()).context("the signing secret is empty")?,
     )
     .context("signing the token")
 }
@@ -168,7 +168,7 @@ mod tests {
         validation.set_issuer(&["devart"]);
         let decoded = jsonwebtoken::decode::<serde_json::Value>(
             &token,
-            &DecodingKey::from_secret(b"secret"),
+            &DecodingKey::from_secret(b"secret").expect("a secret"),
             &validation,
         )
         .expect("valid");

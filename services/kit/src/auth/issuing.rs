@@ -75,7 +75,7 @@ impl Tokens {
         Ok(Self {
             verifier,
             header: Header::new(Algorithm::HS256),
-            key: EncodingKey::from_secret(secret.as_bytes()),
+            key: EncodingKey::from_secret(secret.as_bytes())?,
             published: Vec::new(),
         })
     }

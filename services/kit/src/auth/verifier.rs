@@ -53,7 +53,9 @@ impl Verifier {
         );
         let published = (!url.is_empty()).then(|| RemoteKeys::new(url)).transpose();
         Ok(Self {
-            secret: (!secret.is_empty()).then(|| DecodingKey::from_secret(secret.as_bytes())),
+            secret: (!secret.is_empty())
+                .then(|| DecodingKey::from_secret(secret.as_bytes()))
+                .transpose()?,
             own: own.iter().collect(),
             published: published
                 .context("SUPABASE_JWKS_URL, by default below SUPABASE_URL, cannot be used")?,
@@ -189,7 +191,7 @@ mod tests {
     }
 
     fn sign(header: &Header, claims: &Value, secret: &str) -> String {
-        let key = EncodingKey::from_secret(secret.as_bytes());
+        let key = EncodingKey::from_secret(secret.as_bytes()).expect("a secret");
         jsonwebtoken::encode(header, claims, &key).expect("signable")
     }
 
@@ -279,7 +281,7 @@ mod tests {
         assert!(verifier.verify(&token).await.is_ok());
         // As whoever reads the published key can make one.
         let public = key.checking.try_get_as_bytes().expect("a point");
-        let confused = EncodingKey::from_secret(public);
+        let confused = EncodingKey::from_secret(public).expect("a secret");
         header.alg = Algorithm::HS256;
         let token = jsonwebtoken::encode(&header, &claims(), &confused).expect("signable");
         assert!(is_refused(&verifier, &token).await);

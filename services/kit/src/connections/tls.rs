@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use rustls::ServerConfig;
-use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -138,7 +137,7 @@ impl Contents {
             bail!("the key file contains no private key in PEM format");
         };
         let mut configuration =
-            ServerConfig::builder_with_provider(ring::default_provider().into())
+            ServerConfig::builder_with_provider(crate::http_client::ring_provider().into())
                 .with_safe_default_protocol_versions()?
                 .with_no_client_auth()
                 .with_single_cert(chain, key)

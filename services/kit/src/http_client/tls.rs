@@ -3,15 +3,21 @@
 use std::{env, fs};
 
 use anyhow::{Context, ensure};
-use rustls::crypto::ring;
+use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
 
+/// The crypto provider of every TLS connection.
+#[expect(deprecated, reason = "ring has no post-quantum key exchange")]
+pub fn ring_provider() -> CryptoProvider {
+    ring::default_provider()
+}
+
 /// Installs ring as the process's default crypto provider for rustls.
 pub fn install_ring() {
     // This fails only if a provider is already installed.
-    let _ = ring::default_provider().install_default();
+    let _ = ring_provider().install_default();
 }
 
 /// Trusts this machine's CA certificates, or those in SSL_CERT_FILE and SSL_CERT_DIR.
@@ -59,7 +65,9 @@ pub(super) fn trusting_nobody() -> ClientConfig {
 
 fn trusting(roots: RootCertStore) -> ClientConfig {
     install_ring();
-    ClientConfig::builder()
+    ClientConfig::builder_with_provider(ring_provider().into())
+        .with_safe_default_protocol_versions()
+        .expect("ring supports the default versions of TLS")
         .with_root_certificates(roots)
         .with_no_client_auth()
 }

@@ -4,9 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
+use devart_kit::http_client::ring_provider;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::{
@@ -46,7 +47,7 @@ impl Mode {
 /// # Errors
 /// When a file is unusable, or the mode requires a CA and none is available.
 pub fn configuration(tls: &Tls) -> anyhow::Result<ClientConfig> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(ring_provider());
     let verifier = match tls.mode {
         Mode::CheckAuthority | Mode::CheckName => {
             let roots = Arc::new(authorities(tls.authorities.as_deref())?);

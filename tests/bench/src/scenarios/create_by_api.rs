@@ -80,7 +80,7 @@ pub fn supervisor(cluster: &BenchCluster) -> Result<Value> {
 
 /// A token with these claims.
 pub fn token_of(claims: &Value) -> Result<String> {
-    let key = EncodingKey::from_secret(JWT_SECRET.as_bytes());
+    let key = EncodingKey::from_secret(JWT_SECRET.as_bytes())?;
     let token = jsonwebtoken::encode(&Header::new(Algorithm::HS256), claims, &key)?;
     Ok(token)
 }
