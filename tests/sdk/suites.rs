@@ -90,7 +90,7 @@ suites! {
     the_sdk_records_and_replays_tool_calls:
         "sdk" ["tests/test_tools.py", "tests/test_parallel_steps.py"]
     the_sdk_preserves_a_wrapped_tools_behavior:
-        "sdk" ["tests/test_tool_waits.py", "tests/test_tool_contexts.py", "tests/test_tool_methods.py", "tests/test_child_keys.py"]
+        "sdk" ["tests/test_tool_waits.py", "tests/test_tool_contexts.py", "tests/test_tool_annotations.py", "tests/test_tool_methods.py", "tests/test_child_keys.py"]
     the_sdk_runs_a_handler_against_a_record:
         "sdk" ["tests/test_recorded.py"]
     the_sdk_serves_applications:

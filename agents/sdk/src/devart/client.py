@@ -780,7 +780,7 @@ def _id_or_none(own_id: Callable[[], str]) -> str | None:
     """Return the id of the agent of a client, which may be closed by now, or have a dead key."""
     try:
         return own_id()
-    except DevartError, RuntimeError:
+    except (DevartError, RuntimeError):
         return None
 
 

@@ -102,7 +102,7 @@ async def converse() -> object:
         agent = build({}, "Use billing.").clone(tools=[agent.as_tool("billing", "Ask billing.")])
     try:
         run = await Runner.run(agent, message, context=context, max_turns=option("max_turns", 10))
-    except InternalServerError, MaxTurnsExceeded:
+    except (InternalServerError, MaxTurnsExceeded):
         if option("hint") == "system":
             agent = agent.clone(instructions=f"{agent.instructions} Be brief.")
         elif option("hint"):

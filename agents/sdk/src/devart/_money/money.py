@@ -123,7 +123,7 @@ class Money(Calls):
             path = f"/api/services/{quote(arguments.identifier('service_id', service), safe='')}"
             try:
                 self._service_ids[service] = self._call("GET", path, None, read=itemgetter("id"))
-            except Forbidden, InvalidArgument, NotFound:
+            except (Forbidden, InvalidArgument, NotFound):
                 return service  # the reservation reports what is wrong
         return self._service_ids[service]
 

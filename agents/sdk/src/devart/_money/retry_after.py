@@ -89,7 +89,7 @@ def _number(header: str | None) -> float | None:
 def _seconds_until(header: str | None) -> float | None:
     try:
         moment = parsedate_to_datetime(header) if header else None
-    except TypeError, ValueError:
+    except (TypeError, ValueError):
         return None
     if moment is None:
         return None

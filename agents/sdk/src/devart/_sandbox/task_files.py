@@ -74,6 +74,6 @@ def _next_name(task: Task[Any]) -> str:
 def _output(box: Sandbox, command: list[str]) -> str | None:
     try:
         result = box._run(command)
-    except DevartError, ValueError:
+    except (DevartError, ValueError):
         return None
     return result.stdout if result.ok and not result.truncated else None

@@ -310,7 +310,7 @@ class Step:
             self._tell_failure(error)
         try:
             return self._api.begin_step(self._task, self.key, self._effect)
-        except DevartError, TaskFailed:
+        except (DevartError, TaskFailed):
             if self._effect == "once":
                 names.note_unsure(name, error)
             else:
@@ -348,7 +348,7 @@ class Step:
             settlement = spend.settle_by(cast("Settle", complete), amount, usage)
         except LeaseLost:
             raise
-        except Conflict, InvalidArgument, NotFound, TypeError, ValueError:
+        except (Conflict, InvalidArgument, NotFound, TypeError, ValueError):
             # What is wrong with the money must not cost the result as well.
             self._keep(form)
             raise

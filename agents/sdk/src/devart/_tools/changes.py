@@ -226,7 +226,7 @@ def _differences(old: Any, new: Any) -> Iterator[tuple[str, Any, Any]]:
             if not _is_same(old.get(key, _ABSENT), value):
                 yield "set", key, value
     elif isinstance(old, list):
-        if len(new) < len(old) or not all(map(_is_same, old, new, strict=False)):
+        if len(new) < len(old) or not all(map(_is_same, old, new)):
             yield "fill", None, new
         elif len(new) > len(old):
             yield "extend", None, new[len(old) :]

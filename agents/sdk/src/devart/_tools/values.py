@@ -68,7 +68,7 @@ class Values:
     def _canonical(self, arguments: object) -> str:
         try:
             form = self._form(arguments, "arguments")
-        except TypeError, ValueError:
+        except (TypeError, ValueError):
             form = self._form(_dumped(arguments, _as_given, Encoder(self.home).encode), "arguments")
         return json_text(form, "arguments", sort_keys=True)
 
@@ -83,7 +83,7 @@ class Values:
         typed = Encoder(self.home, injected.refer, convert).encode(result)
         try:
             return self._plain(result), {"typed": typed}
-        except TypeError, ValueError:
+        except (TypeError, ValueError):
             return json_text(typed, "result"), {"typed": True}
 
     def read(self, text: str, extra: Mapping[str, Any], injected: Injected) -> Any:
@@ -141,7 +141,7 @@ class Values:
         except (TypeError, ValueError) as error:
             try:  # Frameworks accept Pydantic's types, such as URLs and naive datetimes.
                 return json.loads(_adapter(Any).dump_json(value, by_alias=True))
-            except ImportError, ValueError:
+            except (ImportError, ValueError):
                 raise error from None
 
 

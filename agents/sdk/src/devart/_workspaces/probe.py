@@ -34,7 +34,7 @@ def list_files(run: Run) -> dict[str, str] | None:
         text = unzip.decompress(
             base64.b64decode(run(["sh", "-c", _LIST]) or ""), _MAX_LISTING_BYTES
         )
-    except ValueError, zlib.error:
+    except (ValueError, zlib.error):
         return None
     lines = (it.partition(" ./") for it in text.decode(errors="replace").split("\n"))
     return {path: stamp for stamp, _, path in lines if path} if unzip.eof else None

@@ -99,7 +99,7 @@ class Workspace:
         elif outdated:
             try:
                 self.set_up()
-            except DevartError, StepRefused, TaskStopped:
+            except (DevartError, StepRefused, TaskStopped):
                 raise
             except Exception as error:
                 raise TaskFailed(

@@ -28,7 +28,7 @@ def with_missing_results(graph: Any, state: Any, start: RunnableConfig) -> Any:
             continue
         try:
             messages = convert_to_messages(_as_list(new))
-        except NotImplementedError, ValueError:  # such as an Overwrite
+        except (NotImplementedError, ValueError):  # such as an Overwrite
             continue
         if any(isinstance(it, RemoveMessage) for it in messages):
             continue  # The application repairs the history itself.

@@ -167,7 +167,7 @@ class Rehearsal:
                 try:
                     with in_hand(task), task.attempt_state.handling():
                         result = runner.run(task)
-                except TaskWaits, Crash:
+                except (TaskWaits, Crash):
                     continue
                 except BaseException:  # A framework may have wrapped or caught those two.
                     if not (task.attempt_state.waits or self._crashed):
