@@ -5,7 +5,8 @@ PROFILE = dev
 DEVART = $(CARGO_TARGET_DIR)/$(PROFILE:dev=debug)/devart
 # Without cached bytecode, each Python test would compile its libraries again.
 unexport PYTHONDONTWRITEBYTECODE
-RUN_TESTS = python3 -B tests/lanes/run.py --profile=$(PROFILE) $(1) --matching $(TESTS)
+PYTHON = .devart/venv/bin/python
+RUN_TESTS = $(PYTHON) -B tests/lanes/run.py --profile=$(PROFILE) $(1) --matching $(TESTS)
 .PHONY: up down demo test test-all test-slow test-nightly test-real core-tools test-tools \
 	test-assertions extension-sql check fmt docs docs-site bench dist devart
 
@@ -69,12 +70,12 @@ check: devart
 
 fmt:
 	cargo fmt --all
-	test ! -x .devart/venv/bin/ruff || .devart/venv/bin/ruff format $$(python3 tests/check/repository.py '*.py')
+	test ! -x .devart/venv/bin/ruff || .devart/venv/bin/ruff format $$($(PYTHON) tests/check/repository.py '*.py')
 
 # Regenerates docs/reference from the programs, the SDK and this clone's database, which it starts.
 docs: test-tools
 	$(DEVART) up --no-demo
-	. .devart/env && PATH="$(dir $(DEVART)):$$PATH" .devart/venv/bin/python tests/docs/reference/generate.py
+	. .devart/env && PATH="$(dir $(DEVART)):$$PATH" $(PYTHON) tests/docs/reference/generate.py
 
 # Builds the documentation site, with search, into .devart/site.
 docs-site:

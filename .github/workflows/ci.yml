@@ -20,7 +20,7 @@ jobs:
   check:
     runs-on: ubuntu-latest
     # The platform that devart sets itself up on.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
@@ -56,7 +56,7 @@ jobs:
     name: test (PostgreSQL ${{ matrix.postgres }})
     runs-on: ubuntu-latest
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # bubblewrap makes namespaces.
       options: --privileged
     timeout-minutes: 120
@@ -89,7 +89,7 @@ jobs:
     name: test (the API server of Kubernetes)
     runs-on: ubuntu-latest
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # What runs in the pods of the tests has namespaces of its own.
       options: --privileged
     timeout-minutes: 120
@@ -109,7 +109,7 @@ jobs:
       # With it set-up builds the programs, once: they are kept with the cache above.
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - run: "make test TESTS=kubernetes::"
 
@@ -117,7 +117,7 @@ jobs:
     name: test (PostgreSQL with assertions)
     runs-on: ubuntu-latest
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # bubblewrap makes namespaces.
       options: --privileged
     timeout-minutes: 120

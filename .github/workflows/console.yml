@@ -39,7 +39,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: "22"
+          node-version: "26"
       - run: npm ci --ignore-scripts
       - run: npm run build
       - run: npm ci --ignore-scripts --prefix worker

@@ -21,7 +21,7 @@ jobs:
   test-real:
     runs-on: ubuntu-latest
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The tests create namespaces, and buildah cannot keep its overlays on the container's own.
       options: --privileged --volume /tmp
     timeout-minutes: 180
@@ -41,7 +41,7 @@ jobs:
           restore-keys: devart-real-
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@v2
         with:

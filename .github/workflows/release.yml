@@ -17,7 +17,7 @@ jobs:
   test:
     runs-on: ubuntu-latest
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # bubblewrap makes namespaces.
       options: --privileged
     timeout-minutes: 60
@@ -52,6 +52,9 @@ jobs:
         working-directory: services/deploy/compose
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - run: ./generate-secrets
       - run: docker compose up --build --wait
       - name: Complete a task, and read it through PostgREST
@@ -95,6 +98,9 @@ jobs:
           name: dist
           path: dist
       - uses: azure/setup-helm@v4
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - uses: helm/kind-action@v1
         with:
           cluster_name: kind

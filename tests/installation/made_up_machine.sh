@@ -40,7 +40,7 @@ sha256sum < dashboards/console/package-lock.json | head -c 64 \
 ln -s "$repository/agents" agents
 mkdir -p .devart/venv
 ln -s "$(readlink -f "$repository/.devart/node")" .devart/node
-printf '%s\n%s\n%s\nopenai\n' "$(/usr/bin/python3 --version)" "$PWD" \
+printf '%s\n%s\n%s\nopenai\n' "$(head -n 1 "$repository/.devart/venv/devart.stamp")" "$PWD" \
     "$(sha256sum < agents/sdk/pyproject.toml | head -c 64)" > .devart/venv/devart.stamp
 
 # The real apt and dpkg, with a root, a record and an archive of their own. The record has what the

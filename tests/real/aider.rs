@@ -16,7 +16,8 @@ const VERSION: &str = "0.86.2";
 async fn install() -> Result<PathBuf> {
     let folder = cache_dir()?.join(format!("coding-agents/aider-chat-{VERSION}"));
     if !folder.join("bin/aider").exists() {
-        let script = r#"python3 -m venv "$1" && "$1/bin/pip" install "aider-chat==$2""#;
+        // aider needs a Python before 3.13, such as Debian 12's.
+        let script = r#"/usr/bin/python3 -m venv "$1" && "$1/bin/pip" install "aider-chat==$2""#;
         let mut shell = Command::new("sh");
         let output = shell
             .args(["-c", script, "sh"])

@@ -1,7 +1,7 @@
 # Runs `make dist`, for machines that have only Docker. The result holds the packages and nothing else.
 #
 #   docker build -f services/deploy/images/packages.Containerfile --output dist .
-ARG BASE_IMAGE=docker.io/library/rust:1.95-bookworm
+ARG BASE_IMAGE=docker.io/library/rust:1.100-bookworm
 
 FROM ${BASE_IMAGE} AS build
 # One or more major versions, separated by spaces.

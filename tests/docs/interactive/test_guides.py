@@ -79,9 +79,7 @@ def test_supabase_clients(reader: Reader) -> None:
     [example] = blocks("supabase-clients", "js")
     (reader.clone / "node_modules").symlink_to(ROOT / "tests/supabase/js/node_modules")
     (reader.clone / "example.mjs").write_text(
-        # Browsers and Node.js 22 have WebSocket.
-        f"""globalThis.WebSocket ??= (await import("ws")).default;
-        const [email, password] = {json.dumps([EMAIL, PASSWORD])};
+        f"""const [email, password] = {json.dumps([EMAIL, PASSWORD])};
         {example}
         console.log(JSON.stringify([data, error]));"""
     )

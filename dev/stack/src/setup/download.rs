@@ -1,10 +1,48 @@
 //! Files from outside that never change, known by their hash.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
 use devart_common::hash::file_sha256;
+use devart_common::layout::cache_dir;
+use devart_common::progress::Stage;
+
+use crate::shell::run_logged;
+
+/// The `bin` folder of a language's runtime, which is fetched once for all clones of a user.
+/// `archives` has the name of each kind of machine, the end of its URL, and its checksum.
+pub fn runtime(
+    name: &str,
+    url: &str,
+    archives: &[(&str, &str, &str)],
+    stage: &Stage,
+    log: &Path,
+) -> Result<PathBuf> {
+    let machine = std::env::consts::ARCH;
+    let Some((_, end, sha256)) = archives.iter().find(|(kind, ..)| *kind == machine) else {
+        bail!("no download is available for {machine}");
+    };
+    let folder = cache_dir()?.join(name);
+    if !folder.exists() {
+        std::fs::create_dir_all(cache_dir()?).context("creating the cache")?;
+        // Another clone may be at it, too.
+        let draft = tempfile::tempdir_in(cache_dir()?).context("creating a folder in the cache")?;
+        let (archive, unpacked) = (draft.path().join("archive"), draft.path().join(name));
+        stage.note(&format!("fetching {name}"));
+        fetch(&format!("{url}{end}"), &archive, sha256, |bytes| {
+            stage.progress(format!("fetching {name}, {} MB", bytes / 1_000_000));
+        })?;
+        std::fs::create_dir(&unpacked).context("creating a folder in the cache")?;
+        let mut tar = Command::new("tar");
+        tar.args(["--strip-components=1", "-xf"]).arg(archive);
+        run_logged(tar.arg("-C").arg(&unpacked), log)?;
+        if let Err(error) = std::fs::rename(unpacked, &folder) {
+            ensure!(folder.exists(), "keeping {}: {error}", folder.display());
+        }
+    }
+    Ok(folder.join("bin"))
+}
 
 /// Brings a file to its place, or nothing at all. `watch` hears how many bytes have come.
 pub fn fetch(url: &str, place: &Path, sha256: &str, watch: impl FnMut(u64)) -> Result<()> {

@@ -1,15 +1,14 @@
 //! Node.js with npm: the machine's own if it is new enough, else one from its makers, kept for all
-//! clones of a user; where that cannot be had, Debian's. And npm packages, as their lock file has
-//! them.
+//! clones of a user. And npm packages, as their lock file has them.
 
 use std::ffi::OsString;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use devart_common::hash::file_sha256;
-use devart_common::layout::{Layout, cache_dir};
+use devart_common::layout::Layout;
 use devart_common::progress::Stage;
 
 use super::{Tools, download, packages};
@@ -18,18 +17,21 @@ use crate::shell::run_logged;
 /// Where its makers publish it; `NODEJS_ORG_MIRROR` names a mirror, as for other tools.
 const MAKERS: &str = "https://nodejs.org/dist";
 
+/// The oldest major version that will do.
+const OLDEST: u32 = 26;
+
 /// What is fetched: its version, and by machine the name of the archive's end and its hash.
-const VERSION: &str = "v22.22.0";
+const VERSION: &str = "v26.13.1";
 const ARCHIVES: [(&str, &str, &str); 2] = [
     (
         "x86_64",
-        "linux-x64",
-        "9aa8e9d2298ab68c600bd6fb86a6c13bce11a4eca1ba9b39d79fa021755d7c37",
+        "linux-x64.tar.xz",
+        "5c063e46bab0fbc1c17cc445d7ff129cbdcd0471be6ed83b6ab864f8143bc864",
     ),
     (
         "aarch64",
-        "linux-arm64",
-        "1bf1eb9ee63ffc4e5d324c0b9b62cf4a289f44332dfef9607cea1a0d9596ba6f",
+        "linux-arm64.tar.xz",
+        "89e1853138db51e8b82d3e98ba9c0d3f2956a28e5e55ea1b7e12d25aae92d5dd",
     ),
 ];
 
@@ -53,7 +55,7 @@ pub fn ensure(layout: &Layout, stage: &Stage, log: &Path) -> Result<()> {
     }
     let folder = match of_machine() {
         Some(folder) => folder,
-        None => of_makers(stage, log).or_else(|_| of_debian(stage, log))?,
+        None => of_makers(stage, log)?,
     };
     let _ = std::fs::remove_file(&link);
     symlink(folder, &link).with_context(|| format!("linking {}", link.display()))
@@ -82,53 +84,20 @@ fn is_good(folder: &Path) -> bool {
     folder.join("npm").exists() && version.is_ok_and(|it| is_new_enough(&it))
 }
 
-/// For all that we run in it, tests included.
 fn is_new_enough(version: &str) -> bool {
-    let mut numbers = version.trim().trim_start_matches('v').split('.');
-    let mut number = || numbers.next().and_then(|it| it.parse::<u32>().ok());
-    match (number(), number()) {
-        (Some(20), Some(minor)) => minor >= 19,
-        (Some(22), Some(minor)) => minor >= 12,
-        (Some(major), _) => major > 22,
-        _ => false,
-    }
+    let major = version.trim_start_matches('v').split_once('.');
+    major.is_some_and(|(major, _)| major.parse().is_ok_and(|major: u32| major >= OLDEST))
 }
 
 fn of_makers(stage: &Stage, log: &Path) -> Result<PathBuf> {
-    let machine = std::env::consts::ARCH;
-    let Some((_, end, sha256)) = ARCHIVES.iter().find(|(name, ..)| *name == machine) else {
-        bail!("install Node.js 22 with npm: no download is available for {machine}");
-    };
-    let name = format!("node-{VERSION}-{end}");
-    let folder = cache_dir()?.join(&name);
-    if is_good(&folder.join("bin")) {
-        return Ok(folder.join("bin"));
-    }
     let mirror = std::env::var("NODEJS_ORG_MIRROR").ok();
     let mirror = mirror.filter(|it| !it.is_empty());
     let makers = mirror.as_deref().unwrap_or(MAKERS).trim_end_matches('/');
-    let archive = cache_dir()?.join(format!("{name}.tar.xz"));
-    let url = format!("{makers}/{VERSION}/{name}.tar.xz");
-    stage.note("fetching Node.js");
-    download::fetch(&url, &archive, sha256, |bytes| {
-        stage.progress(format!("fetching Node.js, {} MB", bytes / 1_000_000));
+    let name = format!("node-{VERSION}");
+    let url = format!("{makers}/{VERSION}/{name}-");
+    download::runtime(&name, &url, &ARCHIVES, stage, log).with_context(|| {
+        format!("there is no Node.js {OLDEST} or later with npm here, and none can be fetched")
     })
-    .context("there is no Node.js 20.19 or later with npm here, and none can be fetched")?;
-    let mut unpack = Command::new("tar");
-    unpack.arg("-xJf").arg(&archive).arg("-C").arg(cache_dir()?);
-    let unpacked = run_logged(&mut unpack, log);
-    let _ = std::fs::remove_file(archive);
-    unpacked.map(|()| folder.join("bin"))
-}
-
-/// May be older: enough for building the console.
-fn of_debian(stage: &Stage, log: &Path) -> Result<PathBuf> {
-    let folder = PathBuf::from("/usr/bin");
-    if !["node", "npm"].iter().all(|it| folder.join(it).exists()) {
-        stage.note("installing nodejs npm");
-        packages::install(&["nodejs", "npm"].map(str::to_owned), log)?;
-    }
-    Ok(folder)
 }
 
 /// Installs the packages of a folder unless they are those of its lock file; gives whether it had
@@ -182,10 +151,10 @@ mod tests {
 
     #[test]
     fn old_node_version_is_refused() {
-        for version in ["v20.19.0\n", "v20.20.2", "v22.12.0", "v24.0.0"] {
+        for version in ["v26.0.0\n", "v26.15.1", "v28.1.0"] {
             assert!(is_new_enough(version), "{version}");
         }
-        for version in ["v18.20.4", "v20.18.3", "v21.7.3", "v22.11.0", "", "node"] {
+        for version in ["v18.20.4", "v20.19.0", "v25.9.0", "", "node"] {
             assert!(!is_new_enough(version), "{version}");
         }
     }

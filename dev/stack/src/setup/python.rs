@@ -1,6 +1,7 @@
-//! The Python environment that agents run in: Debian's Python, the SDK of this clone installed for editing.
+//! The Python environment that agents run in: the machine's Python if it is new enough, else a
+//! fetched one, with the SDK of this clone installed for editing.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result};
@@ -9,8 +10,28 @@ use devart_common::layout::Layout;
 use devart_common::progress::Stage;
 use devart_common::run_as::run;
 
-use super::Tools;
+use super::{Tools, download};
 use crate::shell::run_logged;
+
+/// The oldest version that will do.
+const OLDEST: (u32, u32) = (3, 15);
+
+/// What is fetched: the build that uv installs, and by machine the end of its URL and its hash.
+const FETCHED: &str = "python-3.15.3";
+const URL: &str = "https://github.com/astral-sh/python-build-standalone/releases/download/\
+                   20261215/cpython-3.15.3%2B20261215-";
+const ARCHIVES: [(&str, &str, &str); 2] = [
+    (
+        "x86_64",
+        "x86_64-unknown-linux-gnu-install_only_stripped.tar.gz",
+        "8b24d2ebd7326059c68fabc9101526523421fc54b3a56e89e77b113111677da5",
+    ),
+    (
+        "aarch64",
+        "aarch64-unknown-linux-gnu-install_only_stripped.tar.gz",
+        "f3cc37a6c2bc9e6e7b1dbae6c4b831a9c40721e06030b8421d0dc1669057e46d",
+    ),
+];
 
 /// What `make test` needs beyond the packages of the local stack.
 const CORE_REQUIREMENTS: &str = "tests/requirements.txt";
@@ -20,20 +41,21 @@ const ALL_REQUIREMENTS: &str = "tests/requirements-all.txt";
 
 /// Makes the environment, or brings it up to the SDK's requirements.
 pub fn ensure(layout: &Layout, tools: Tools, stage: &Stage, log: &Path) -> Result<((), String)> {
+    let (python, version) = interpreter(stage, log)?;
     let venv = layout.venv();
     let stamp_file = venv.join("devart.stamp");
     let have = std::fs::read_to_string(&stamp_file).unwrap_or_default();
     // An environment with more tools will do.
     for installed in [Tools::None, Tools::Core, Tools::All] {
-        if installed >= tools && have == stamp(layout, installed)? {
+        if installed >= tools && have == stamp(layout, &version, installed)? {
             return Ok(((), "current".to_owned()));
         }
     }
-    let wanted = stamp(layout, tools)?;
+    let wanted = stamp(layout, &version, tools)?;
     stage.note("installing the SDK");
     // Agents may be running in it: only one of another Python or place is thrown away, others are added to.
     if !same_base(&have, &wanted) {
-        make_venv(&venv, log)?;
+        make_venv(&python, &venv, log)?;
     }
     let (extra, files) = requirements(tools);
     let mut install = Command::new(venv.join("bin/pip"));
@@ -72,11 +94,35 @@ fn requirements(tools: Tools) -> (&'static str, &'static [&'static str]) {
     }
 }
 
-fn make_venv(venv: &Path, log: &Path) -> Result<()> {
-    let mut make = Command::new("/usr/bin/python3");
+/// The Python to use, and what it prints as its version.
+fn interpreter(stage: &Stage, log: &Path) -> Result<(PathBuf, String)> {
+    let version_of = |python: &Path| run(Command::new(python).arg("--version"));
+    let (major, minor) = OLDEST;
+    for name in ["python3".to_owned(), format!("python{major}.{minor}")] {
+        if let Ok(version) = version_of(name.as_ref())
+            && is_new_enough(&version)
+        {
+            return Ok((name.into(), version));
+        }
+    }
+    let folder = download::runtime(FETCHED, URL, &ARCHIVES, stage, log).with_context(|| {
+        format!("there is no Python {major}.{minor} or later here, and none can be fetched")
+    })?;
+    let python = folder.join("python3");
+    let version = version_of(&python)?;
+    Ok((python, version))
+}
+
+fn is_new_enough(version: &str) -> bool {
+    let mut numbers = version.trim_start_matches("Python ").split('.');
+    let mut number = || numbers.next()?.parse::<u32>().ok();
+    number().zip(number()).is_some_and(|found| found >= OLDEST)
+}
+
+fn make_venv(python: &Path, venv: &Path, log: &Path) -> Result<()> {
+    let mut make = Command::new(python);
     make.args(["-m", "venv", "--clear"]).arg(venv);
-    run_logged(&mut make, log)
-        .context("could not make a Python environment; is python3-venv installed?")
+    run_logged(&mut make, log).context("could not make a Python environment")
 }
 
 /// Whether two stamps name the same Python and the same clone: their first two lines.
@@ -84,8 +130,7 @@ fn same_base(have: &str, wanted: &str) -> bool {
     !have.is_empty() && have.lines().take(2).eq(wanted.lines().take(2))
 }
 
-fn stamp(layout: &Layout, tools: Tools) -> Result<String> {
-    let version = run(Command::new("/usr/bin/python3").arg("--version"))?;
+fn stamp(layout: &Layout, version: &str, tools: Tools) -> Result<String> {
     let project = file_sha256(&layout.repo.join("agents/sdk/pyproject.toml"))?;
     // Absent where only the programs and the SDK are installed.
     let (extra, files) = requirements(tools);
@@ -102,6 +147,16 @@ fn stamp(layout: &Layout, tools: Tools) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn old_python_version_is_refused() {
+        for version in ["Python 3.15.0\n", "Python 3.16.0a1", "Python 4.0.0"] {
+            assert!(is_new_enough(version), "{version}");
+        }
+        for version in ["Python 3.9.2", "Python 3.11.2", "Python 2.17.0", ""] {
+            assert!(!is_new_enough(version), "{version}");
+        }
+    }
 
     #[test]
     fn an_environment_is_kept_when_only_the_requirements_changed() {

@@ -3,7 +3,7 @@
 // repository are modules, too: v0.A.B for v1.A.B.
 module devart/tests/kubernetes/servers/programs
 
-go 1.24.0
+go 1.27.0
 
 require k8s.io/kubernetes v1.34.3
 

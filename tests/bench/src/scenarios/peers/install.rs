@@ -26,7 +26,7 @@ impl Peers {
         let layout = Layout { repo };
         let dir = layout.home().join("peers");
         if !dir.join("bin/pip").exists() {
-            run(Command::new("/usr/bin/python3")
+            run(Command::new(layout.venv().join("bin/python"))
                 .args(["-m", "venv"])
                 .arg(&dir))?;
         }
