@@ -212,7 +212,7 @@ impl Hosted {
             .github
             .git(CLONE, &["diff-tree", "-r", "-z", base, tree])?;
         let (mut files, mut ids) = (Vec::new(), String::new());
-        for pair in Vec::from_iter(listed.split('\0')).chunks_exact(2) {
+        for pair in Vec::from_iter(listed.split('\0')).as_chunks::<2>().0 {
             let (about, path) = (Vec::from_iter(pair[0].split(' ')), pair[1]);
             if about[4] == "D" {
                 files.push(json!({"path": path}));

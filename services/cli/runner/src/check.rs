@@ -199,7 +199,7 @@ fn working_tree(clone: &Path, index: &Path) -> Result<Checkout> {
         commit,
         branch: Some("devart/check".to_owned()),
         base_ref: Some(base.trim_start_matches("refs/remotes/origin/").to_owned()),
-        base_commit: Some(head).filter(|_| !base.is_empty()),
+        base_commit: (!base.is_empty()).then_some(head),
         ..Checkout::default()
     })
 }

@@ -93,7 +93,9 @@ impl Model {
             layer.apply(&mut rows);
         }
         let mut vector = vec![0.0; SIZE];
-        rows.chunks_exact(SIZE)
+        rows.as_chunks::<SIZE>()
+            .0
+            .iter()
             .for_each(|row| add(&mut vector, row));
         normalise(&mut vector);
         vector
@@ -154,7 +156,7 @@ impl Layer {
             let mut taken = vec![0.0; count * OF_HEAD];
             let sizes = [count, count, OF_HEAD];
             multiply(sizes, 1.0, shares, of_head(&value), &mut taken);
-            for (row, taken) in taken.chunks_exact(OF_HEAD).enumerate() {
+            for (row, taken) in taken.as_chunks::<OF_HEAD>().0.iter().enumerate() {
                 result[row * SIZE + head * OF_HEAD..][..OF_HEAD].copy_from_slice(taken);
             }
         }

@@ -38,7 +38,11 @@ impl Change {
         let too_many = || Obstacle::Permanent("the change has too many files to list".to_owned());
         let listed = repository.read("files")?.ok_or_else(too_many)?;
         let fields = Vec::from_iter(listed.split(|it| *it == 0));
-        let files = fields.chunks_exact(2).map(|it| file(it[0], it[1]));
+        let files = fields
+            .as_chunks::<2>()
+            .0
+            .iter()
+            .map(|it| file(it[0], it[1]));
         let size = |line: &str| {
             let (blob, size) = line.split_once(' ')?;
             Some((blob.to_owned(), size.parse().ok()?))

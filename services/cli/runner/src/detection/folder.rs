@@ -63,7 +63,7 @@ impl<'a> Folder<'a> {
             }
         }
         let prefix = String::from_iter(names.iter().flat_map(|it| [*it, "/"]));
-        Some(Self { prefix, ..*self }).filter(|_| !path.starts_with('/'))
+        (!path.starts_with('/')).then_some(Self { prefix, ..*self })
     }
 
     pub fn has(&self, name: &str) -> bool {
