@@ -18,7 +18,7 @@ async fn keyed(client: &Http, path: &str, body: Value) -> Result<Answer> {
 
 async fn keyed_as(client: &Http, key: &str, path: &str, body: &Value) -> Result<Answer> {
     let request = client.request(Method::POST, path).json(body);
-    send(request.header("idempotency-key", key)).await
+    send(request.header("idempotency-key", key.as_bytes())).await
 }
 
 async fn set_role(db: &Database, person: Caller, role: Option<&str>) -> Result<()> {

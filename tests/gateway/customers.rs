@@ -11,7 +11,7 @@ async fn call_for(client: &Http, customer: Option<&str>) -> Result<Answer> {
     let body = with(request(CHAT, "mock:tokens=100"), json!({"max_tokens": 100}));
     let mut call = client.request(Method::POST, CHAT).json(&body);
     if let Some(customer) = customer {
-        call = call.header("x-devart-customer", customer);
+        call = call.header("x-devart-customer", customer.as_bytes());
     }
     http::send(call).await
 }

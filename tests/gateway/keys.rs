@@ -420,7 +420,7 @@ async fn tags_are_bounded_and_reach_the_cost_report() -> Result<()> {
     let tagged = async |client: &Http, tags: &str| {
         let call = client
             .request(Method::POST, CHAT)
-            .header("x-devart-tags", tags);
+            .header("x-devart-tags", tags.as_bytes());
         http::send(call.json(&request(CHAT, "Hi"))).await
     };
     for client in [&key, &team.world.client] {

@@ -137,10 +137,10 @@ impl Http {
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
         let mut request = self.client.request(method, format!("{}{path}", self.base));
         if let Some(name) = &self.project {
-            request = request.header("x-devart-project", name);
+            request = request.header("x-devart-project", name.as_bytes());
         }
         match &self.credential {
-            Some((header, value)) => request.header(*header, value),
+            Some((header, value)) => request.header(*header, value.as_bytes()),
             None => request,
         }
     }

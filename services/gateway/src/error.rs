@@ -331,7 +331,7 @@ impl GatewayError {
             headers.insert("x-should-retry", HeaderValue::from_static("false"));
         }
         for (name, value) in self.headers {
-            if let Ok(value) = HeaderValue::try_from(value) {
+            if let Ok(value) = HeaderValue::from_bytes(value.as_bytes()) {
                 headers.insert(name, value);
             }
         }

@@ -24,7 +24,7 @@ impl FixedHeaders {
         for pair in text.split(',').filter(|it| !it.trim().is_empty()) {
             let header = pair.split_once('=').and_then(|(name, value)| {
                 let name = HeaderName::try_from(name.trim()).ok()?;
-                Some((name, HeaderValue::try_from(value.trim()).ok()?))
+                Some((name, HeaderValue::from_bytes(value.trim().as_bytes()).ok()?))
             });
             let (name, mut value) =
                 header.ok_or("must be NAME=VALUE pairs, separated by commas")?;
@@ -55,5 +55,16 @@ impl FixedHeaders {
         };
         let secrets = self.0.iter().filter(move |it| is_secret(it.0.as_str()));
         secrets.filter_map(|it| it.1.to_str().ok())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn value_may_be_any_text() {
+        let headers = FixedHeaders::parse("X-Title=Bäckerei").expect("headers");
+        assert_eq!(headers.0["x-title"].as_bytes(), "Bäckerei".as_bytes());
     }
 }

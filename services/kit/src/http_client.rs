@@ -123,7 +123,7 @@ impl HttpClient {
     ) -> Result<HttpAnswer, HttpError> {
         let mut request = self.client.post(self.at(path)).json(body);
         if let Some(key) = idempotency_key {
-            request = request.header("idempotency-key", key);
+            request = request.header("idempotency-key", key.as_bytes());
         }
         self.exchange(request.bearer_auth(token.expose_secret()))
             .await

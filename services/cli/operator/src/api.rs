@@ -128,7 +128,7 @@ impl Api {
     ) -> Result<Value> {
         let request = self.client.post(self.at(path)).body(body);
         let request = headers.iter().fold(request, |request, (name, value)| {
-            request.header(*name, *value)
+            request.header(*name, value.as_bytes())
         });
         success(path, answer(&self.url, request).await?)
     }
@@ -164,12 +164,12 @@ impl Api {
     fn request(&self, method: Method, path: &str, body: Option<&Value>) -> RequestBuilder {
         let (header, credential) = &self.credential;
         let request = self.client.request(method, self.at(path));
-        let mut request = request.header(*header, credential);
+        let mut request = request.header(*header, credential.as_bytes());
         if let Some(project) = self.project {
-            request = request.header("X-Devart-Project", project);
+            request = request.header("X-Devart-Project", project.as_bytes());
         }
         if let Some(key) = &self.idempotency_key {
-            request = request.header("Idempotency-Key", key);
+            request = request.header("Idempotency-Key", key.as_bytes());
         }
         match body {
             Some(body) => request.json(body),

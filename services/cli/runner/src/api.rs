@@ -196,7 +196,7 @@ impl Api {
 
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
         let request = self.client.request(method, format!("{}{path}", self.url));
-        request.header(self.key_header, &self.key)
+        request.header(self.key_header, self.key.as_bytes())
     }
 
     /// The body of a successful response.

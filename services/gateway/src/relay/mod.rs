@@ -401,7 +401,7 @@ pub fn label(headers: &mut HeaderMap, call_id: Uuid, model: &str, cost_usd: Opti
         ("x-devart-model", Some(model.to_owned())),
         ("x-devart-cost-usd", cost_usd),
     ] {
-        if let Some(value) = value.and_then(|it| HeaderValue::try_from(it).ok()) {
+        if let Some(value) = value.and_then(|it| HeaderValue::from_bytes(it.as_bytes()).ok()) {
             headers.insert(name, value);
         }
     }

@@ -144,7 +144,10 @@ fn tool_result(result: ServerResult) -> Result<CallToolResult, ServiceError> {
 fn over_http(config: &ServerConfig) -> Result<StreamableHttpClientTransportConfig> {
     let mut headers = HashMap::new();
     for (name, value) in &config.headers {
-        let header = name.parse().ok().zip(value.trim().parse().ok());
+        let header = name
+            .parse()
+            .ok()
+            .zip(value.trim().as_bytes().try_into().ok());
         headers.extend([header.with_context(|| format!("its header {name} is not valid"))?]);
     }
     let url = config.url.as_deref().unwrap_or_default();
