@@ -1,5 +1,5 @@
 import { Tabs as Radix } from "radix-ui";
-import type { MouseEvent, ReactNode } from "react";
+import type { ReactNode } from "react";
 import { useSearch, useSetSearch } from "@/routing/url";
 import { Count } from "./time";
 
@@ -34,7 +34,6 @@ export function Tabs({ tabs, param = "tab", label }: TabsProps) {
           <Radix.Trigger
             key={tab.id}
             value={tab.id}
-            onMouseDown={focusQuietly}
             className="-mb-px flex h-9 items-center gap-1 rounded-t border-b-2 border-transparent text-sm whitespace-nowrap text-muted transition-colors hover:text-ink focus-visible:-outline-offset-2 data-[state=active]:border-accent data-[state=active]:text-ink"
           >
             {tab.label}
@@ -53,11 +52,4 @@ export function Tabs({ tabs, param = "tab", label }: TabsProps) {
       ))}
     </Radix.Root>
   );
-}
-
-/** What has the focus opens. Radix would give it as keys do, with a ring around what was clicked. */
-function focusQuietly(event: MouseEvent<HTMLElement>): void {
-  if (event.button !== 0 || event.ctrlKey) return;
-  event.preventDefault();
-  event.currentTarget.focus({ focusVisible: false });
 }
