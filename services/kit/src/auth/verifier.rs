@@ -296,7 +296,8 @@ mod tests {
     #[tokio::test]
     async fn secret_signed_tokens_are_refused_without_a_configured_secret() {
         let verifier = Verifier::new(&settings("", "http://127.0.0.1:9/keys")).expect("valid");
-        for secret in ["", SECRET] {
+        // HMAC pads a key with zeros, so the first signs as the empty key, which the library refuses.
+        for secret in ["\0", SECRET] {
             let token = sign(&Header::default(), &claims(), secret);
             assert!(is_refused(&verifier, &token).await);
         }

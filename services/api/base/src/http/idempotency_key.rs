@@ -161,7 +161,7 @@ mod tests {
         let mut headers = HeaderMap::new();
         headers.insert(
             IDEMPOTENCY_KEY,
-            HeaderValue::from_str(value).expect("a header value"),
+            HeaderValue::from_bytes(value.as_bytes()).expect("a header value"),
         );
         idempotency_key(&headers)
     }
