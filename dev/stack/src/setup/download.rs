@@ -5,14 +5,14 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
 use devart_common::hash::file_sha256;
-use devart_common::layout::cache_dir;
 use devart_common::progress::Stage;
 
 use crate::shell::run_logged;
 
-/// The `bin` folder of a language's runtime, which is fetched once for all clones of a user.
+/// The `bin` folder of a language's runtime, which is fetched into `cache` once.
 /// `archives` has the name of each kind of machine, the end of its URL, and its checksum.
 pub fn runtime(
+    cache: &Path,
     name: &str,
     url: &str,
     archives: &[(&str, &str, &str)],
@@ -23,11 +23,11 @@ pub fn runtime(
     let Some((_, end, sha256)) = archives.iter().find(|(kind, ..)| *kind == machine) else {
         bail!("no download is available for {machine}");
     };
-    let folder = cache_dir()?.join(name);
+    let folder = cache.join(name);
     if !folder.exists() {
-        std::fs::create_dir_all(cache_dir()?).context("creating the cache")?;
+        std::fs::create_dir_all(cache).context("creating the cache")?;
         // Another clone may be at it, too.
-        let draft = tempfile::tempdir_in(cache_dir()?).context("creating a folder in the cache")?;
+        let draft = tempfile::tempdir_in(cache).context("creating a folder in the cache")?;
         let (archive, unpacked) = (draft.path().join("archive"), draft.path().join(name));
         stage.note(&format!("fetching {name}"));
         fetch(&format!("{url}{end}"), &archive, sha256, |bytes| {
@@ -94,4 +94,38 @@ fn download(url: &str, to: &Path, mut watch: impl FnMut(u64)) -> Result<()> {
         bail!("{}", String::from_utf8_lossy(&ended.stderr).trim());
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runtime_is_unpacked_once_and_only_with_its_checksum() -> Result<()> {
+        let work = tempfile::tempdir()?;
+        let (work, stage) = (work.path(), Stage::begin_beside_others("runtime"));
+        let (cache, log, archive) = (work.join("cache"), work.join("log"), work.join("a.tar.gz"));
+        let pack = "mkdir -p top/bin && echo it > top/bin/program && tar czf a.tar.gz top";
+        run_logged(
+            Command::new("sh").args(["-c", pack]).current_dir(work),
+            &log,
+        )?;
+        let (url, sha256) = (
+            format!("file://{}/", work.display()),
+            file_sha256(&archive)?,
+        );
+        let get = |sha256| {
+            let archives = [(std::env::consts::ARCH, "a.tar.gz", sha256)];
+            runtime(&cache, "one", &url, &archives, &stage, &log)
+        };
+        assert!(get("another").is_err());
+        assert_eq!(std::fs::read_dir(&cache)?.count(), 0);
+        assert_eq!(
+            std::fs::read_to_string(get(&sha256)?.join("program"))?,
+            "it\n"
+        );
+        std::fs::remove_file(archive)?;
+        assert_eq!(get(&sha256)?, cache.join("one/bin"));
+        Ok(())
+    }
 }

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 use devart_common::hash::file_sha256;
-use devart_common::layout::Layout;
+use devart_common::layout::{Layout, cache_dir};
 use devart_common::progress::Stage;
 
 use super::{Tools, download, packages};
@@ -95,7 +95,7 @@ fn of_makers(stage: &Stage, log: &Path) -> Result<PathBuf> {
     let makers = mirror.as_deref().unwrap_or(MAKERS).trim_end_matches('/');
     let name = format!("node-{VERSION}");
     let url = format!("{makers}/{VERSION}/{name}-");
-    download::runtime(&name, &url, &ARCHIVES, stage, log).with_context(|| {
+    download::runtime(&cache_dir()?, &name, &url, &ARCHIVES, stage, log).with_context(|| {
         format!("there is no Node.js {OLDEST} or later with npm here, and none can be fetched")
     })
 }

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 use devart_common::hash::file_sha256;
-use devart_common::layout::Layout;
+use devart_common::layout::{Layout, cache_dir};
 use devart_common::progress::Stage;
 use devart_common::run_as::run;
 
@@ -105,9 +105,10 @@ fn interpreter(stage: &Stage, log: &Path) -> Result<(PathBuf, String)> {
             return Ok((name.into(), version));
         }
     }
-    let folder = download::runtime(FETCHED, URL, &ARCHIVES, stage, log).with_context(|| {
-        format!("there is no Python {major}.{minor} or later here, and none can be fetched")
-    })?;
+    let folder = download::runtime(&cache_dir()?, FETCHED, URL, &ARCHIVES, stage, log)
+        .with_context(|| {
+            format!("there is no Python {major}.{minor} or later here, and none can be fetched")
+        })?;
     let python = folder.join("python3");
     let version = version_of(&python)?;
     Ok((python, version))
