@@ -38,7 +38,8 @@ sha256sum < dashboards/console/package-lock.json | head -c 64 \
 
 # Node.js as the repository has it, and an environment of Python that counts as current.
 ln -s "$repository/agents" agents
-mkdir -p .devart/venv
+mkdir -p .devart/venv/bin
+ln -s "$repository/.devart/venv/bin/python" .devart/venv/bin/python
 ln -s "$(readlink -f "$repository/.devart/node")" .devart/node
 printf '%s\n%s\n%s\nopenai\n' "$(head -n 1 "$repository/.devart/venv/devart.stamp")" "$PWD" \
     "$(sha256sum < agents/sdk/pyproject.toml | head -c 64)" > .devart/venv/devart.stamp

@@ -41,22 +41,25 @@ const ALL_REQUIREMENTS: &str = "tests/requirements-all.txt";
 
 /// Makes the environment, or brings it up to the SDK's requirements.
 pub fn ensure(layout: &Layout, tools: Tools, stage: &Stage, log: &Path) -> Result<((), String)> {
-    let (python, version) = interpreter(stage, log)?;
     let venv = layout.venv();
     let stamp_file = venv.join("devart.stamp");
     let have = std::fs::read_to_string(&stamp_file).unwrap_or_default();
+    // An environment keeps its Python, even if this PATH has another one.
+    let own = venv.join("bin/python");
+    let version = usable_version(&own).unwrap_or_default();
     // An environment with more tools will do.
     for installed in [Tools::None, Tools::Core, Tools::All] {
         if installed >= tools && have == stamp(layout, &version, installed)? {
             return Ok(((), "current".to_owned()));
         }
     }
+    // Agents may be running in it: only one of another Python or place is thrown away, others are added to.
+    if !same_base(&have, &stamp(layout, &version, tools)?) {
+        make_venv(&interpreter(stage, log)?, &venv, log)?;
+    }
+    let version = usable_version(&own).context("the environment's Python does not run")?;
     let wanted = stamp(layout, &version, tools)?;
     stage.note("installing the SDK");
-    // Agents may be running in it: only one of another Python or place is thrown away, others are added to.
-    if !same_base(&have, &wanted) {
-        make_venv(&python, &venv, log)?;
-    }
     let (extra, files) = requirements(tools);
     let mut install = Command::new(venv.join("bin/pip"));
     install
@@ -94,24 +97,24 @@ fn requirements(tools: Tools) -> (&'static str, &'static [&'static str]) {
     }
 }
 
-/// The Python to use, and what it prints as its version.
-fn interpreter(stage: &Stage, log: &Path) -> Result<(PathBuf, String)> {
-    let version_of = |python: &Path| run(Command::new(python).arg("--version"));
+/// The Python for a new environment.
+fn interpreter(stage: &Stage, log: &Path) -> Result<PathBuf> {
     let (major, minor) = OLDEST;
-    for name in ["python3".to_owned(), format!("python{major}.{minor}")] {
-        if let Ok(version) = version_of(name.as_ref())
-            && is_new_enough(&version)
-        {
-            return Ok((name.into(), version));
-        }
+    let names = ["python3".to_owned(), format!("python{major}.{minor}")].map(PathBuf::from);
+    if let Some(found) = names.into_iter().find(|it| usable_version(it).is_some()) {
+        return Ok(found);
     }
-    let folder = download::runtime(&cache_dir()?, FETCHED, URL, &ARCHIVES, stage, log)
-        .with_context(|| {
-            format!("there is no Python {major}.{minor} or later here, and none can be fetched")
-        })?;
-    let python = folder.join("python3");
-    let version = version_of(&python)?;
-    Ok((python, version))
+    let folder = download::runtime(&cache_dir()?, FETCHED, URL, &ARCHIVES, stage, log);
+    let folder = folder.with_context(|| {
+        format!("there is no Python {major}.{minor} or later here, and none can be fetched")
+    })?;
+    Ok(folder.join("python3"))
+}
+
+/// What a Python prints as its version, if it runs and is new enough.
+fn usable_version(python: &Path) -> Option<String> {
+    let version = run(Command::new(python).arg("--version")).ok();
+    version.filter(|it| is_new_enough(it))
 }
 
 fn is_new_enough(version: &str) -> bool {
