@@ -2,7 +2,7 @@
 import { ApiError } from "./errors.js";
 
 /** The version in package.json. */
-export const VERSION = "0.12.0";
+export const VERSION = "0.13.0";
 export const CHECK_PATH = "/healthz";
 // With a request id, it identifies a response that has no version as the API's.
 const PERMISSIONS_POLICY = "camera=(), display-capture=(), geolocation=(), microphone=(), payment=(), usb=()";

@@ -32,13 +32,13 @@ services:
       additional_contexts: {packages: "service:packages"}
 
   services-prebuilt: &prebuilt
-    image: ${DEVART_REGISTRY:-}/services:${DEVART_VERSION:-0.12.0}
+    image: ${DEVART_REGISTRY:-}/services:${DEVART_VERSION:-0.13.0}
   postgres-prebuilt:
-    image: ${DEVART_REGISTRY:-}/postgres:${DEVART_VERSION:-0.12.0}-pg${PG_MAJOR:-17}
+    image: ${DEVART_REGISTRY:-}/postgres:${DEVART_VERSION:-0.13.0}-pg${PG_MAJOR:-17}
   init-prebuilt: *prebuilt
   packages-prebuilt: *prebuilt
   runner-prebuilt:
-    image: ${DEVART_REGISTRY:-}/runner:${DEVART_VERSION:-0.12.0}
+    image: ${DEVART_REGISTRY:-}/runner:${DEVART_VERSION:-0.13.0}
 
   runner-own: &own
     image: ${RUNNER_IMAGE:-}

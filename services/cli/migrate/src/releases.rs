@@ -17,6 +17,7 @@ const RELEASES: &[(&str, &str)] = &[
     ("0.9.0", "0975_github_grants.sql"),
     ("0.10.0", "1010_context_windows.sql"),
     ("0.11.0", "1120_weak_signs.sql"),
+    ("0.12.0", "1330_equal_changes.drops.sql"),
 ];
 
 /// Returns the release that added the newest migration named in `dumped`, the rows of

@@ -1,0 +1,1 @@
+-- What 0.13.0 declares differently from 0.12.0; tests/upgrade/mod.rs compares with a fresh 0.13.0.
