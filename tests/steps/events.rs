@@ -214,3 +214,36 @@ async fn agent_cannot_emit_user_only_events() -> Result<()> {
     sqlx::query(send).execute(&mut session).await?;
     Ok(())
 }
+
+#[tokio::test]
+async fn one_event_ends_one_wait_of_a_task() -> Result<()> {
+    for key in ["", "draft"] {
+        let (db, agent, held) = at_work().await?;
+        let wait = async |held, key: &str, step: &str| {
+            let arguments = format!("'reviewed', key => '{key}', step => '{step}'");
+            wait_for(&db.owner, held, "await_event", &arguments).await
+        };
+        // A wait that timed out has received nothing, so a reminder can be followed by another.
+        assert_eq!(wait(&held, key, "before the reminder").await?, None);
+        let expire = "update devart.task_waits set expires_at = now()";
+        sqlx::query(expire).execute(&db.owner).await?;
+        db.maintain().await?;
+        let held = next(&db, &agent).await?;
+        assert_eq!(wait(&held, key, "first").await?, None);
+        for key in [key, key, "another draft"] {
+            let emit = sqlx::query("select devart.emit_event('reviewed', key => $1)");
+            emit.bind(key).execute(&db.owner).await?;
+        }
+
+        let held = next(&db, &agent).await?;
+        for (key, step) in [(key, "first"), (key, "first"), ("another draft", "other")] {
+            let outcome = wait(&held, key, step).await?.context("the event")?;
+            assert_eq!([&outcome["reason"], &outcome["key"]], ["event", key]);
+        }
+        let second = wait(&held, key, "second").await;
+        assert_eq!(sqlstate(&second), "55000");
+        let error = second.expect_err("it is refused").to_string();
+        assert!(error.contains("a key of its own"), "{error}");
+    }
+    Ok(())
+}

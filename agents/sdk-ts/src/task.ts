@@ -247,7 +247,10 @@ export class Task<Payload = unknown> {
     return upload(api, `/api/tasks/${this.id}/files`, name, content, options);
   }
 
-  /** Waits for an event, which may already exist. Returns null on timeout. */
+  /**
+   * Waits for an event, which may already exist. Returns null on timeout. One event ends one wait of
+   * a task, so in a loop, put the item's id into the key.
+   */
   async waitForEvent(
     name: string,
     { key = "", timeoutSeconds = WEEK_SECONDS }: WaitOptions & { key?: string } = {},

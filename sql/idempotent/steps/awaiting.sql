@@ -59,11 +59,32 @@ set search_path = pg_catalog, pg_temp as $$
            or p_event.at >= (select t.created_at from devart.tasks t where t.id = w.task_id))
 $$;
 
+-- One event ends one wait of a task, so that one review cannot stand for two drafts. A later event
+-- with this name and key may be a double click, so it does not count either. Errors: 55000.
+create or replace function devart_private.refuse_received_event(
+    p_task_id uuid, p_name text, p_key text
+)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (
+        select from devart.task_steps s
+        where s.task_id = p_task_id and s.effect = 'wait'
+          and s.result @> jsonb_build_object('reason', 'event', 'name', p_name, 'key', p_key)
+    ) then
+        perform devart_private.refuse_argument('key', format(
+            'An earlier wait of this task has received the event %s %s. Give each wait a key of '
+            'its own, such as the id of its item, and emit the event with that key.', p_name,
+            case p_key when '' then 'without a key' else 'with the key ' || p_key end), '55000');
+    end if;
+end
+$$;
+
 -- Waits for the task's event with this name and key, which may already have been emitted.
 -- `otherwise` is the payload to return if none arrives before expires_at.
 -- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
--- invalid argument, 55000 one of the task's steps is running, 53400 the agent has reached
--- max_tasks_waiting_per_agent.
+-- invalid argument, 55000 one of the task's steps is running or another of its waits has received
+-- the event, 53400 the agent has reached max_tasks_waiting_per_agent.
 create or replace function devart.await_event(
     task_id uuid, lease_token uuid, name text,
     expires_at timestamptz default now() + interval '7 days',
@@ -86,6 +107,8 @@ begin
     if v_outcome is not null then
         return v_outcome;
     end if;
+    perform devart_private.refuse_received_event(
+        await_event.task_id, await_event.name, await_event.key);
     -- The row with the number 0 is the lock of its name and key.
     insert into devart.events as e (project_id, name, key)
     select t.project_id, await_event.name, await_event.key

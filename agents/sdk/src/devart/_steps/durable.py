@@ -126,7 +126,8 @@ class Durable(Calls):
 
         Raises:
             LeaseLost: the task's lease was lost.
-            StepRefused: called inside a step. Wait between steps.
+            StepRefused: called inside a step, or an earlier wait of the task has received the event
+                with this name and key. In a loop, put the item's id into the key.
             TaskWaits: the task now waits. Let it propagate.
             TooMany: the agent has too many waiting tasks. Let it propagate.
         """

@@ -246,6 +246,14 @@ class Rehearsal:
             return {"waiting": False, "outcome": {**outcome, "children": self._all_children()}}
         self._refuse_running_step()
         event = body.get("event")
+        if event and any(
+            (it.get("name"), it.get("key")) == (event, body["key"]) for it in self._waits.values()
+        ):
+            detail = (
+                f"An earlier wait of this task has received the event {event}. Give each wait a "
+                "key of its own, such as the id of its item."
+            )
+            raise error_from_problem(409, {"code": "wrong_state", "detail": detail})
         self._waits[body["step"]] = (
             {"reason": "event", "name": event, "key": body["key"], **self._events[event]}
             if event in self._events
