@@ -210,7 +210,7 @@ impl Agent {
                 "approvals/{}/use",
                 approval["id"].as_str().unwrap_or_default()
             );
-            let digest = json!({"digest": approval["digest"]});
+            let digest = json!({"digest": approval["digest"], "completes": true});
             self.insist(Method::POST, &path, &digest).await;
         }
         approval["status"] == "APPROVED"

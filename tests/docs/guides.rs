@@ -189,7 +189,7 @@ async fn approvals() -> Result<()> {
     let before = format!("export DEVART_TOKEN={token}");
     let guide = include_str!("../../docs/guides/approvals.md");
     let printed = follow_with(&db, &api, guide, &before).await?;
-    assert_eq!(printed.matches("running: kubectl").count(), 1, "{printed}");
+    assert_eq!(printed.matches("\nDeploying 1.2").count(), 1, "{printed}");
     Ok(())
 }
 

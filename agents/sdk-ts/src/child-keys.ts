@@ -82,7 +82,7 @@ async function isOtherChild(
   const approval = await task.requestApproval(action, { key: `child ${child.id}`, summary, workspace: false });
   if (approval.decision === "reject") return false;
   if (approval.decision !== "approve") throw lease.interrupt(needsKey(child, dates));
-  if (!approval.consumed_at) await task.useApproval(approval, action);
+  if (!approval.consumed_at) await task.useApproval(approval, action, { completes: true });
   return true;
 }
 

@@ -320,11 +320,12 @@ export class Task<Payload = unknown> {
   /**
    * Marks an approval as used. Perform the action only after this resolves. It rejects if the
    * action or the workspace's files differ, a precondition fails, or the approval is not approved,
-   * used or expired.
+   * used or expired. If the attempt then fails, approvers decide whether the action took effect,
+   * unless `completes` says that no action follows.
    */
-  async useApproval(approval: Approval, action: string): Promise<Approval> {
+  async useApproval(approval: Approval, action: string, { completes = false } = {}): Promise<Approval> {
     checkFiles(this.#lease, approval, await filesPrecondition(this.#lease));
-    const body: Api["Use"] = { digest: await sha256(action) };
+    const body: Api["Use"] = { digest: await sha256(action), completes };
     return this.#lease.api.request("POST", `/api/approvals/${approval.id}/use`, body, withNewKey());
   }
 

@@ -107,7 +107,8 @@ $$;
 -- - PENDING: the task is suspended and the lease has ended. The agent that claims the task next
 --   calls this with the same key and action to get the decision.
 -- - APPROVED: the action may run once, with devart.consume_approval. If consumed_at is set, it has
---   already run. A standing grant can approve without a vote.
+--   already run. If the attempt that began it failed, approvers are first asked whether it took
+--   effect (unfinished_uses.sql). A standing grant can approve without a vote.
 -- - REJECTED: decision is reject, or revise if a changed request is welcome. note has the reason.
 -- - EXPIRED: no decision was made in time.
 --
@@ -139,6 +140,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_question devart.approvals;
     v_answer devart.approvals;
+    v_unfinished devart.approvals;
     v_attempt int;
 begin
     v_attempt := devart_private.lock_lease(request_approval.task_id, request_approval.lease_token);
@@ -161,14 +163,21 @@ begin
     v_question.eligible_people := request_approval.eligible_people;
     v_question.on_expiry := request_approval.on_expiry;
     v_answer := devart_private.answer_to(v_question);
-    if v_answer.id is not null then
+    v_unfinished := devart_private.unfinished_use(v_question);
+    if v_unfinished.id is not null then
+        v_question.detail := jsonb_build_object('unfinished_use', v_unfinished.id);
+    end if;
+    if v_answer.id is not null and (v_unfinished.id is null or v_answer.detail = v_question.detail)
+    then
         insert into devart_private.replayed_approvals (approval_id, attempt)
         values (v_answer.id, v_attempt) on conflict do nothing;
-        return v_answer;
-    end if;
-    v_answer := devart_private.answer_by_grant(v_question);
-    if v_answer.id is not null then
-        return v_answer;
+        return case when v_unfinished.id is not null and v_answer.decision = 'reject'
+            then v_unfinished else v_answer end;
+    elsif v_unfinished.id is null then
+        v_answer := devart_private.answer_by_grant(v_question);
+        if v_answer.id is not null then
+            return v_answer;
+        end if;
     end if;
     return devart_private.ask_for_action(
         v_question, request_approval.lease_token,

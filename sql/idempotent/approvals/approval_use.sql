@@ -1,5 +1,4 @@
--- Using an approval. An approved action runs once, and only as the approvers saw it. Call
--- consume_approval in the transaction that performs the action.
+-- Using an approval. An approved action runs once, and only as the approvers saw it.
 
 -- Whether the task has not reached a final status since p_since.
 create or replace function devart_private.has_not_finished_since(
@@ -116,12 +115,15 @@ begin
 end
 $$;
 
--- Marks an approval as used. Call it in the transaction that performs the action, so that both
--- commit or neither does. digest is the SHA-256 of the bytes that are about to be sent or run, not
--- of those that were requested. Only the task's agent and operators may call it.
+-- Marks an approval as used, just before its action. digest is the SHA-256 of the bytes that are
+-- about to be sent or run, not of those that were requested. completes says that the action is done
+-- once this call commits, as when both are in one transaction. Nobody is then asked about it after
+-- a failed attempt. Only the task's agent and operators may call it.
 -- Errors: P0002 no such approval, 42501, 55000 it is not approved, is for another action, was
 -- already used, has expired or lost its votes, a precondition is false, or the work is stopped.
-create or replace function devart.consume_approval(approval_id uuid, digest bytea)
+create or replace function devart.consume_approval(
+    approval_id uuid, digest bytea, completes boolean default false
+)
 returns devart.approvals language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -156,7 +158,9 @@ begin
     end if;
     perform devart_private.begin_action(v_agent_id, v_approval.subject_id);
     update devart.approvals a
-    set consumed_at = clock_timestamp(), consumed_by = devart_private.actor()
+    set consumed_at = clock_timestamp(), consumed_by = devart_private.actor(),
+        detail = case when consume_approval.completes
+            then coalesce(a.detail, '{}') || '{"completed": true}' else a.detail end
     where a.id = v_approval.id
     returning a.* into v_approval;
     return v_approval;

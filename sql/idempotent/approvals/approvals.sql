@@ -17,7 +17,7 @@
 --   This handler is optional, and defaults to devart_private.involved_in_task.
 --
 -- A subject without handlers is an exact action that an agent requests (approval_action.sql).
--- The questions of replay have the subject command, and a kind whose handlers take precedence
+-- The questions of replay are such actions, with a kind whose handlers take precedence
 -- (approval_answers.sql). So do proposals (coding/proposal_decisions.sql).
 --
 -- Handlers are looked up by a name built from the enum value. Only the owner can create functions
@@ -32,12 +32,13 @@ set search_path = pg_catalog, pg_temp as $$
     select to_regproc(format('devart_private.approval_rejected_%s', p_subject)) is not null
 $$;
 
--- The kind of a question of replay: change or repeat. Null for any other approval.
+-- The kind of a question of replay: change, repeat or use. Null for any other approval.
 create or replace function devart_private.kind_of_question(p_approval devart.approvals)
 returns text language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return case when p_approval.subject <> 'command' then null
+    return case when p_approval.detail ? 'unfinished_use' then 'use'
+        when p_approval.subject <> 'command' then null
         when p_approval.detail ? 'changed' then 'change'
         when p_approval.detail ? 'repeats' then 'repeat' end;
 end

@@ -14,8 +14,8 @@ comment on function devart.decide_approval is
     'Votes on an approval: approve, reject, revise, delegate (with delegate_to) or, for a budget, '
     'substitute (with service_id).';
 comment on function devart.consume_approval is
-    'Uses an approval, once, in the transaction that performs the action. digest is the SHA-256 '
-    'of the bytes about to be sent or run.';
+    'Uses an approval, once, just before its action. digest is the SHA-256 of the bytes about to '
+    'be sent or run. Set completes if the same transaction performs the action.';
 comment on function devart.find_approvals is
     'Returns the ids of visible approvals with a status, newest first.';
 comment on function devart.approval_trust is

@@ -378,7 +378,7 @@ begin
     where m.message is not null;
     if v_approval.id is not null and v_messages > 0 then
         perform devart.consume_approval(
-            v_approval.id, sha256(convert_to(p_approved, 'UTF8')));
+            v_approval.id, sha256(convert_to(p_approved, 'UTF8')), completes => true);
     end if;
     return v_messages;
 end

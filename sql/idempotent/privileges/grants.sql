@@ -225,7 +225,7 @@ grant execute on function
     devart.request_approval(
         uuid, uuid, bytea, devart.approval_subject, text, text, numeric, text[], int,
         devart.app_role, uuid[], interval, text),
-    devart.consume_approval(uuid, bytea),
+    devart.consume_approval(uuid, bytea, boolean),
     devart.agent_heartbeat(uuid, jsonb),
     devart.charge_service(uuid, numeric, uuid, text, boolean),
     devart.reserve_charge(uuid, numeric, jsonb, uuid, uuid, text, interval, boolean),

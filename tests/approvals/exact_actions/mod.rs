@@ -9,6 +9,7 @@ mod grants;
 mod inbox;
 mod own_matter;
 pub(crate) mod races;
+mod unfinished;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};

@@ -38,7 +38,7 @@ class Approval:
         status: APPROVED, REJECTED or EXPIRED.
         decision: approve, reject, revise (a changed request is welcome) or expire.
         note: the approver's note.
-        used: whether `use_approval` was called. An approval can be used once.
+        used: whether the action has already run. An approval can be used once.
         usable_until: the deadline for using it.
         preconditions: those of the request.
     """
@@ -86,8 +86,8 @@ class Approvals(Calls):
             sdk.use_approval(approval, command)
             run(command)
 
-    After a crash that follows `use_approval`, `used` is True. Check in the target system whether
-    the action took place.
+    If an attempt fails after `use_approval`, approvers decide whether the action took effect.
+    `used` is True if it did, and False if it is to run again.
     """
 
     def request_approval(  # noqa: PLR0913 - what people may want to know and to decide
@@ -171,13 +171,20 @@ class Approvals(Calls):
         return approval
 
     def use_approval(
-        self, approval: Approval, action: str | bytes, *, task: Task[Any] | None = None
+        self,
+        approval: Approval,
+        action: str | bytes,
+        *,
+        completes: bool = False,
+        task: Task[Any] | None = None,
     ) -> Approval:
         """Mark an approval as used. Perform the action only after this returns.
 
         Args:
             approval: the result of `request_approval`.
             action: what you are about to send or run. It must equal the approved bytes.
+            completes: True if the approval only records a decision, and no action follows. Nobody
+                is then asked about it after a failed attempt.
             task: None for the running handler's task. It is needed only with a workspace.
 
         Raises:
@@ -186,7 +193,9 @@ class Approvals(Calls):
             Forbidden: the task's lease was lost.
             StepRefused: a workspace's files have changed since the request.
         """
-        digest = hashlib.sha256(_as_bytes(action)).hexdigest()
+        body: dict[str, Any] = {"digest": hashlib.sha256(_as_bytes(action)).hexdigest()}
+        if arguments.flag("completes", completes):
+            body["completes"] = True
         if not approval.approved:
             raise Conflict("the action was not approved", code="wrong_state")
         if approved := approved_files(approval.preconditions):
@@ -195,8 +204,7 @@ class Approvals(Calls):
         path = f"/api/approvals/{quote(approval.id, safe='')}/use"
         headers = {"Idempotency-Key": str(uuid.uuid4())}
         return cast(
-            Approval,
-            self._call("POST", path, {"digest": digest}, headers=headers, read=Approval.from_json),
+            Approval, self._call("POST", path, body, headers=headers, read=Approval.from_json)
         )
 
 

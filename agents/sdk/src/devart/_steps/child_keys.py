@@ -87,7 +87,7 @@ def _is_other_child(
     if approval.decision not in ("approve", "reject"):
         raise parent.attempt_state.interrupt(_needs_key(child, now))
     if approval.approved and not approval.used:
-        client.use_approval(approval, action, task=parent)
+        client.use_approval(approval, action, completes=True, task=parent)
     return approval.approved
 
 

@@ -20,12 +20,14 @@ interface ContentProps {
 export function Content({ item, task, isLoading }: ContentProps) {
   const { approval, question } = item;
   const title = isAboutTask(item) && !toolOf(item) ? texts.exactlyTask : texts.task;
+  // A question about a tool call shows that call itself.
+  const showsRequest = !item.replay_question || (item.replay_question.kind === "repeats" && !toolOf(item));
   return (
     <>
       {question ? (
         <QuestionAsked question={question} known={itemTitle(item)} />
       ) : approval ? (
-        !item.replay_question && <Asked approval={approval} />
+        showsRequest && <Asked approval={approval} />
       ) : (
         <Trouble item={item} />
       )}

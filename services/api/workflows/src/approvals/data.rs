@@ -48,7 +48,7 @@ const REQUEST: &str = concat!(
 const USE: &str = concat!(
     "select ",
     approval_columns!(),
-    " from devart.consume_approval($1, $2) a"
+    " from devart.consume_approval($1, $2, $3) a"
 );
 
 impl Listed for Approval {
@@ -171,10 +171,16 @@ pub async fn request(db: &mut PgConnection, asked: &NewApproval) -> sqlx::Result
 }
 
 /// Consumes an approval for the action with this digest.
-pub async fn consume(db: &mut PgConnection, id: Uuid, digest: &[u8]) -> sqlx::Result<Approval> {
+pub async fn consume(
+    db: &mut PgConnection,
+    id: Uuid,
+    digest: &[u8],
+    completes: bool,
+) -> sqlx::Result<Approval> {
     sqlx::query_as(USE)
         .bind(id)
         .bind(digest)
+        .bind(completes)
         .fetch_one(db)
         .await
 }

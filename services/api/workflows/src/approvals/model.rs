@@ -254,6 +254,9 @@ pub struct Use {
     /// SHA-256, in hexadecimal, of the bytes that are sent or run now.
     #[schema(min_length = 64, max_length = 64)]
     pub digest: String,
+    /// This request is the whole action, so nobody is asked about it after a failed attempt.
+    #[serde(default)]
+    pub completes: bool,
 }
 
 fn command() -> ActionKind {

@@ -117,7 +117,7 @@ async fn acknowledge(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> 
 )]
 async fn consume(Id(id): Id, change: Change<Use>) -> ApiResult<Response> {
     change
-        .run(async |db, it| Reply::ok(&data::consume(db, id, &it.digest()?).await?))
+        .run(async |db, it| Reply::ok(&data::consume(db, id, &it.digest()?, it.completes).await?))
         .await
 }
 
