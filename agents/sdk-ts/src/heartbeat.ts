@@ -19,14 +19,14 @@ export class Heartbeat {
 
   /**
    * @param onStop called when the agent is deactivated, or with the error if its key is revoked.
-   * @param fullAt returns the agent's concurrency while it has no room for another task.
+   * @param detail returns what a heartbeat reports besides the leases.
    */
   constructor(
     private readonly api: Transport,
     private readonly intervalSeconds: number,
     private readonly logger: Logger,
     private readonly onStop: (error?: Error) => void,
-    private readonly fullAt: () => number | undefined = () => undefined,
+    private readonly detail: () => Record<string, unknown> = () => ({}),
   ) {}
 
   add(lease: Lease): void {
@@ -65,8 +65,7 @@ export class Heartbeat {
   async #extend(leases: Lease[]): Promise<boolean> {
     // Naming the leases lets those of a crashed process with the same key expire.
     const lease_tokens = leases.map((lease) => lease.task.lease_token);
-    const full_at = this.fullAt();
-    const body: Api["Heartbeat"] = { detail: { sdk: "devart-typescript", lease_tokens, ...(full_at && { full_at }) } };
+    const body: Api["Heartbeat"] = { detail: { sdk: "devart-typescript", lease_tokens, ...this.detail() } };
     const path = "/api/agents/heartbeat";
     const response = await this.api.request<Api["HeartbeatAnswer"]>("PUT", path, body, ONE_ATTEMPT);
     for (const lease of leases) {

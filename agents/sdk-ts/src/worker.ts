@@ -30,6 +30,8 @@ export interface RunOptions {
   abandonSeconds?: number;
   /** False leaves SIGINT and SIGTERM to the application, which then calls `stop`. */
   handleSignals?: boolean;
+  /** Also take tasks that require no capability. An agent without capabilities always does. */
+  generalTasks?: boolean;
 }
 
 const MAX_CLAIM = 100;
@@ -69,17 +71,21 @@ export class Worker<Payload> {
       heartbeatSeconds: positive("heartbeatSeconds", options.heartbeatSeconds) ?? 15,
       abandonSeconds: positive("abandonSeconds", options.abandonSeconds) ?? 30,
       handleSignals: options.handleSignals ?? true,
+      generalTasks: options.generalTasks ?? false,
     };
     this.#completions = new Completions(api);
     this.#streams = new StreamSender(api);
-    const { concurrency, heartbeatSeconds } = this.#options;
-    const fullAt = () => (this.#running.size >= concurrency ? concurrency : undefined);
+    const { concurrency, heartbeatSeconds, generalTasks } = this.#options;
+    const detail = () => ({
+      takes_general_tasks: generalTasks,
+      ...(this.#running.size >= concurrency && { full_at: concurrency }),
+    });
     const onStop = (error?: Error) => {
       if (!error && !this.#isStopping()) logger.warn("this agent was deactivated, stopping");
       this.#failure ??= error;
       this.stop();
     };
-    this.#heartbeat = new Heartbeat(api, heartbeatSeconds, logger, onStop, fullAt);
+    this.#heartbeat = new Heartbeat(api, heartbeatSeconds, logger, onStop, detail);
   }
 
   async run(): Promise<number> {

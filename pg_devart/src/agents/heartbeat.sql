@@ -44,4 +44,4 @@ returning jsonb_build_object(
     'active_task_count', a.active_task_count,
     'stop', a.status = 'DEACTIVATED',
     'stops', devart_private.stops_of_agent(a.id),
-    'queues', devart_private.queues_of(a.project_id, a.capabilities))
+    'queues', devart_private.queues_of(a.project_id, a.capabilities, a.takes_general_tasks))

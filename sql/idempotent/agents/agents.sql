@@ -77,8 +77,9 @@ $$;
 create or replace trigger agents_make_lanes after insert or update of capabilities on devart.agents
     for each row execute function devart_private.agents_make_lanes();
 
--- Keeps takes_general_tasks in step with the heartbeat's detail, which is too large to read in
--- every claim. An agent without capabilities could take no other tasks, so it always takes those.
+-- An agent with capabilities takes tasks that require none only if its heartbeat's detail asks for
+-- them, since a translator would "finish" a refund. The column saves each claim from reading the
+-- detail.
 create or replace function devart_private.agents_note_general_tasks()
 returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -87,10 +88,10 @@ begin
     return new;
 end
 $$;
-create or replace trigger agents_note_general_tasks before update of detail, capabilities
+create or replace trigger agents_note_general_tasks before insert or update of detail, capabilities
     on devart.agents
     for each row when (new.takes_general_tasks <> (
-        new.capabilities = '{}' or new.detail -> 'takes_general_tasks' is distinct from 'false'))
+        new.capabilities = '{}' or new.detail -> 'takes_general_tasks' is not distinct from 'true'))
     execute function devart_private.agents_note_general_tasks();
 
 -- Errors: P0002.

@@ -35,7 +35,8 @@ comment on column devart.agents.active_task_count is
 comment on column devart.agents.item_id is
     'The marketplace item that it was installed from.';
 comment on column devart.agents.takes_general_tasks is
-    'Whether it gets tasks that require no capability, as of the last heartbeat.';
+    'Whether it gets tasks that require no capability: it has none itself, or the detail of its '
+    'last heartbeat has "takes_general_tasks": true.';
 comment on column devart.approval_votes.is_revision is
     'Whether this vote sends the request back for changes.';
 comment on column devart.approvals.decision is

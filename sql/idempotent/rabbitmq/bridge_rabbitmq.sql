@@ -45,7 +45,9 @@ returns text language sql stable as $$
 $$;
 
 -- The queues of the lanes that an agent can serve, as a JSON array.
-create or replace function devart_private.queues_of(p_project_id uuid, p_capabilities text[])
+create or replace function devart_private.queues_of(
+    p_project_id uuid, p_capabilities text[], p_takes_general_tasks boolean
+)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 begin
@@ -54,7 +56,8 @@ begin
             'tasks.' || devart_private.lane_key(l.project_id, l.required_capabilities)
             order by l.id)
         from devart_private.lanes l
-        where l.project_id = p_project_id and l.required_capabilities <@ p_capabilities);
+        where l.project_id = p_project_id and l.required_capabilities <@ p_capabilities
+          and (p_takes_general_tasks or l.required_capabilities <> '{}'));
 end
 $$;
 

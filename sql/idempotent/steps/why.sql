@@ -191,7 +191,8 @@ begin
                 select from devart.agents a
                 where a.status in ('IDLE', 'BUSY') and a.project_id = p_task.project_id) then
                 'Queued, but it requires no capability, and no online agent takes such tasks. '
-                'Give it a capability, or start a runner with --general-tasks.'
+                'Give it a capability, or let an agent take them: general_tasks=True in Python, '
+                'generalTasks: true in TypeScript, or --general-tasks for a runner.'
             when p_task.required_capabilities = '{}' then
                 'Queued, but no agent is online.'
             else format(

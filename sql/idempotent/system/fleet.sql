@@ -105,7 +105,8 @@ begin
         select i.n, a.*, held.task_ids
         from unnest(p_agent_ids, p_details) with ordinality i (id, detail, n)
         cross join lateral (
-            select o.id, o.status, o.active_task_count, o.project_id, o.capabilities
+            select o.id, o.status, o.active_task_count, o.project_id, o.capabilities,
+                o.takes_general_tasks
             from devart.agents o
             where o.id = i.id and o.status not in ('OFFLINE', 'DEACTIVATED')
               and case when jsonb_typeof(i.detail -> 'lease_tokens') = 'array' then
@@ -131,15 +132,16 @@ begin
         update devart.agents a set last_heartbeat_at = now()
         where a.id = any (array(select r.id from repeated r))
     ), queues as materialized (
-        select k.*, devart_private.queues_of(k.project_id, k.capabilities) as names
-        from (select distinct r.project_id, r.capabilities from repeated r) k
+        select k.*,
+            devart_private.queues_of(k.project_id, k.capabilities, k.takes_general_tasks) as names
+        from (select distinct r.project_id, r.capabilities, r.takes_general_tasks from repeated r) k
     )
     select array_agg((
         select jsonb_build_object(
             'status', r.status, 'leases_extended', r.active_task_count,
             'active_task_count', r.active_task_count, 'stop', false,
             'stops', devart_private.stops_of_agent(r.id), 'queues', q.names)
-        from repeated r join queues q using (project_id, capabilities)
+        from repeated r join queues q using (project_id, capabilities, takes_general_tasks)
         where r.n = item) order by item)
     into v_answers
     from generate_subscripts(p_agent_ids, 1) item;

@@ -95,6 +95,7 @@ class AgentSDK(Client):
         heartbeat_seconds: float = 15.0,
         read_payload: Callable[[Any], PayloadT] | None = None,
         abandon_seconds: float = 30.0,
+        general_tasks: bool = False,
     ) -> int:
         """Claim tasks and run `handler` on each until stopped. Return how many were claimed.
 
@@ -112,6 +113,8 @@ class AgentSDK(Client):
                 task fails permanently.
             abandon_seconds: how long a handler that has lost its lease, as after a timeout, counts
                 toward `prefetch`. After that the agent claims another task, while it runs on.
+            general_tasks: also take tasks that require no capability. An agent without capabilities
+                always does.
 
         Raises:
             Forbidden: the agent is deactivated.
@@ -130,6 +133,7 @@ class AgentSDK(Client):
                 heartbeat_seconds,
                 read_payload,
                 abandon_seconds,
+                general_tasks=general_tasks,
             )
         )
 
@@ -143,6 +147,8 @@ class AgentSDK(Client):
         read_payload: Callable[[Any], Any] | None,
         abandon_seconds: float,
         loop: asyncio.AbstractEventLoop | None = None,
+        *,
+        general_tasks: bool,
     ) -> Worker:
         arguments.whole("prefetch", prefetch, 1)
         source = self._source(prefetch, wait_seconds)
@@ -155,6 +161,7 @@ class AgentSDK(Client):
             read_payload,
             abandon_seconds,
             loop,
+            general_tasks=general_tasks,
         )
 
     def _source(self, prefetch: int, wait_seconds: int) -> TaskSource:

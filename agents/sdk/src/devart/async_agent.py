@@ -152,6 +152,7 @@ class AsyncAgentSDK(Tools):
         read_payload: Callable[[Any], PayloadT] | None = None,
         signals: bool = False,
         abandon_seconds: float = 30.0,
+        general_tasks: bool = False,
     ) -> int:
         """Claim tasks and run `handler` on each until stopped. Return how many were claimed.
 
@@ -169,6 +170,7 @@ class AsyncAgentSDK(Tools):
             signals: whether to handle SIGINT and SIGTERM. Leave it off under a server such as
                 uvicorn, and call `stop` at shutdown.
             abandon_seconds: how long a handler that has lost its lease counts toward `prefetch`.
+            general_tasks: also take tasks that require no capability.
 
         Raises:
             RuntimeError: `signals` is set outside the main thread.
@@ -188,6 +190,7 @@ class AsyncAgentSDK(Tools):
             read_payload,
             abandon_seconds,
             loop,
+            general_tasks=general_tasks,
         )
         with worker.listening() if signals else nullcontext():
             working = loop.run_in_executor(self._executor(), self.sdk._work, worker)

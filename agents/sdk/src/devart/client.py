@@ -601,6 +601,7 @@ class Client(
         heartbeat_seconds: float = 15.0,
         read_payload: Callable[[Any], PayloadT] | None = None,
         abandon_seconds: float = 30.0,
+        general_tasks: bool = False,
     ) -> int:
         """Long-poll for tasks, run `handler` on each until stopped, and return their number.
 
@@ -617,6 +618,7 @@ class Client(
                 heartbeat_seconds,
                 read_payload,
                 abandon_seconds,
+                general_tasks=general_tasks,
             )
         )
 
@@ -646,6 +648,8 @@ class Client(
         read_payload: Callable[[Any], Any] | None,
         abandon_seconds: float,
         loop: asyncio.AbstractEventLoop | None = None,
+        *,
+        general_tasks: bool,
     ) -> Worker:
         """Make the worker that `stop` stops from now on; `_work` it next."""
         worker = Worker(
@@ -658,6 +662,7 @@ class Client(
             read_payload=read_payload,
             loop=loop,
             abandon_seconds=abandon_seconds,
+            general_tasks=general_tasks,
             _gathering=self._own_completions().gathering,
         )
         # Looked for and noted in one: two threads may come at the same time.

@@ -95,6 +95,7 @@ class Worker:
         read_payload: Callable[[Any], Any] | None = None,
         loop: asyncio.AbstractEventLoop | None = None,
         abandon_seconds: float = 30.0,
+        general_tasks: bool = False,
         _gathering: Callable[[], AbstractContextManager[object]] = nullcontext,
     ) -> None:
         arguments.function("handler", handler)
@@ -114,6 +115,7 @@ class Worker:
         self._heartbeat = Heartbeat(
             client,
             interval_seconds=heartbeat_seconds,
+            detail={"takes_general_tasks": arguments.flag("general_tasks", general_tasks)},
             on_stop=self.stop,
             on_answer=source.notice,
             _full_at=self._running.full_at,
