@@ -33,6 +33,8 @@ pub struct Settings {
     pub lease_seconds: f64,
     /// The waiting time that raises a task by one priority level, in microseconds.
     pub aging_us: i64,
+    /// How many times a task's lease may expire before the task fails.
+    pub max_rescues: i32,
     /// The maximum number of tasks that an agent may run at once.
     pub max_tasks_in_hand: usize,
     /// How long a failed task waits before it is tried again.
@@ -65,6 +67,7 @@ pub fn current(session: &Session) -> Rc<Settings> {
     cached::get(session, &SETTINGS, "settings", |session| Settings {
         lease_seconds: number(session, "lease_seconds"),
         aging_us: (number(session, "priority_aging_seconds") * 1e6) as i64,
+        max_rescues: number(session, "max_rescues") as i32,
         max_tasks_in_hand: number(session, "max_tasks_in_hand") as usize,
         retry: Backoff {
             base_seconds: number(session, "retry_base_seconds"),

@@ -7,7 +7,9 @@ use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::support::queue::{claim, complete, create, expire_lease, fail, history, status, task};
+use crate::support::queue::{
+    claim, claim_batch, complete, create, expire_lease, fail, history, start, status, task,
+};
 use crate::support::{Agent, Database, sqlstate};
 
 /// A worker in a process of its own: psql, which claims one task and then sits on it.
@@ -178,6 +180,44 @@ async fn a_task_that_keeps_losing_its_workers_fails() -> Result<()> {
         failed.last_error.as_deref(),
         Some("lease of attempt 3 expired")
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_the_task_that_kills_a_process_fails() -> Result<()> {
+    for is_pushed in [false, true] {
+        let db = Database::create().await?;
+        let agent = db.agent(&[]).await?;
+        db.set("max_rescues", json!(4)).await?;
+        let mut ids = Vec::new();
+        for title in ["a", "poison", "b", "c"] {
+            ids.push(create(&db.owner, json!({"title": title})).await?);
+        }
+        let mut batches = Vec::new();
+        loop {
+            let mut held = Vec::new();
+            for id in ids.iter().filter(|_| is_pushed) {
+                held.extend(start(&db.owner, *id, agent.id).await?);
+            }
+            held.extend(claim_batch(&db.owner, agent.id, 4).await?);
+            if held.is_empty() {
+                break;
+            }
+            batches.push(held.len());
+            let is_killed = held.iter().any(|it| it.task_id == ids[1]);
+            for one in &held {
+                match is_killed {
+                    true => expire_lease(&db.owner, one.task_id).await?,
+                    false => drop(complete(&db.owner, one).await?),
+                }
+            }
+            db.maintain().await?;
+        }
+        assert_eq!(batches, [4, 4, 1, 1, 1, 1, 1, 1]);
+        for (id, expected) in ids.into_iter().zip(["DONE", "FAILED", "DONE", "DONE"]) {
+            assert_eq!(status(&db.owner, id).await?, expected);
+        }
+    }
     Ok(())
 }
 

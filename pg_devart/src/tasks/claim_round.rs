@@ -9,6 +9,7 @@ use pgrx::datum::Uuid;
 use super::claimed::{Claimed, ClaimedTask, claimed_columns};
 use super::fail_unclaimable::{self, Handed};
 use super::queue::{self, Picked, Search};
+use super::suspects::Suspects;
 use super::worker::Worker;
 use super::{batch, concurrency_keys};
 use crate::money::deferrals;
@@ -72,6 +73,7 @@ impl<'a> Round<'a> {
                 wanted: self.tally.missing(),
                 unwanted_services: self.tally.unwanted(),
                 declined: &self.wanted.declined,
+                suspects: &Suspects::new(session, worker),
                 deferrals: &deferrals,
                 aging_us: worker.aging_us,
                 stops: &worker.stops,

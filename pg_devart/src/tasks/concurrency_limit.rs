@@ -25,7 +25,7 @@ use crate::pg::transaction::{Ends, Watch};
 use crate::settings;
 
 /// The running tasks, by agent and trust.
-const IN_PROGRESS: Index = Index {
+pub(super) const IN_PROGRESS: Index = Index {
     schema: c"devart",
     table: c"tasks",
     name: c"tasks_in_progress_idx",

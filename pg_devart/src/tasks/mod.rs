@@ -59,6 +59,7 @@ mod runnable;
 mod runs;
 mod sandboxes;
 mod start;
+mod suspects;
 mod update;
 mod waits;
 mod worker;

@@ -12,6 +12,7 @@ use pgrx::prelude::*;
 
 use super::passed_over::{self, DeferredWalk};
 use super::runs::Over;
+use super::suspects::Suspects;
 use super::{concurrency_keys, trust};
 use crate::money::deferrals::Deferrals;
 use crate::pg::clock;
@@ -50,6 +51,7 @@ pub struct Search<'a> {
     pub unwanted_services: &'a [Uuid],
     /// Tasks that the agent declined, which are skipped.
     pub declined: &'a HashSet<Uuid>,
+    pub suspects: &'a Suspects<'a>,
     /// The deferred services.
     pub deferrals: &'a Rc<Deferrals>,
     /// The waiting time that raises a task by one priority level, in microseconds.
@@ -221,17 +223,18 @@ fn take_from_queue(
             continue;
         }
         match found.try_lock() {
-            Locked::Yes => picks.put(
-                is_deferred,
-                Picked {
+            Locked::Yes => {
+                search.suspects.picked(&found);
+                let picked = Picked {
                     task_id: found.required(c"id"),
                     place: found.place(),
                     trust: trust::of_found(&found),
                     has_concurrency_key: concurrency_keys::found_has_key(&found),
                     queue,
                     ready_at: ready_at(&found),
-                },
-            ),
+                };
+                picks.put(is_deferred, picked);
+            }
             Locked::Busy => (),
             Locked::Overtaken => picks.overtaken = true,
         }
@@ -239,7 +242,7 @@ fn take_from_queue(
 }
 
 fn is_unwanted(found: &Found, search: &Search) -> bool {
-    if is_stopped(found, search) || is_declined(found, search) {
+    if is_stopped(found, search) || is_declined(found, search) || search.suspects.must_wait(found) {
         return true;
     }
     if search.unwanted_services.is_empty() {

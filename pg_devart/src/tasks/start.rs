@@ -6,6 +6,7 @@ use pgrx::prelude::*;
 
 use super::claimed::{self, Claimed, ClaimedTask, claimed_columns, hands_out_tasks};
 use super::fail_unclaimable::{self, Handed};
+use super::suspects::Suspects;
 use super::worker::{self, Worker};
 use super::{claim_replay, concurrency_keys, concurrency_limit, declined, trust};
 use crate::caller;
@@ -57,7 +58,10 @@ hands_out_tasks! {
                 return Ok(Some(task));
             }
             let room = concurrency_limit::room(session, agent_id, 1);
-            if room.tasks == 0 || declined::keeps(session, agent_id, task_id) {
+            if room.tasks == 0
+                || declined::keeps(session, agent_id, task_id)
+                || Suspects::new(session, &worker).keep(task_id)
+            {
                 return Ok(None);
             }
             let has_key = concurrency_keys::task_has_key(session, task_id);

@@ -31,6 +31,8 @@ pub struct Worker {
     pub lease_seconds: f64,
     /// The waiting time that raises a task by one priority level, in microseconds.
     pub aging_us: i64,
+    /// The number of expired leases that makes a task a suspect (`suspects.rs`).
+    pub suspect_rescues: i32,
     /// The stops in force.
     pub stops: Rc<InForce>,
 }
@@ -76,6 +78,7 @@ pub fn load(session: &Session, agent_id: Uuid) -> Result<Worker, Error> {
         lanes: lanes_for(session, project_id, &capabilities, takes_general),
         lease_seconds: settings.lease_seconds,
         aging_us: settings.aging_us,
+        suspect_rescues: (settings.max_rescues + 1) / 2,
         stops: stops::current(),
     })
 }
