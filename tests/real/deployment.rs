@@ -40,6 +40,6 @@ async fn work_in_flight_on_0_3_0_is_finished_after_the_upgrade() -> Result<()> {
 }
 
 #[tokio::test]
-async fn work_in_flight_on_0_11_0_is_finished_after_the_upgrade() -> Result<()> {
-    run("upgrade.py", &["0.11.0", "f7d3bfde"]).await
+async fn work_in_flight_on_0_12_0_is_finished_after_the_upgrade() -> Result<()> {
+    run("upgrade.py", &["0.12.0", "6addb596"]).await
 }

@@ -6,10 +6,12 @@
 //! there, and a way around every rule that its successor got.
 
 mod bodies;
+mod campaigns;
 mod dumps;
 mod envelopes;
 mod from_0_10;
 mod from_0_11;
+mod from_0_12;
 mod from_0_5;
 mod from_0_6;
 mod from_0_7;
@@ -186,6 +188,8 @@ async fn keeps_each_value(version: &str) -> Result<Database> {
                  and (old ->> 'member_parts' is null or r @> (old - 'members' - 'messages'))"
             }
             "devart_private.model_messages" => "r @> (old - 'previous')",
+            // An agent with capabilities must ask for general tasks.
+            "devart.agents" => "r @> (old - 'takes_general_tasks')",
             // The ETag was only a cache.
             "devart_private.issues" => "r @> (old - 'pull_etag')",
             _ => "r @> old",
