@@ -8,15 +8,10 @@ use std::cell::Cell;
 use pgrx::datum::Uuid;
 
 use super::concurrency_limit::IN_PROGRESS;
+use super::trust::TASKS;
 use super::worker::Worker;
-use crate::pg::index::{Found, Index, Key, Purpose};
+use crate::pg::index::{Found, Key, Purpose};
 use crate::pg::spi::Session;
-
-const TASKS: Index = Index {
-    schema: c"devart",
-    table: c"tasks",
-    name: c"tasks_pkey",
-};
 
 /// The suspects that one claim may take.
 pub struct Suspects<'a> {

@@ -14,7 +14,7 @@ use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{self, Session, Statement, statement};
 
-const TASKS: Index = Index {
+pub(super) const TASKS: Index = Index {
     schema: c"devart",
     table: c"tasks",
     name: c"tasks_pkey",
