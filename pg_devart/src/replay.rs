@@ -1,7 +1,7 @@
 //! The comparisons of `devart_core::replay`, for `sql/idempotent/replay/`.
 
 use devart_core::replay::contexts::{self, Context};
-use devart_core::replay::{arguments, calls, messages, misses, requests};
+use devart_core::replay::{arguments, calls, items, messages, misses, requests};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::json;
@@ -92,6 +92,12 @@ mod devart_private {
     #[pg_extern(immutable, parallel_safe)]
     fn arguments_share_value(one: &str, other: &str) -> bool {
         arguments::share_value(one, other)
+    }
+
+    /// Whether two calls differ in a value that only the request before each of them names.
+    #[pg_extern(immutable, parallel_safe)]
+    fn are_different_items(one: &str, other: &str, request: &str, other_request: &str) -> bool {
+        items::are_different([one, other], [request, other_request])
     }
 
     /// Whether calls of two tools may be one call before and after a rename.

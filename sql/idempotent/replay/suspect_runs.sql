@@ -74,9 +74,9 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Runs of this tool that another conversation of the task or its forks asked for, so that this
--- call's model does not know of them. A run counts if it shares a value with the call, or if this
--- user message contains its own. Only the last 20 messages are read. p_options: as for
--- decide_tool_call.
+-- call's model does not know of them. A run counts if it shares a value with the call and their
+-- requests do not name different items, or if this user message contains its own. Only the last 20
+-- messages are compared. p_options: as for decide_tool_call.
 create or replace function devart_private.runs_of_other_conversations(
     p_call devart.tool_calls, p_options jsonb
 )
@@ -91,6 +91,7 @@ declare
     v_known uuid[];
     v_start devart.model_calls;
     v_request text;
+    v_last_request text;
 begin
     if v_runs = '{}' then
         return;
@@ -112,11 +113,20 @@ begin
               from devart.tool_calls o join devart_private.tool_contexts x on x.call_id = o.id
               where o.task_id = p_call.task_id)
         order by c.created_at desc);
-    v_request := case when v_runs <> '{}' then devart_private.request_text(v_start) end;
+    if v_runs = '{}' then
+        return;
+    end if;
+    v_request := devart_private.request_text(v_start);
+    select devart_private.request_text(m) into v_last_request
+    from devart.model_calls m where m.id = p_call.asked_by;
     return query
     select c.id from unnest(v_runs) with ordinality as r (id, place)
     join devart.tool_calls c on c.id = r.id
-    where case when devart_private.arguments_share_value(c.arguments, p_call.arguments) then true
+    where case
+        when devart_private.arguments_share_value(c.arguments, p_call.arguments) and (
+            select devart_private.are_different_items(
+                c.arguments, p_call.arguments, devart_private.request_text(m), v_last_request)
+            from devart.model_calls m where m.id = c.asked_by) is not true then true
         when r.place <= 20 then (
             select s.turn -> 'position' = v_start.turn -> 'position'
                 or devart_private.contains_user_message(v_request, devart_private.request_text(s))

@@ -197,6 +197,26 @@ async fn a_call_asks_if_another_conversation_shares_a_value_or_its_message() -> 
 }
 
 #[tokio::test]
+async fn emails_to_two_customers_may_share_their_subject() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    for (message, to, runs) in [
+        ("Remind ada@example.org.", "ada@example.org", true),
+        ("Remind bob@example.org.", "bob@example.org", true),
+        ("Try Bob once more.", "bob@example.org", false),
+    ] {
+        let arguments = json!({"to": to, "subject": "Your invoice", "text": Uuid::now_v7()});
+        let messages = vec![json!({"role": "user", "content": message})];
+        let reply = tool_call("send_email", &arguments);
+        ask_scripted(&attempt, &messages, &["send_email"], reply).await?;
+        let result = attempt.call("send_email", &arguments).await?;
+        assert_eq!(result.is_some(), runs, "{message}");
+    }
+    assert_eq!(attempt.pending().await?["detail"]["reason"], "restarted");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_loop_that_stops_at_its_tool_is_not_suspended_by_the_question() -> Result<()> {
     let world = start().await?;
     let mut attempt = Attempt::first(&world, false).await?;

@@ -6,7 +6,8 @@
 //!   so for the system prompt, with `present` to recognize the current time, and `quoted_dates` to
 //!   tell when a date is data. `misses` explains a miss.
 //! - Tool calls: `calls` compares a call with a recorded one, using `contexts`. `guard` ranks the
-//!   earlier calls that a `once` call may repeat, by their `arguments`.
+//!   earlier calls that a `once` call may repeat, by their `arguments`. `items` tells the calls of
+//!   two conversations apart.
 //! - `messages` and `passages` choose the text that a user is shown.
 
 pub mod arguments;
@@ -15,6 +16,7 @@ pub mod contexts;
 mod edits;
 mod generated;
 pub mod guard;
+pub mod items;
 mod lenient;
 pub mod messages;
 pub mod misses;

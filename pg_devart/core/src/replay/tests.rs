@@ -149,6 +149,45 @@ fn a_user_is_shown_the_passages_that_differ() {
 }
 
 #[test]
+fn conversations_are_about_different_items_if_each_was_given_its_own() {
+    let email = |to: &str, subject: &str| json!({"to": to, "subject": subject}).to_string();
+    let said = |role: &str, text: &str| json!({"messages": [{"role": "user", "content": "Answer."}, {"role": role, "content": text}]});
+    let user = |text: &str| said("user", text);
+    let (ada, bob) = ("ada@example.org", "bob@example.org");
+    let output = |text: &str| json!({"input": [{"type": "function_call_output", "output": text}]});
+    let parts = |text: &str| json!({"contents": [{"parts": [{"text": text}]}]});
+    let both = format!("{ada} {bob}");
+    for (requests, are_different) in [
+        ([user(ada), user(bob)], true),
+        ([user("Write to Ada."), user("Write to Bob.")], true),
+        ([said("tool", ada), said("tool", bob)], true),
+        ([output(ada), output(bob)], true),
+        ([parts(ada), parts(bob)], true),
+        ([json!({"input": ada}), json!({"input": bob})], true),
+        ([said("assistant", ada), said("assistant", bob)], false),
+        ([user(&both), user(&both)], false),
+        ([user("Answer ticket 1."), user(bob)], false),
+        (
+            [user("Write to Ada."), user(&format!("Bob wrote: {ada}"))],
+            false,
+        ),
+    ] {
+        let calls = [ada, bob].map(|it| email(it, "Your invoice"));
+        let [one, other] = requests.map(|it| it.to_string());
+        let found = items::are_different([&calls[0], &calls[1]], [&one, &other]);
+        assert_eq!(found, are_different, "{one} {other}");
+    }
+    // A hint makes the model word the same email differently.
+    let calls = ["Your ticket", "Your order"].map(|it| email(ada, it));
+    let requests = ["Answer Ada's ticket.", "Try again. The order is late."];
+    let [one, other] = requests.map(|it| user(it).to_string());
+    assert!(!items::are_different(
+        [&calls[0], &calls[1]],
+        [&one, &other]
+    ));
+}
+
+#[test]
 fn calls_of_two_conversations_may_share_a_value_or_a_message() {
     for (one, other, share) in [
         (
