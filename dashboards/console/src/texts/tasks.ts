@@ -65,7 +65,7 @@ export const texts = {
     payloadHint: "JSON input for the agent.",
     capabilities: "Required capabilities",
     capabilitiesHint:
-      "Only agents with all of these can claim the task. Leave empty to allow any agent.",
+      "Only agents with all of these can claim the task. Leave empty for an agent without capabilities.",
     service: "Service to charge",
     estimate: "Estimated cost",
     retries: "Maximum retries",
