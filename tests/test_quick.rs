@@ -73,7 +73,9 @@ mod money {
 mod projects {
     mod gateway;
     mod http;
+    mod keys_to_rotate;
     mod members;
+    mod pending_roles;
 }
 
 mod rabbitmq {

@@ -222,6 +222,7 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/me/views", "get post"),
         ("/api/me/views/{id}", "delete"),
         ("/api/users", "get post"),
+        ("/api/users/keys-to-rotate", "get"),
         ("/api/users/{id}", "get delete"),
         ("/api/users/{id}/role", "get put"),
         ("/api/audit", "get"),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ask, goTo, signedIn, sql } from "./surroundings.mjs";
+import { account, ask, goTo, signedIn, signedInAs, sql } from "./surroundings.mjs";
 
 /** What only supervisors are offered, by page. */
 const controls = {
@@ -63,4 +63,28 @@ test("a viewer links and unlinks their own Slack and Telegram accounts", async (
     await button(`Unlink ${chat}`).click();
     await button(`Link ${chat}`).waitFor();
   }
+});
+
+test("a demoted or removed admin's key is listed until it is rotated, also after a reload", async () => {
+  const email = account("admin");
+  const created = await ask(await signedInAs(email, "/"), "POST", "/api/keys", { name: "shop", application: true });
+  assert.equal(created.status, 201);
+  const page = await signedIn("admin", `/people/${sql(`select devart_private.user_of('${email}')`)}`);
+  const listed = page.getByRole("table", { name: "Keys to rotate" }).getByRole("link", { name: "shop" }).last();
+  await page.getByRole("combobox", { name: "Role" }).click();
+  await page.getByRole("option", { name: /^Viewer/ }).click();
+  await listed.waitFor();
+  await page.getByRole("button", { name: "Remove", exact: true }).click();
+  await page.getByRole("button", { name: "Remove user" }).click();
+  await page.waitForURL(/\/people$/);
+  await page.getByRole("cell", { name: /^deleted user/ }).waitFor();
+  await page.reload();
+  await listed.waitFor();
+
+  assert.equal((await ask(page, "POST", `/api/keys/${created.body.id}/rotate`, {})).status, 201);
+  const refetched = page.waitForResponse(/keys-to-rotate/);
+  await goTo(page, "Overview");
+  await page.goBack();
+  assert.deepEqual(await (await refetched).json(), { items: [] });
+  await listed.waitFor({ state: "detached" });
 });

@@ -248,7 +248,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.adopt_service_account devart.service_account_problem devart.delete_project
          devart.apply_config devart.config_schema devart.export_config
          devart.group_roles devart.set_group_role devart.set_user_suspended devart.suspended_users
-         devart.user_projects devart.admins_to_ask
+         devart.user_projects devart.admins_to_ask devart.keys_to_rotate
          devart.remove_user devart.replay_outbox devart.set_user_role devart.users",
         "refuses who may not manage people or what goes outside; nobody may read or write either",
     ),

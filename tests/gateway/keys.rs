@@ -231,6 +231,10 @@ async fn a_reset_revokes_personal_keys_and_lists_the_application_keys_that_the_u
             .fetch_all(owner)
             .await?;
     assert_eq!(listed, ["created", "rotated"]);
+    assert!(devart(&other, "key to-rotate").await?.contains("No keys"));
+    let demote = sqlx::query("select devart_private.set_user_role($1, 'viewer')");
+    demote.bind(email.as_str()).execute(owner).await?;
+    assert!(devart(&other, "key to-rotate").await?.contains("created"));
     Ok(())
 }
 

@@ -72,9 +72,8 @@ async fn only_an_admin_of_the_installation_invites_a_pending_member() -> Result<
         assert_eq!(added["is_pending"], true);
         assert_eq!(added["invited_until"].is_string(), invites, "{added}");
     }
-    let role: String = sqlx::query_scalar("select role::text from devart_private.invitations")
-        .fetch_one(&db.owner)
-        .await?;
+    let role = "select role::text from devart.users() where invited_until is not null";
+    let role: String = sqlx::query_scalar(role).fetch_one(&db.owner).await?;
     assert_eq!(role, "viewer", "the earlier invitation keeps its role");
     Ok(())
 }

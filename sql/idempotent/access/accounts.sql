@@ -1,35 +1,29 @@
 -- User accounts: the role that a new account gets, and the functions that operators manage accounts
 -- with. Sign-in is in sessions.sql and sign_in_links.sql.
 
--- Returns the role for a user whose email address was just confirmed: the role of their invitation,
--- which this deletes, or else new_user_role if the domain is in new_user_domains. Otherwise null.
-create or replace function devart_private.role_of_newcomer(p_email text)
-returns devart.app_role language plpgsql
+-- Returns new_user_role if the address's domain is in new_user_domains, and otherwise null.
+create or replace function devart_private.role_of_domain(p_email text)
+returns devart.app_role language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_role devart.app_role;
     -- Split at the last @, because the local part can contain one too.
     v_domain text := lower(substring(p_email from '[^@]*$'));
 begin
-    delete from devart_private.invitations i
-    where i.email = lower(p_email) and i.expires_at > now()
-    returning i.role into v_role;
-    if v_role is null and devart_private.setting('new_user_domains') ? v_domain then
-        -- Ignore a value that is 'admin' or not a role. A direct write to the setting could store
-        -- one.
-        select r into v_role from unnest(enum_range(null::devart.app_role)) r
-        where r <> 'admin' and to_jsonb(r) = devart_private.setting('new_user_role');
-    end if;
-    return v_role;
+    -- Ignore a value that is 'admin' or not a role. A direct write to the setting could store one.
+    return (
+        select r from unnest(enum_range(null::devart.app_role)) r
+        where r <> 'admin' and to_jsonb(r) = devart_private.setting('new_user_role')
+          and devart_private.setting('new_user_domains') ? v_domain);
 end
 $$;
 
+-- A pending role (admit_pending_member) takes precedence over the domain's.
 create or replace function devart_private.handle_new_user()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     insert into devart.user_roles (user_id, role)
-    select new.id, r from devart_private.role_of_newcomer(new.email) r where r is not null
+    select new.id, r from devart_private.role_of_domain(new.email) r where r is not null
     on conflict do nothing;
     -- Invalidate the other links that would have created this account. A transaction that is using
     -- one of them waits for this one, so skip locked rows.
@@ -185,17 +179,17 @@ begin
         perform devart_private.replace_password(v_user_id, put_user.encrypted_password);
     end if;
     -- app_role is null for a member of another project, whose installation role is unchanged.
-    insert into devart.user_roles as r (user_id, role)
-    select v_user_id, put_user.app_role where put_user.app_role is not null
-    on conflict (user_id) do update set role = excluded.role, from_group = false
-        where r.role <> excluded.role or r.from_group;
+    if put_user.app_role is not null then
+        perform devart_private.give_role(v_user_id, put_user.app_role);
+    end if;
     return v_user_id;
 end
 $$;
 
--- Invites a user with this role. Replaces an earlier invitation, and any pending sign-up links for
--- the address. token_sha256 is the hash of the emailed link's token, or null for no link (Supabase
--- Auth sends its own).
+-- Invites a user with this role in "default", or with none there. Renews an invitation that is
+-- still valid, which keeps its roles in other projects, and replaces any pending links for the
+-- address. token_sha256 is the hash of the emailed link's token, or null for no link (Supabase Auth
+-- sends its own).
 -- Errors: 23505 there is an account with this address.
 create or replace function devart_private.invite_user(
     email text, app_role devart.app_role, token_sha256 bytea default null
@@ -205,15 +199,26 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_expires_at timestamptz := now() + interval '7 days';
 begin
+    perform devart_private.lock_pending_user(invite_user.email);
     if devart_private.user_of(invite_user.email) is not null then
         perform devart_private.refuse_argument(
             'email', 'An account with this email address already exists.', '23505');
     end if;
-    insert into devart_private.invitations (email, role, expires_at, invited_by)
-    values (lower(invite_user.email), invite_user.app_role, v_expires_at, devart.my_user_id())
+    insert into devart_private.invitations (email, expires_at, invited_by)
+    values (lower(invite_user.email), v_expires_at, devart.my_user_id())
     on conflict on constraint invitations_pkey do update
-        set role = excluded.role, created_at = now(), expires_at = excluded.expires_at,
-            invited_by = excluded.invited_by;
+        set created_at = now(), expires_at = excluded.expires_at, invited_by = excluded.invited_by;
+    if invite_user.app_role is null then
+        delete from devart_private.pending_members m
+        where m.project_id = devart.default_project() and m.email = lower(invite_user.email);
+    elsif not exists (
+        -- An unchanged role still depends on the admin who chose it, not on the one who resends it.
+        select from devart_private.pending_roles(invite_user.email) m
+        where m.project_id = devart.default_project() and m.role = invite_user.app_role
+    ) then
+        perform devart_private.put_pending_role(
+            devart.default_project(), invite_user.email, invite_user.app_role);
+    end if;
     delete from devart_private.mailed_links l
     where l.email = lower(invite_user.email) and l.user_id is null;
     if invite_user.token_sha256 is not null then
@@ -229,6 +234,9 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.lock_user(p_user_id);
+    -- The pending role of an unconfirmed account would replace this one at the confirmation.
+    perform devart_private.remove_pending_role(devart.default_project(), u.email)
+    from auth.users u where u.id = p_user_id;
     if p_role is null then
         delete from devart.user_roles r where r.user_id = p_user_id;
     else
@@ -239,47 +247,57 @@ begin
 end
 $$;
 
--- Sets the role of an account or an invitation. A null role removes an account's role.
--- Errors: P0002 no account or invitation has this address.
+-- Sets the role in "default" of an account or a pending user. A null role removes it.
+-- Errors: P0002 the address has no account, invitation or pending role there.
 create or replace function devart_private.set_user_role(email text, app_role devart.app_role)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_user_id uuid := devart_private.user_of(set_user_role.email);
+    v_user_id uuid;
+    v_is_known boolean;
 begin
+    perform devart_private.lock_pending_user(set_user_role.email);
+    v_user_id := devart_private.user_of(set_user_role.email);
     if v_user_id is not null then
         perform devart_private.give_role(v_user_id, set_user_role.app_role);
         return;
     end if;
-    update devart_private.invitations i
-    set role = set_user_role.app_role, invited_by = devart.my_user_id()
+    update devart_private.invitations i set invited_by = devart.my_user_id()
     where i.email = lower(set_user_role.email) and set_user_role.app_role is not null;
-    if not found then
+    v_is_known := found or exists (
+        select from devart_private.pending_roles(set_user_role.email) m
+        where m.project_id = devart.default_project());
+    if not v_is_known then
         perform devart_private.refuse_argument(
             'email', 'No account has this email address.', 'P0002');
+    elsif set_user_role.app_role is null then
+        perform devart_private.remove_pending_role(devart.default_project(), set_user_role.email);
+    else
+        perform devart_private.put_pending_role(
+            devart.default_project(), set_user_role.email, set_user_role.app_role);
     end if;
 end
 $$;
 
 -- Deletes the account with this address, any invitation to the address, and the roles in projects
 -- that wait for it.
--- Errors: P0002 no account or invitation has this address.
+-- Errors: P0002 the address has none of them.
 create or replace function devart_private.remove_user(email text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_user_id uuid := devart_private.user_of(remove_user.email);
-    v_withdrawn int;
+    v_is_pending boolean;
 begin
     if v_user_id is not null then
         perform devart_private.require_own_accounts();
         delete from auth.users u where u.id = v_user_id;
     end if;
-    delete from devart_private.invitations i where i.email = lower(remove_user.email);
-    get diagnostics v_withdrawn = row_count;
+    v_is_pending := devart_private.withdraw_invitation(remove_user.email);
     delete from devart_private.pending_members m where m.email = lower(remove_user.email);
+    v_is_pending := v_is_pending or found;
     delete from devart_private.mailed_links l where l.email = lower(remove_user.email);
-    if v_user_id is null and v_withdrawn = 0 then
+    if v_user_id is null and not v_is_pending then
         perform devart_private.refuse_argument(
             'email', 'No account has this email address.', 'P0002');
     end if;
@@ -310,8 +328,11 @@ set search_path = pg_catalog, pg_temp as $$
         select 'Telegram' from devart_private.telegram_links l where l.user_id = u.id)
     from auth.users u left join devart.user_roles r on r.user_id = u.id
     union all
-    select i.id, i.email, i.role, null, i.expires_at, '{}'
-    from devart_private.invitations i where i.expires_at > now()
+    select i.id, i.email, m.role, null, i.expires_at, '{}'
+    from devart_private.invitations i
+    left join devart_private.pending_roles() m
+        on m.email = i.email and m.project_id = devart.default_project()
+    where i.expires_at > now()
     order by 2
 $$;
 

@@ -102,6 +102,14 @@ begin
     if p_entry.actor ~ '^role:(authenticator$|devart_bridge_)' then
         if p_entry.table_name in ('slack_links', 'telegram_links') then
             return devart_private.actor_name('user:' || coalesce(v_row ->> 'user_id', ''));
+        elsif p_entry.table_name = 'pending_members' and exists (
+            -- The role ended with its invitation, whose entry comes just before.
+            select from devart.audit_log l
+            where l.at between p_entry.at - interval '10 seconds' and p_entry.at
+              and l.table_name = 'invitations' and l.before ->> 'email' = p_entry.row_id
+              and l.actor = p_entry.actor and (l.before ->> 'expires_at')::timestamptz <= l.at
+        ) then
+            return devart_private.actor_name(p_entry.actor);
         elsif p_entry.table_name in ('user_roles', 'project_members', 'pending_members')
            or p_entry.table_name = 'invitations'
               and (v_row ->> 'expires_at')::timestamptz > p_entry.at then

@@ -53,8 +53,7 @@ begin
             select from devart_private.invitations i
             where i.email = lower(sign_in_by_github.email) and i.expires_at > now()
             union all
-            select from devart_private.pending_members m
-            where m.email = lower(sign_in_by_github.email)
+            select from devart_private.pending_roles(sign_in_by_github.email)
         ) then
             return 'signup_disabled';
         end if;

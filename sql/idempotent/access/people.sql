@@ -106,7 +106,8 @@ begin
     perform devart_private.require_admin_of(null);
     perform devart_private.check_email(invite_user.email);
     if invite_user.role is null and not exists (
-        select from devart_private.pending_members m where m.email = lower(invite_user.email)
+        select from devart_private.pending_roles(invite_user.email) m
+        where m.project_id <> devart.default_project()
     ) then
         perform devart_private.refuse_argument('role', 'must be given');
     end if;
@@ -117,18 +118,15 @@ begin
 end
 $$;
 
--- Withdraws a user's invitations, with their links and the roles in projects that the user added.
+-- Withdraws a user's invitations, and the pending roles in "default" that they chose.
 create or replace function devart_private.withdraw_invitations_of(p_user_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    with withdrawn as (
-        delete from devart_private.invitations i where i.invited_by = p_user_id returning i.email
-    ), roles as (
-        delete from devart_private.pending_members m using withdrawn w
-        where m.email = w.email and m.added_by = p_user_id
-    )
-    delete from devart_private.mailed_links l using withdrawn w
-    where l.email = w.email and l.purpose = 'invite'
+    select devart_private.withdraw_invitation(i.email)
+    from devart_private.invitations i where i.invited_by = p_user_id for update;
+    select devart_private.remove_pending_role(m.project_id, m.email)
+    from devart_private.pending_members m
+    where m.added_by = p_user_id and m.project_id = devart.default_project();
 $$;
 
 -- Withdraws the invitations of a user who loses the admin role. Otherwise they could regain it

@@ -223,53 +223,6 @@ begin
 end
 $$;
 
--- Lists the active keys that a user may know because they issued them, directly or through a
--- service account. Used when a role is removed: service account keys are capped by the issuer's
--- role, but agent keys keep working. Locks the user, who cannot issue more keys until the
--- transaction ends. holder is the name of the service account, agent or application. is_agents is
--- true for any key that keeps working, including an application's gateway key.
-create or replace function devart_private.keys_given_out_by(email text)
-returns table (is_agents boolean, holder text, key_id text)
-language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_person uuid := devart_private.user_of(keys_given_out_by.email);
-    v_actors text[];
-begin
-    perform devart_private.lock_user(v_person);
-    v_actors := array(
-        select 'user:' || v_person
-        union all
-        select 'service:' || b.account_id
-        from devart_private.people_behind_scripts b where b.user_id = v_person);
-    return query
-    -- A key that another admin has adopted keeps working, as an agent's does.
-    select k.issued_by is distinct from v_person, a.name, k.key_id
-    from devart_private.service_account_keys k join devart.service_accounts a on a.id = k.account_id
-    where (k.issued_by = v_person or exists (
-            select from devart.audit_log l
-            where l.table_name = 'service_account_keys' and l.row_id = k.key_id
-              and l.before ->> 'issued_by' = v_person::text))
-      and k.revoked_at is null and coalesce(k.expires_at > now(), true)
-    union all
-    select true, a.name, k.key_id
-    from devart_private.agent_api_keys k join devart.agents a on a.id = k.agent_id
-    join devart.audit_log l
-        on l.table_name = 'agent_api_keys' and l.row_id = k.key_id and l.action = 'insert'
-    where k.revoked_at is null and coalesce(k.expires_at > now(), true)
-      and l.actor = any (v_actors)
-    union all
-    select true, concat(k.name, ' in ' || nullif(p.name, 'default')), k.prefix
-    from devart.gateway_keys k join devart.projects p on p.id = k.project_id
-    -- Find the audit entry of the creation or rotation that revealed the current secret.
-    join devart.audit_log l on l.table_name = 'gateway_keys' and l.row_id = k.id::text
-        and l.after ->> 'prefix' = k.prefix and (l.before ->> 'prefix') is distinct from k.prefix
-    where k.user_id is null and k.revoked_at is null and coalesce(k.expires_at > now(), true)
-      and l.actor = any (v_actors)
-    order by 1, 2, 3;
-end
-$$;
-
 -- The account that presents this key, or null when the key is unknown, wrong, expired or revoked.
 create or replace function devart_private.authenticate_service_key(key_id text, key_sha256 bytea)
 returns uuid language sql stable security definer

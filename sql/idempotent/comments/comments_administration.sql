@@ -10,6 +10,9 @@ comment on function devart.set_user_suspended is
 comment on function devart.user_projects is
     'Lists each user''s role, personal keys and spending this month (UTC), by project. Admins of '
     'the installation get all projects, a project''s admins the current one, and others nothing.';
+comment on function devart.keys_to_rotate is
+    'Lists the active keys whose issuer has lost the role needed to issue them. Admins of the '
+    'installation get all projects, and a project''s admins the current one.';
 comment on function devart.admins_to_ask is
     'For a user without a role: the email addresses of up to three admins of the installation. '
     'Empty with open sign-up or Supabase Auth.';

@@ -17,12 +17,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         union all
         select m.project_id, m.user_id, m.role, 0, 0 from devart.project_members m
         union all
-        select devart.default_project(), i.id, i.role, 0, 0 from devart_private.invitations i
-        where i.role is not null and i.expires_at > now()
-        union all
         select m.project_id, i.id, m.role, 0, 0
-        from devart_private.pending_members m join devart_private.invitations i using (email)
-        where i.expires_at > now()
+        from devart_private.pending_roles() m join devart_private.invitations i using (email)
         union all
         select k.project_id, k.user_id, null, 1, 0 from devart.gateway_keys k
         where k.revoked_at is null and coalesce(k.expires_at > now(), true)

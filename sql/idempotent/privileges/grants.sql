@@ -193,7 +193,7 @@ grant execute on function
     devart.invite_user(text, devart.app_role), devart.set_user_role(uuid, devart.app_role),
     devart.remove_user(uuid),
     devart.set_user_suspended(uuid, boolean), devart.suspended_users(),
-    devart.user_projects(), devart.admins_to_ask(),
+    devart.user_projects(), devart.admins_to_ask(), devart.keys_to_rotate(),
     devart.set_group_role(text, text, devart.app_role), devart.group_roles(),
     devart.set_github_rule,
     devart.delete_github_rule(uuid), devart.redeliver_github(text)

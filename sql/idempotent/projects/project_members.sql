@@ -16,6 +16,7 @@ begin
     perform devart_private.lock_own_account();
     v_project_id := devart_private.project_to_manage(project, 'admin');
     perform devart_private.check_email(email);
+    perform devart_private.lock_pending_user(email);
     select u.id into v_user_id from auth.users u
     where u.id = (select devart_private.user_of(email)) and u.email_confirmed_at is not null;
     if v_user_id = devart.my_user_id() then
@@ -34,14 +35,10 @@ begin
         perform devart_private.put_member(v_project_id, v_user_id, role);
         return false;
     elsif role is not null then
-        insert into devart_private.pending_members
-        values (v_project_id, lower(email), role, devart.my_user_id())
-        on conflict on constraint pending_members_pkey do update
-            set role = excluded.role, added_by = excluded.added_by;
+        perform devart_private.put_pending_role(v_project_id, email, role);
         return true;
     elsif v_user_id is null then
-        delete from devart_private.pending_members m
-        where m.project_id = v_project_id and m.email = lower(email);
+        perform where devart_private.remove_pending_role(v_project_id, email);
     elsif v_project_id = devart.default_project() then
         delete from devart.user_roles r where r.user_id = v_user_id;
     else
@@ -74,22 +71,20 @@ begin
 end
 $$;
 
--- A pending membership counts only while the user who added it is an admin. Otherwise a removed
--- admin could return through a second address.
+-- Turns the pending roles of a confirmed address into memberships, and deletes its invitation.
 create or replace function devart_private.admit_pending_member()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_pending devart_private.pending_members;
 begin
+    perform devart_private.lock_pending_user(new.email);
     for v_pending in
         delete from devart_private.pending_members m where m.email = lower(new.email) returning m.*
     loop
-        if v_pending.added_by is null
-           or devart_private.role_in(v_pending.project_id, v_pending.added_by) = 'admin' then
-            perform devart_private.put_member(v_pending.project_id, new.id, v_pending.role);
-        end if;
+        perform devart_private.put_member(v_pending.project_id, new.id, v_pending.role);
     end loop;
+    delete from devart_private.invitations i where i.email = lower(new.email);
     return null;
 end
 $$;
@@ -118,7 +113,7 @@ begin
         where m.project_id = v_project_id
     ) a join auth.users u on u.id = a.user_id
     union all
-    select null, m.email, m.role, false from devart_private.pending_members m
+    select null, m.email, m.role, false from devart_private.pending_roles() m
     where m.project_id = v_project_id
     order by 2;
 end

@@ -259,8 +259,8 @@ async fn expired_records_are_deleted_and_idle_sessions_end() -> Result<()> {
          where ended_at is not null;
          insert into devart_private.github_trips
          values ('\\x01', '\\x02', 'u', 'c', now() - interval '1 second');
-         insert into devart_private.invitations (email, role, expires_at)
-         values ('a@b', 'viewer', now() - interval '1 second')",
+         insert into devart_private.invitations (email, expires_at)
+         values ('a@b', now() - interval '1 second')",
     )
     .execute(&db.owner)
     .await?;

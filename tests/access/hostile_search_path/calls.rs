@@ -88,6 +88,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.sign_in_by_device('\\x21', '\\x22')"),
     ("authenticated", "select devart.set_user_suspended(u.id, true) from devart.users() u where u.email = 'new@example.org'"),
     ("authenticated", "select devart.suspended_users()"),
+    ("authenticated", "select devart.keys_to_rotate()"),
     ("authenticated", "select devart.user_projects(); select devart.admins_to_ask()"),
     ("service_role", "select devart_private.remove_user('new@example.org')"),
     ("authenticated", "select devart.create_service_account('script', 'supervisor', '{tasks}')"),

@@ -462,6 +462,10 @@ pub const MAY: &[(&str, &str)] = &[
         "---+-------",
     ),
     ("read: select from devart.user_projects()", "---+-------"),
+    (
+        "select count(*) from devart.keys_to_rotate()",
+        "---+-------",
+    ),
     ("select devart.admins_to_ask()", "-+++----++-"),
     (
         "select count(*) from devart.suspended_users()",

@@ -92,8 +92,8 @@ async fn admins_change_and_remove_others_and_never_themselves() -> Result<()> {
     let removal = admin.delete(&format!("/api/users/{me}")).await?;
     assert_eq!(removal.problem(409), "wrong_state");
     // Nor by an invitation to their own address.
-    let invited = "insert into devart_private.invitations (email, role, expires_at)
-                   select lower(email), 'viewer', now() + interval '1 day' from auth.users
+    let invited = "insert into devart_private.invitations (email, expires_at)
+                   select lower(email), now() + interval '1 day' from auth.users
                    where id = $1 returning id";
     let invited: Uuid = sqlx::query_scalar(invited)
         .bind(me)

@@ -370,6 +370,7 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         "---+-------",
     ),
     ("GET", "/api/users", "", "--++-------"),
+    ("GET", "/api/users/keys-to-rotate", "", "---+-------"),
     ("GET", "/api/users/{guest}", "", "---+-------"),
     ("GET", "/api/users/{guest}/role", "", "---+-------"),
     (

@@ -10651,6 +10651,41 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/users/keys-to-rotate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List keys to rotate */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["KeysToRotate"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/users/{id}": {
         parameters: {
             query?: never;
@@ -15147,6 +15182,26 @@ export interface components {
             type: components["schemas"]["ItemType"];
             /** @example 1.2.0 */
             version: string;
+        };
+        /** @description An active key whose issuer has lost the role needed to issue it. */
+        KeyToRotate: {
+            /** @description The name of the agent, application or service account. */
+            holder: string;
+            /** @description That user's name, as in the audit log. */
+            issued_by: string;
+            key_id: string;
+            /** @description `agent`, `application` or `service_account`. */
+            kind: string;
+            project: string;
+            /**
+             * Format: uuid
+             * @description The user who issued the key.
+             */
+            user_id: string;
+        };
+        /** @description The keys to rotate, by project. */
+        KeysToRotate: {
+            items: components["schemas"]["KeyToRotate"][];
         };
         /**
          * @description Whether a version can be installed.

@@ -92,15 +92,5 @@ export const texts = {
   removeGroup: (group: string, project: string) => `Remove ${group} from ${project}`,
   removeGroupBody: "Its users lose this role at their next sign-in.",
 
-  keysTitle: (count: number, email: string) =>
-    `Rotate ${count === 1 ? "1 key" : `${count} keys`} created by ${email}`,
-  keysBody: "This user may still have copies of these keys. Create new keys, then revoke these.",
   keys: "Keys",
-  key: "Key",
-  holder: "Belongs to",
-  kind: "Type",
-  agent: "Agent",
-  application: "Application",
-  account: "Service account",
-  keysDone: "I will rotate them",
 };

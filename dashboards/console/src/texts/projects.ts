@@ -51,7 +51,7 @@ export const texts = {
   mailed: "An invitation is sent by email, and is valid for seven days.",
   notInvited: "Without single sign-on, an admin of the installation must add this address to invite it.",
   notMailed:
-    "No email was sent. Without single sign-on, set SMTP_URL for the API and add the member again, or print a link on the server: devart user invite EMAIL --role none",
+    "No email was sent. Without single sign-on, set SMTP_URL for the API and add the member again, or print a link on the server: devart --project PROJECT user invite EMAIL --role ROLE",
   billingUsers: "Billing users",
   billingHint: "They read the costs and budgets of all projects, and no tasks or prompts.",
   addBillingUser: "Add billing user",

@@ -35,6 +35,7 @@ export { SpendingReset } from "./spending-reset";
 export { Async, EmptyState, ErrorState, Skeleton } from "./states";
 export { idOf, useSteady } from "./steady";
 export { Table } from "./table";
+export { KeysToRotate } from "./keys-to-rotate";
 export { type Tab, Tabs } from "./tabs";
 export { Count, Duration, ForecastTime, Time, useNow } from "./time";
 export { toast } from "./toast";

@@ -5,7 +5,7 @@ import { useSignInMethods } from "@/api/sign-in-methods";
 import { Page, useCommands } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/people";
-import { Button, DataTable, EmptyState } from "@/ui";
+import { Button, DataTable, EmptyState, KeysToRotate } from "@/ui";
 import { ofInstallation, ofProject, ofSupervisors } from "./columns";
 import { Groups } from "./Groups";
 import { InviteForm } from "./InviteForm";
@@ -27,6 +27,7 @@ export default function PeoplePage() {
       }
     >
       <You />
+      <KeysToRotate />
       {can("installation") && oidcName !== null && <Groups />}
       {can("supervisor") && <People invite={invite} />}
       {isInviting && <InviteForm onClose={() => setInviting(false)} />}

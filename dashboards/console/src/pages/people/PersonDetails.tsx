@@ -3,7 +3,7 @@ import { apiQuery, useCan, useMe, useQuery } from "@/api";
 import { Details, type DetailsProps, PageLink, Section, useCommands } from "@/app";
 import type { RowOf } from "@/live";
 import { texts } from "@/texts/people";
-import { Badge, Button, Callout, KeyValues, Select, ShortId, Time } from "@/ui";
+import { Badge, Button, Callout, KeysToRotate, KeyValues, Select, ShortId, Time } from "@/ui";
 import { roleOptions, rolesOf, useRoleLabel } from "./roles";
 import { usePersonActions } from "./use-person-actions";
 import { UserProjects } from "./UserProjects";
@@ -26,6 +26,7 @@ export default function PersonDetails({ id }: DetailsProps) {
         <>
           <UserProjects projects={person.projects ?? []} />
           <Role person={person} />
+          <KeysToRotate userId={person.id} />
           <About person={person} />
         </>
       )}
@@ -72,7 +73,7 @@ function Actions({ person }: { person: Person }) {
 function Role({ person }: { person: Person }) {
   const isMe = useMe()?.id === person.id;
   const isAdmin = useCan()("installation");
-  const { setRole, isBusy, dialog } = usePersonActions(person);
+  const { setRole, isBusy } = usePersonActions(person);
   const roleLabel = useRoleLabel();
   if (!isAdmin) return null;
   // An invitation's role can be changed, but not removed.
@@ -89,7 +90,6 @@ function Role({ person }: { person: Person }) {
         />
       </div>
       <p className="text-xs text-muted">{isMe ? texts.yourself : texts.roleHint}</p>
-      {dialog}
     </Section>
   );
 }

@@ -1,11 +1,10 @@
 import { useState } from "react";
-import { api, isAtLeast, type Schemas } from "@/api";
+import { api, type Schemas } from "@/api";
 import { useOpen } from "@/app";
 import { withBase } from "@/lib/base-path";
 import type { RowOf } from "@/live";
 import { texts } from "@/texts/people";
 import { useAction, useConfirm } from "@/ui";
-import { GivenKeys, type GivenKey } from "./GivenKeys";
 import { Unmailed } from "./Unmailed";
 
 type Person = RowOf<"/api/users">;
@@ -17,9 +16,7 @@ const touches = ["users", "me"];
 export function usePersonActions({ id, email, role, invited_until, suspended_at }: Person) {
   const confirm = useConfirm();
   const { current, close } = useOpen();
-  const [keys, setKeys] = useState<GivenKey[]>([]);
   const [isUnmailed, setUnmailed] = useState(false);
-  const [isRemoved, setRemoved] = useState(false);
   // There is nothing more to show.
   const leave = () => (current ? close() : location.assign(withBase("/people")));
 
@@ -28,9 +25,6 @@ export function usePersonActions({ id, email, role, invited_until, suspended_at 
       api.put("/api/users/{id}/role", { path: { id }, body: { role: next }, key }),
     touches,
     done: (_, next) => texts.roleSet(email, texts.roles[next ?? ""] ?? texts.noRole),
-    onDone: (answer, next) => {
-      if (role && !isAtLeast(next, role)) setKeys(answer.keys);
-    },
   });
   const invite = useAction({
     run: (_, key) => api.post("/api/users", { body: { email, role }, key }),
@@ -42,16 +36,11 @@ export function usePersonActions({ id, email, role, invited_until, suspended_at 
     run: (_, key) => api.delete("/api/users/{id}", { path: { id }, key }),
     touches,
     done: texts.removed(email),
-    onDone: (answer) => {
-      setRemoved(true);
-      setKeys(answer.keys);
-      if (answer.keys.length === 0) leave();
-    },
+    onDone: leave,
   });
   const suspend = useAction({
     run: (_, key) => api.put("/api/users/{id}/suspension", { path: { id }, key }),
     touches,
-    onDone: (response) => setKeys(response.keys),
   });
   const unsuspend = useAction({
     run: (_, key) => api.delete("/api/users/{id}/suspension", { path: { id }, key }),
@@ -71,23 +60,7 @@ export function usePersonActions({ id, email, role, invited_until, suspended_at 
     });
     if (sure) remove.start();
   };
-  const dialog = (
-    <>
-      {keys.length > 0 && (
-        <GivenKeys
-          email={email}
-          keys={keys}
-          onClose={() => {
-            setKeys([]);
-            if (isRemoved) leave();
-          }}
-        />
-      )}
-      {isUnmailed && (
-        <Unmailed email={email} role={role} onClose={() => setUnmailed(false)} />
-      )}
-    </>
-  );
+  const dialog = isUnmailed && <Unmailed email={email} role={role} onClose={() => setUnmailed(false)} />;
   return {
     isBusy: set.isBusy || invite.isBusy || remove.isBusy || suspend.isBusy || unsuspend.isBusy,
     toggleSuspension: () => void toggleSuspension(),

@@ -3,7 +3,7 @@ import { useState } from "react";
 import { apiQuery, useCan, useMe, useQuery } from "@/api";
 import { Page, useCommands } from "@/app";
 import { texts } from "@/texts/projects";
-import { Async, Button, Skeleton } from "@/ui";
+import { Async, Button, KeysToRotate, Skeleton } from "@/ui";
 import { BillingUsers } from "./BillingUsers";
 import { Members } from "./Members";
 import { ProjectForm } from "./ProjectForm";
@@ -34,6 +34,7 @@ export default function ProjectsPage() {
         </Async>
         {current && can("viewer") && <ProjectSettings project={current} />}
         {current && can("admin") && <Members name={current.name} />}
+        <KeysToRotate />
         {can("installation") && <BillingUsers />}
       </div>
       {isCreating && <ProjectForm onClose={() => setCreating(false)} />}

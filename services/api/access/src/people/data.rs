@@ -7,7 +7,7 @@ use sqlx::types::Json;
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::model::{GivenKey, Person, PersonFilter};
+use super::model::{GivenKey, KeyToRotate, Person, PersonFilter};
 
 /// Two rows can have the same email address: an account, and an invitation that is not yet matched
 /// to its Supabase Auth account.
@@ -51,6 +51,13 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Person> {
     let mut query = select(true);
     query.push(" and id = ").push_bind(id);
     query.build_query_as().fetch_one(db).await
+}
+
+/// The keys whose issuer has lost the role needed to issue them.
+pub async fn keys_to_rotate(db: &mut PgConnection) -> sqlx::Result<Vec<KeyToRotate>> {
+    sqlx::query_as("select * from devart.keys_to_rotate()")
+        .fetch_all(db)
+        .await
 }
 
 /// Invites a user. Returns their id and the invitation's expiry time.

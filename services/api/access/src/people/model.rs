@@ -114,6 +114,27 @@ pub struct GivenKeys {
     pub keys: Vec<GivenKey>,
 }
 
+/// An active key whose issuer has lost the role needed to issue it.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct KeyToRotate {
+    pub project: String,
+    /// `agent`, `application` or `service_account`.
+    pub kind: String,
+    /// The name of the agent, application or service account.
+    pub holder: String,
+    pub key_id: String,
+    /// The user who issued the key.
+    pub user_id: Uuid,
+    /// That user's name, as in the audit log.
+    pub issued_by: String,
+}
+
+/// The keys to rotate, by project.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct KeysToRotate {
+    pub items: Vec<KeyToRotate>,
+}
+
 impl Validate for Invitation {
     fn validate(&self) -> ApiResult<()> {
         match mail::address(&self.email) {

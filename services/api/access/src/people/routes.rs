@@ -17,13 +17,16 @@ use devart_kit::{db, mail};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
-use super::model::{GivenKeys, Invitation, InvitedPerson, Person, PersonFilter, PersonRole};
+use super::model::{
+    GivenKeys, Invitation, InvitedPerson, KeysToRotate, Person, PersonFilter, PersonRole,
+};
 use crate::sign_in::data::links;
 
 pub fn router() -> OpenApiRouter<AppState> {
     routes![
         list,
         invite,
+        list_keys_to_rotate,
         role,
         set_role,
         get,
@@ -50,6 +53,19 @@ async fn list(
     Ok(Json(page))
 }
 
+/// List keys to rotate
+///
+/// Admins only. Lists the active keys whose issuer has lost the role needed to issue them. Admins
+/// of the installation get all projects, and a project's admins the current one.
+#[utoipa::path(
+    get, path = "/api/users/keys-to-rotate", tag = "people",
+    responses((status = 200, body = KeysToRotate), Problems),
+)]
+async fn list_keys_to_rotate(session: Session) -> ApiResult<Json<KeysToRotate>> {
+    let items = data::keys_to_rotate(&mut *session.begin().await?).await?;
+    Ok(Json(KeysToRotate { items }))
+}
+
 /// Get a user
 ///
 /// The same visibility rules apply as for the list.
@@ -65,7 +81,7 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<Person>> {
 /// Invite a user
 ///
 /// Admins only. The link is sent by email and is valid for seven days. A second invitation replaces
-/// the first.
+/// the first, and keeps its roles in other projects unless it has expired.
 #[utoipa::path(
     post, path = "/api/users", tag = "people", request_body = Invitation,
     responses((status = 201, body = InvitedPerson), Problems),

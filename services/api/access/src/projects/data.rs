@@ -16,14 +16,22 @@ const CREATE_BUDGET: &str = "
     values ('project', $1, $2, $3::text::devart.budget_period)";
 const MEMBERS: &str =
     "select user_id, email, role::text, from_group from devart.list_project_members($1)";
-/// Invites an address that has no account, even an unconfirmed one. A new invitation replaces the
-/// previous one, and must keep its role in `default`.
+/// Invites an address that has no account, even an unconfirmed one, and keeps its role in
+/// `default`. With passwords off the link would not work, and its expiry would end the roles.
 const INVITE: &str = "
-    with known as (select * from devart.users() u where lower(u.email) = lower($1))
     select case
         when not devart.may_administer() then null
-        when exists (select from known where invited_until is null) then null
-        else (select i.invited_until from devart.invite_user($1, (select role from known)) i)
+        when exists (
+            select from devart.settings() s where s.key = 'password_sign_in' and s.value = 'false'
+        ) then null
+        when exists (
+            select from devart.users() u
+            where lower(u.email) = lower($1) and u.invited_until is null
+        ) then null
+        else (
+            select i.invited_until from devart.invite_user($1, (
+                select m.role from devart.list_project_members('default') m
+                where m.email = lower($1) and m.user_id is null)) i)
     end";
 
 pub async fn list(db: &mut PgConnection) -> sqlx::Result<Vec<Project>> {

@@ -160,6 +160,7 @@ async fn set_member(
 /// Remove a member
 ///
 /// The project's admins only, and not for themselves. Takes effect at the member's next request.
+/// Removing a pending member's last role withdraws their invitation.
 #[utoipa::path(
     delete, path = "/api/projects/{name}/members/{email}", tag = "projects",
     params(("name" = String, Path), ("email" = String, Path)),

@@ -25,6 +25,14 @@ const COLUMNS: &[Column] = &[
     ("LAST USED", "last_used_at"),
 ];
 
+const TO_ROTATE: &[Column] = &[
+    ("PROJECT", "project"),
+    ("KIND", "kind"),
+    ("NAME", "holder"),
+    ("KEY", "key_id"),
+    ("ISSUED BY", "issued_by"),
+];
+
 const ALLOWANCE: &[Column] = &[
     ("budget", "budget_usd"),
     ("spent", "spent_usd"),
@@ -83,6 +91,8 @@ pub enum Key {
         /// The key's name, prefix or id
         key: String,
     },
+    /// List the keys of all kinds whose issuer has lost the role to issue them; admins only
+    ToRotate(Format),
     /// Show your spending and remaining budget
     Budget(Format),
     /// Ask the project's approvers to raise your budget until it resets
@@ -131,7 +141,7 @@ pub struct Options {
 /// Runs the command through the API.
 pub async fn run(command: Key) -> Result<()> {
     let remote = match command {
-        Key::List { .. } | Key::Budget(_) => Remote::to_read().await?,
+        Key::List { .. } | Key::ToRotate(_) | Key::Budget(_) => Remote::to_read().await?,
         _ => Remote::to_change().await?,
     };
     match command {
@@ -163,6 +173,11 @@ pub async fn run(command: Key) -> Result<()> {
         Key::Revoke { key } => {
             remote.delete(&path_of(&remote, &key).await?).await?;
             say!("Revoked the key.");
+        }
+        Key::ToRotate(format) => {
+            let list = remote.get("/api/users/keys-to-rotate").await?;
+            let keys = list["items"].as_array().cloned().unwrap_or_default();
+            format.list(keys, TO_ROTATE, "No keys to rotate.");
         }
         Key::Budget(format) => format.fields(&remote.get("/api/keys/allowance").await?, ALLOWANCE),
         Key::Request { amount, reason } => {

@@ -237,12 +237,12 @@ pub(super) async fn set_member(
     let added = remote.put(&path, &json!({"role": role})).await?;
     say!("Added {email} to {project} as {role}.");
     if added["is_pending"] == true {
-        explain_pending(&added, email);
+        explain_pending(&added, project, email, role);
     }
     Ok(())
 }
 
-fn explain_pending(added: &Value, email: &str) {
+fn explain_pending(added: &Value, project: &str, email: &str, role: &str) {
     say!("This address has no account yet. The role begins at its first login.");
     if added["is_mailed"] == true {
         say!("An invitation is sent by email, and is valid for seven days.");
@@ -254,7 +254,8 @@ fn explain_pending(added: &Value, email: &str) {
         say!(
             "No email was sent. Without single sign-on, set SMTP_URL for the API and repeat this,"
         );
-        say!("or print a link on the server: devart user invite {email} --role none");
+        say!("or print a link on the server:");
+        say!("  devart --project {project} user invite {email} --role {role}");
     }
 }
 
