@@ -17,6 +17,7 @@ mod from_0_6;
 mod from_0_7;
 mod from_0_8;
 mod from_0_9;
+mod pending_roles;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -192,6 +193,8 @@ async fn keeps_each_value(version: &str) -> Result<Database> {
             "devart.agents" => "r @> (old - 'takes_general_tasks')",
             // The ETag was only a cache.
             "devart_private.issues" => "r @> (old - 'pull_etag')",
+            // The role has moved to pending_members, which pending_roles.rs reads.
+            "devart_private.invitations" => "r @> (old - 'role')",
             _ => "r @> old",
         };
         let table = match table.as_str() {
