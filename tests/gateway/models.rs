@@ -6,7 +6,7 @@ use serde_json::json;
 use super::*;
 use crate::support::api::Api;
 use crate::support::budget::{self, amount, usd};
-use crate::support::program;
+use crate::support::{program, sqlstate};
 
 /// Runs `devart model` on the database; gives whether it succeeded, and all that it said.
 async fn devart_model(db: &Database, arguments: &str) -> Result<(bool, String)> {
@@ -66,7 +66,7 @@ async fn the_command_adds_lists_and_removes_models() -> Result<()> {
         ("remove gpt-4o", true, "Removed"),
         ("remove gpt-4o", false, "no model is named gpt-4o"),
         ("list", true, "$3 $20 $5 $0 none"),
-        ("add gpt-4o", true, "$20/day $0 none active"),
+        ("add gpt-4o", true, "$2.5 $10 none $0 none active"),
     ] {
         let (succeeded, said) = devart_model(&db, arguments).await?;
         assert!(
@@ -117,6 +117,41 @@ async fn the_api_adds_a_model_from_the_catalog_and_removes_it() -> Result<()> {
         .post("/api/budgets", json!({"scope": "total", "budget_usd": 9}))
         .await?;
     assert_eq!(total.expect(201)["scope_id"], json!(Uuid::nil()));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_model_takes_over_no_service_but_that_of_a_removed_model() -> Result<()> {
+    let db = Database::create().await?;
+    let sql = async |sql: &'static str| sqlx::raw_sql(sql).execute(&db.owner).await;
+    let state = async |name: &str| -> Result<String> {
+        let select = "select concat_ws(' ', status, budget_usd::int, period, substitute_name, shared)
+            from devart.service_status where name = $1";
+        let found = sqlx::query_scalar(select).bind(name);
+        Ok(found.fetch_one(&db.owner).await?)
+    };
+    let take_over = "select devart.add_model('search', upstream => 'gpt-4o', budget_usd => 99)";
+    budget::service(&db.owner, "search", "10").await?;
+    assert_eq!(sqlstate(&sql(take_over).await), "23505");
+    assert_eq!(state("search").await?, "ACTIVE 10 none f");
+    sql("update devart.service_registry set shared = true, status = 'DISABLED'").await?;
+    assert_eq!(sqlstate(&sql(take_over).await), "23505");
+
+    sql("select devart.add_model('gpt-4o')").await?;
+    let add = "select devart.add_model(
+        'smart', upstream => 'gpt-4o', budget_usd => 5, period => 'day', fallback => 'gpt-4o')";
+    sql(add).await?;
+    sql("select devart.share_service(devart.add_model('smart'), false)").await?;
+    sql("select devart.add_model('smart', output_price => 20)").await?;
+    assert_eq!(state("smart").await?, "ACTIVE 5 day gpt-4o f");
+
+    let remove = "select devart.remove_model(id) from devart.model_status where name = 'smart'";
+    sql(remove).await?;
+    sql("select devart.add_model('smart', upstream => 'gpt-4o')").await?;
+    assert_eq!(state("smart").await?, "ACTIVE none f");
+    sql(remove).await?;
+    sql(add).await?;
+    assert_eq!(state("smart").await?, "ACTIVE 5 day gpt-4o f");
     Ok(())
 }
 

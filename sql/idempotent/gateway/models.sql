@@ -86,6 +86,40 @@ begin
 end
 $$;
 
+-- The id of the service for the model with this name, which is created if necessary. The service
+-- of a removed model is enabled again, without its budget and fallback.
+-- Errors: 23505 the name belongs to another service.
+create or replace function devart_private.service_of_model(p_name text)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
+    insert into devart.service_registry as s (name, project_id, shared)
+    values (p_name, devart.default_project(), true)
+    on conflict (name) do nothing returning s.id into v_id;
+    if found then
+        return v_id;
+    end if;
+    select s.id into v_id from devart.service_registry s where s.name = p_name;
+    if exists (select from devart.models m where m.id = v_id) then
+        return v_id;
+    end if;
+    delete from devart_private.removed_models r using devart.service_registry s
+    where r.id = v_id and s.id = v_id and s.status = 'DISABLED';
+    if found then
+        perform devart.update_service(v_id, '{"status": "ACTIVE", "budget_usd": null,
+            "period": "none", "hard_limit": true, "substitute_service_id": null}');
+    -- A concurrent call may have added the model again.
+    elsif not exists (select from devart.models m where m.id = v_id) then
+        perform devart_private.refuse_argument('name', format(
+            'A service named "%s" already exists. Choose another name, or rename that service.',
+            p_name), '23505');
+    end if;
+    return v_id;
+end
+$$;
+
 -- Adds a model, or updates the one with this name, in which case omitted arguments keep their
 -- values. Clients ask the gateway for `name`, and it calls `upstream` (default: the name) at
 -- `provider`. Prices are US dollars per million tokens. Provider, prices and max_output_tokens
@@ -93,7 +127,8 @@ $$;
 -- names the model that is called when this one is over budget or its provider fails. A name with *
 -- is a pattern, which serves every matching model of the catalog at that model's prices.
 -- Errors: 22023 the catalog does not have the model and provider or prices are missing, or an
--- argument is out of range, 23514 an invalid name, P0002 no such fallback, 42501 not an admin.
+-- argument is out of range, 23514 an invalid name, 23505 a service that is not a model has the
+-- name, P0002 no such fallback, 42501 not an admin.
 create or replace function devart.add_model(
     name text, provider text default null, upstream text default null,
     input_price numeric default null, output_price numeric default null,
@@ -138,7 +173,7 @@ begin
             'fallback', 'is a pattern that does not match this name. Add and use a single model');
     end if;
 
-    v_id := devart_private.shared_service(add_model.name);
+    v_id := devart_private.service_of_model(add_model.name);
     select m.* into v_old from devart.models m where m.id = v_id;
     v_upstream := coalesce(add_model.upstream, v_old.upstream, add_model.name);
     v_provider := coalesce(replace(lower(add_model.provider), '-', '_'), v_old.provider);
@@ -157,10 +192,6 @@ begin
     end if;
     v_is_new := (v_provider, v_upstream) is distinct from (v_old.provider, v_old.upstream);
 
-    if v_old.id is null and exists (
-        select from devart.service_registry s where s.id = v_id and s.status = 'DISABLED') then
-        v_changes := v_changes || '{"status": "ACTIVE"}';
-    end if;
     if v_changes <> '{}' then
         perform devart.update_service(v_id, v_changes);
     end if;
@@ -189,7 +220,7 @@ end
 $$;
 
 -- Removes a model from the gateway and from the fallbacks of other models. Its service is disabled
--- and keeps its ledger; add_model enables it again.
+-- and keeps its ledger. add_model enables it again, without its budget and fallback.
 -- Errors: P0002 no such model, 42501 not an admin.
 create or replace function devart.remove_model(model_id uuid)
 returns void language plpgsql security definer
@@ -206,6 +237,8 @@ begin
         perform devart_private.refuse_argument(
             'model_id', format('%s is not the id of a model', remove_model.model_id), 'P0002');
     end if;
+    insert into devart_private.removed_models (id) values (remove_model.model_id)
+    on conflict do nothing;
     perform devart.update_service(u.id, '{"substitute_service_id": null}')
     from unnest(v_served) as u (id);
     perform devart.update_service(remove_model.model_id, '{"status": "DISABLED"}');
