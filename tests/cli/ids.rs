@@ -88,6 +88,33 @@ async fn commands_take_short_ids_and_names() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_disabled_services_name_leads_to_its_fallback() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let agent = api.agent(&db.agent(&[]).await?);
+    let large = json!(service(&db.owner, "large", "10").await?);
+    let small = json!(service(&db.owner, "small", "10").await?);
+    let disable = "update devart.service_registry s
+        set status = 'DISABLED', substitute_service_id = f.id
+        from devart.service_registry f where s.name = 'large' and f.name = 'small'";
+    // With a second project, agents read shared services through a function.
+    let share = "update devart.service_registry set shared = true;
+        select devart.create_project('other')";
+    for change in [disable, share] {
+        sqlx::raw_sql(change).execute(&db.owner).await?;
+        let seen = agent.get("/api/services/large").await?.expect(200);
+        assert_eq!(seen["id"], large);
+        for named in [&large, &json!("large")] {
+            let hold = json!({"service_id": named, "estimate_usd": 1});
+            let held = agent.post("/api/tasks/dispatch", hold).await?.expect(200);
+            assert_eq!(held["service_id"], small, "{named}");
+        }
+    }
+    agent.get("/api/services/unknown").await?.expect(404);
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_api_takes_a_services_name_in_place_of_its_id() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;

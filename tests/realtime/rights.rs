@@ -120,6 +120,9 @@ async fn row_that_becomes_invisible_is_sent_as_a_delete_with_its_key() -> Result
     let world = World::start().await?;
     let agent = world.db.agent(&[]).await?.caller();
     let viewer = world.db.person("viewer").await?;
+    let hide = "create policy hidden on devart.service_registry as restrictive for select
+        to devart_agent using (status <> 'DISABLED')";
+    world.sql(hide).await?;
     let mut of_agent = world.follows(agent, &["service_registry"]).await?;
     let mut of_viewer = world.follows(viewer, &["service_registry"]).await?;
     world

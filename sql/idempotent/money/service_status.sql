@@ -54,17 +54,13 @@ $$;
 create or replace function devart.shared_services()
 returns setof devart.service_registry language plpgsql stable security definer rows 10
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_is_member boolean;
 begin
     if devart.reads_shared_costs() then
         return;
     end if;
-    v_is_member := devart.get_my_role() is not null;
-    if v_is_member or coalesce(devart.my_agent_id(), devart.my_task_id()) is not null then
-        return query
-        select s.* from devart_private.project_services() s
-        where s.shared and (v_is_member or s.status <> 'DISABLED');
+    if devart.get_my_role() is not null
+       or coalesce(devart.my_agent_id(), devart.my_task_id()) is not null then
+        return query select s.* from devart_private.project_services() s where s.shared;
     end if;
 end
 $$;

@@ -298,10 +298,9 @@ create policy project on devart.service_registry as restrictive for select
     to authenticated, devart_agent
     using (case when shared then (select devart.reads_shared_costs())
         else project_id = (select devart.current_project()) end);
+-- Agents see disabled services too, because a name must lead to the same fallback as its id.
 create policy service_registry_read_usable on devart.service_registry for select to devart_agent
-    using (
-        status <> 'DISABLED'
-        and coalesce((select devart.my_agent_id()), (select devart.my_task_id())) is not null);
+    using (coalesce((select devart.my_agent_id()), (select devart.my_task_id())) is not null);
 
 -- approvals
 create policy approvals_read on devart.approvals for select to authenticated
