@@ -17,6 +17,7 @@ mod progress;
 pub(crate) mod races;
 mod random_graphs;
 mod run_row;
+mod scheduled_versions;
 pub(crate) mod schedules;
 mod told;
 pub(crate) mod turns;

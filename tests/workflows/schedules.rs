@@ -165,6 +165,13 @@ async fn schedule(world: &World, cron: &str, more: serde_json::Value) -> Result<
     Ok(())
 }
 
+/// Lets a new version break its schedule, as in a database from before 0.13.0.
+async fn allow_broken_schedules(world: &World) -> Result<()> {
+    let sql = "alter table devart.workflows disable trigger workflows_after_insert";
+    sqlx::query(sql).execute(&world.db.owner).await?;
+    Ok(())
+}
+
 /// As if the schedule had last been looked at so long ago.
 async fn look_back(world: &World, interval: &str) -> Result<()> {
     sqlx::query(
@@ -618,6 +625,7 @@ async fn a_start_that_is_late_only_by_jitter_or_maintenance_is_made() -> Result<
 async fn a_schedule_that_can_start_nothing_any_more_pauses_itself() -> Result<()> {
     let world = World::create().await?;
     schedule(&world, "* * * * *", json!({"pause_after_failures": 2})).await?;
+    allow_broken_schedules(&world).await?;
     let needs_one = json!({"required": ["x"], "properties": {"x": {}}});
     world
         .apply(json!({"name": "w", "variables_schema": needs_one,
@@ -681,6 +689,7 @@ async fn the_first_of_several_failed_starts_sends_an_alert() -> Result<()> {
     schedule(&world, "@yearly", json!({"overlap": "allow"})).await?;
     let start = format!("update devart.schedules set next_at = now(), due_at = now(); {START_DUE}");
     let alerts = "select payload ->> 'message' from devart.alerts where kind = 'schedule_failed'";
+    allow_broken_schedules(&world).await?;
     for (needs_team, expected) in [(false, 0), (true, 1), (true, 1), (false, 1), (true, 2)] {
         let schema = json!({"required": Vec::from_iter(needs_team.then_some("team"))});
         let templates = [template("a", json!({}))];

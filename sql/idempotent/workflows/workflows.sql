@@ -205,7 +205,9 @@ begin
 end
 $$;
 
--- Activates or deactivates a version. Runs in progress continue. Errors: P0002, 42501.
+-- Activates or deactivates a version. Runs in progress continue. Schedules that would go back to
+-- an older version are paused.
+-- Errors: P0002, 55000 an active schedule could not start this version, 42501.
 create or replace function devart.set_workflow_activation(workflow_id uuid, active boolean)
 returns devart.workflows language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -101,23 +101,17 @@ async fn schedules(db: &Database, admin: &Admin) -> Result<()> {
         admin.ok(&format!("schedule {action} yearly"))?;
         assert_eq!(admin.json("schedule list")?[0]["is_active"], is_active);
     }
-    for (schema, warns) in [
-        ("{required: [team]}", true),
-        (
-            "{required: [team], properties: {team: {default: a}}}",
-            false,
-        ),
-    ] {
+    let with_schema = |schema: &str| {
         let text = format!("{WORKFLOW}variables_schema: {schema}\n");
-        let file = admin.home.write("greet.yaml", text)?;
-        let remote = admin.run(&format!("workflow apply {file}"))?;
-        let direct = in_clone(db, &["workflow", "apply", &file])?;
-        for stderr in [remote.ok().stderr, direct.ok().stderr] {
-            for part in ["warning: ", "the schedule yearly cannot start", "team"] {
-                assert_eq!(stderr.contains(part), warns, "{stderr}");
-            }
-        }
-    }
+        admin.home.write("greet.yaml", text)
+    };
+    let file = with_schema("{required: [team]}")?;
+    let broken = r#"schedule "yearly" could not start this version"#;
+    let apply = format!("workflow apply {file}");
+    admin.run(&apply)?.refused(broken).refused("team");
+    in_clone(db, &["workflow", "apply", &file])?.refused(broken);
+    with_schema("{required: [team], properties: {team: {default: a}}}")?;
+    admin.ok(&apply)?;
     admin.ok("schedule remove yearly")?;
     admin
         .run("schedule next yearly")?

@@ -59,7 +59,7 @@ export const texts = {
   active: "Active",
   activeOf: (version: number) => `Version ${version} is active`,
   activated: "Version activated",
-  deactivated: "Version deactivated. Runs in progress continue.",
+  deactivated: "Version deactivated. Runs in progress continue. Schedules that would go back to an older version are paused.",
   activate: "Activate",
   deactivate: "Deactivate",
   more: "More actions",

@@ -95,7 +95,7 @@ function useActivation() {
   return useAction({
     run: ({ id, active }: { id: string; active: boolean }, key) =>
       api.put("/api/workflows/{id}/activation", { path: { id }, body: { active }, key }),
-    touches: ["workflows"],
+    touches: ["workflows", "schedules"],
     done: (answer) => (answer.is_active ? texts.activated : texts.deactivated),
   });
 }

@@ -190,9 +190,6 @@ async fn apply(remote: &Remote, file: &Path) -> Result<()> {
         Some((before, _)) if *version == before => say!("{name}, version {version}, is unchanged"),
         _ => say!("{name}, version {version}, can be started: devart workflow run {name}"),
     }
-    let starts_it = |schedule: &Value| schedule["workflow"] == workflow["name"];
-    let schedules = remote.all("/api/schedules").await;
-    warn_of_schedules(schedules.map(|all| all.into_iter().filter(starts_it).collect()));
     Ok(())
 }
 
@@ -318,23 +315,6 @@ async fn check(remote: &Remote, file: &Path, document: &Document) -> Result<()> 
         .await
         .map(drop)
         .map_err(|error| locate(error, file, document))
-}
-
-/// Warns of the schedules that cannot start an applied workflow. It is stored by now, so a failure
-/// to list them is a warning too.
-fn warn_of_schedules(schedules: Result<Vec<Value>>) {
-    let schedules = schedules.unwrap_or_else(|error| {
-        warn!("warning: the workflow's schedules were not checked: {error:#}");
-        Vec::new()
-    });
-    for schedule in schedules {
-        if let Some((name, problem)) = schedule["name"].as_str().zip(schedule["problem"].as_str()) {
-            let (name, problem) = (output::one_line(name), output::one_line(problem));
-            warn!(
-                "warning: the schedule {name} cannot start until it or the workflow is changed: {problem}"
-            );
-        }
-    }
 }
 
 fn print_changes(before: Option<(i32, Value)>, after: &Value) {
