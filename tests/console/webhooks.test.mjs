@@ -56,3 +56,24 @@ test("a disabled endpoint says why, and is enabled again", async () => {
   await button("Enable").click();
   await reason.waitFor({ state: "hidden" });
 });
+
+test("an endpoint whose first response is lost still shows a secret that signs", async () => {
+  const ofEndpoint = `from devart_private.webhook_endpoints where url = '${url}/lost'`;
+  await page.goto("/webhooks");
+  await button("Add endpoint").click();
+  await page.getByLabel("URL").fill(`${url}/lost`);
+  const endpoints = /\/api\/webhook-endpoints$/;
+  let isLost = false;
+  await page.route(endpoints, async (route) => {
+    if (isLost || route.request().method() !== "POST") return route.continue();
+    isLost = true;
+    await route.fetch();
+    return route.abort();
+  });
+  await button("Add endpoint").click();
+  await page.getByRole("dialog").getByRole("alert").waitFor();
+  await button("Add endpoint").click();
+  const shown = await page.getByText(/^whsec_/).innerText();
+  assert.equal(sql(`select 'whsec_' || encode(secret, 'base64') ${ofEndpoint}`), shown.trim());
+  await page.unroute(endpoints);
+});

@@ -86,6 +86,7 @@ export const texts = {
   secret: "Gateway key",
   secretTitle: (name: string) => `Save the key ${name}`,
   secretHint: "It is shown only once.",
+  keyLost: "The first response was lost, so the key cannot be shown. Create a new key, and revoke this one.",
   secretLost: "The first response was lost, so the secret cannot be shown. Rotate the key to get a new one.",
   secretSaved: "I have saved the key",
 

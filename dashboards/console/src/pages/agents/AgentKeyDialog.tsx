@@ -1,6 +1,7 @@
 import { api, apiQuery, apiUrl, type Schemas, useQuery } from "@/api";
 import { texts } from "@/texts/agents";
 import { Button, Callout, Code, Copy, Dialog, Mark, useAction } from "@/ui";
+import { LostKey } from "@/ui/lost-key";
 import { prepareCommand, startCommand } from "./command";
 
 interface AgentKeyDialogProps {
@@ -15,6 +16,7 @@ interface AgentKeyDialogProps {
 export function AgentKeyDialog({ agent, issued, isFirst = false, onClose }: AgentKeyDialogProps) {
   const live = useQuery(apiQuery("/api/agents/{id}", { path: { id: agent.id } })).data;
   const older = (live?.keys ?? []).filter((key) => key.key_id !== issued.key_id);
+  if (!issued.api_key) return <LostKey name={agent.name} onClose={onClose} />;
   return (
     <Dialog
       wide

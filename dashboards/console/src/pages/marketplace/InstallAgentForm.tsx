@@ -2,6 +2,7 @@ import { useState } from "react";
 import { api, apiUrl, type Schemas } from "@/api";
 import { texts } from "@/texts/marketplace";
 import { Button, Callout, Code, Dialog, Field, FormDialog, Input, Json, useForm } from "@/ui";
+import { LostKey } from "@/ui/lost-key";
 import { schemaOf, startingValues, variablesOf } from "@/ui/variables";
 import { VariablesInput } from "@/ui/variables-input";
 import { pathOf } from "./item";
@@ -52,10 +53,11 @@ export function InstallAgentForm({ item, onClose }: InstallAgentFormProps) {
 }
 
 function KeyDialog({ installed, onClose }: { installed: Schemas["Installed"]; onClose: () => void }) {
+  if (!installed.api_key) return <LostKey name={installed.agent_name ?? installed.name} onClose={onClose} />;
   const configuration = variablesOf(installed.configuration);
   const start = [
     `export DEVART_API_URL=${apiUrl()}`,
-    `export DEVART_API_KEY=${installed.api_key ?? ""}`,
+    `export DEVART_API_KEY=${installed.api_key}`,
   ].join("\n");
   return (
     <Dialog

@@ -1,6 +1,7 @@
 import { apiUrl, type Schemas } from "@/api";
 import { texts } from "@/texts/settings";
 import { Button, Code, Copy, Dialog } from "@/ui";
+import { LostKey } from "@/ui/lost-key";
 
 export type IssuedKey = Pick<Schemas["IssuedKey"], "key_id" | "api_key">;
 
@@ -12,6 +13,7 @@ interface AccountKeyDialogProps {
 
 /** A key, shown this once, with a command that uses it. */
 export function AccountKeyDialog({ name, issued, onClose }: AccountKeyDialogProps) {
+  if (!issued.api_key) return <LostKey name={name} onClose={onClose} />;
   return (
     <Dialog
       wide

@@ -1,11 +1,18 @@
 import { useState } from "react";
-import { api } from "@/api";
+import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/webhooks";
 import { Field, FormDialog, Input, Select, useForm } from "@/ui";
 import { type Endpoint, touches } from "./endpoint";
 import { SecretDialog } from "./SecretDialog";
 
 const formats = (["json", "slack"] as const).map((value) => ({ value, label: texts.formats[value] }));
+
+/** A repeated request returns no secret. The user never saw the first one, so it is replaced. */
+async function create(body: Schemas["NewWebhookEndpoint"], key: string) {
+  const created = await api.post("/api/webhook-endpoints", { body, key });
+  if (created.secret || created.format !== "json") return created;
+  return api.post("/api/webhook-endpoints/{id}/rotate", { path: { id: created.id } });
+}
 
 /** Edits an endpoint, or adds one and then shows its secret. */
 export function EndpointForm({ endpoint, onClose }: { endpoint?: Endpoint; onClose: () => void }) {
@@ -20,7 +27,7 @@ export function EndpointForm({ endpoint, onClose }: { endpoint?: Endpoint; onClo
     submit: (values, key) => {
       const url = values.url.trim();
       const events = values.events === initial.events ? undefined : values.events.split(/[\s,]+/).filter(Boolean);
-      if (!endpoint) return api.post("/api/webhook-endpoints", { body: { url, events, format: values.format }, key });
+      if (!endpoint) return create({ url, events, format: values.format }, key);
       // An unchanged Slack URL is only its masked form.
       const body = { url: url === initial.url ? undefined : url, events };
       return api.put("/api/webhook-endpoints/{id}", { path: { id: endpoint.id }, body, key });
