@@ -4,13 +4,14 @@ use std::cell::RefCell;
 
 use devart_core::json::{MAX_DETAIL_BYTES, MAX_READABLE_BYTES};
 use devart_core::schema_references;
-use jsonschema::error::ValidationErrorKind;
+use jsonschema::types::JsonType;
 use jsonschema::{PatternOptions, ValidationError, Validator};
 use pgrx::prelude::*;
 use serde_json::{Value, json};
 
 use crate::error::Error;
 use crate::pg::raw_json::RawJsonb;
+use crate::schema_problems::problem_of;
 
 /// How long a schema may be.
 pub const MAX_BYTES: usize = 32 * 1024;
@@ -26,22 +27,23 @@ thread_local! {
 pub struct Misfit {
     /// The path to append to the value's name, such as `.pr.number`. Empty for the root.
     pub path: String,
-    /// The rest of the sentence: `does not match the schema: ...`.
+    /// The rest of the sentence, such as `must be at most 5`.
     pub problem: String,
-    /// `problem` without the invalid value. Use it for possible secrets, because errors are logged.
-    pub rule: String,
+    /// The type of the invalid value, if it could be read.
+    found: Option<JsonType>,
 }
 
 #[pg_schema]
 mod devart_private {
     use super::*;
 
-    /// Returns the first validation error as {"path": ".2", "problem": "does not ..."}, or null if
-    /// the value is valid.
+    /// Returns the first validation error as {"path": ".2", "problem": "must be a string",
+    /// "found": "array"}, or null if the value is valid.
     #[pg_extern(immutable, parallel_safe)]
     fn misfit(schema: RawJsonb, value: RawJsonb) -> Option<RawJsonb> {
         let misfit = found(&schema, &value)?;
-        let told = json!({"path": misfit.path, "problem": misfit.problem});
+        let found = misfit.found.map(JsonType::as_str);
+        let told = json!({"path": misfit.path, "problem": misfit.problem, "found": found});
         Some(RawJsonb::of(&told))
     }
 }
@@ -60,8 +62,8 @@ fn found(schema: &RawJsonb, value: &RawJsonb) -> Option<Misfit> {
         Ok((schema, value)) => validate(&schema, &value).err(),
         Err(problem) => Some(Misfit {
             path: String::new(),
-            rule: problem.clone(),
             problem,
+            found: None,
         }),
     }
 }
@@ -128,16 +130,11 @@ pub fn check(field: &'static str, schema: &Value, applied: &Value) -> Result<(),
 }
 
 fn misfit_of(error: &ValidationError) -> Misfit {
-    let sentence = |told: String| match error.kind() {
-        ValidationErrorKind::FalseSchema => {
-            "must have only the properties that its schema declares".to_owned()
-        }
-        _ => format!("does not match the schema: {told}"),
-    };
+    let value: &Value = error.instance();
     Misfit {
         path: error.instance_path().as_str().replace('/', "."),
-        problem: sentence(told(error)),
-        rule: sentence(told(error.masked())),
+        problem: told(problem_of(error)),
+        found: Some(JsonType::from(value)),
     }
 }
 

@@ -48,6 +48,7 @@ mod projects;
 mod replay;
 mod retired;
 mod row_reader;
+mod schema_problems;
 mod settings;
 mod steps;
 mod stops;

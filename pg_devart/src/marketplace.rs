@@ -50,10 +50,7 @@ mod devart_private {
         schema: RawJsonb,
         configuration: RawJsonb,
     ) -> Result<RawJsonb, ErrorReport> {
-        // The configuration may contain secrets, which must not reach the error log.
-        let problem = |it: json_schema::Misfit| it.rule;
-        let filled = variables::fill("configuration", &schema, &configuration, problem)?;
-        Ok(filled)
+        Ok(variables::fill("configuration", &schema, &configuration)?)
     }
 }
 

@@ -48,18 +48,23 @@ async fn a_task_with_a_bad_field_is_refused_by_name_and_not_written() -> Result<
         assert!(answer.text.contains(field), "{field}: {}", answer.text);
     }
     for (field, value, expected) in [
-        ("max_retries", json!(1.5), "a whole number"),
+        ("max_retries", json!(1.5), "must be a whole number"),
+        ("max_retries", json!(1_u64 << 40), "is too large"),
+        ("max_retries", json!(-1_i64 << 40), "is too small"),
+        ("required_capabilities", json!("a"), "must be an array"),
+        ("estimated_cost_usd", json!("much"), "must be a number"),
         (
-            "max_retries",
-            json!(1_u64 << 40),
-            "a whole number from -2147483648 to 2147483647",
+            "estimated_cost_usd",
+            json!(1e40),
+            "must be a number with fewer digits",
         ),
-        ("required_capabilities", json!("a"), "an array"),
     ] {
         let answer = http.post("/api/tasks", json!({"title": "t", field: value}));
         let detail = &answer.await?.expect(422)["detail"];
-        assert_eq!(detail, &json!(format!("{field} must be {expected}")));
+        assert_eq!(detail, &json!(format!("{field} {expected}")));
     }
+    let too_many = http.get("/api/tasks?limit=99999999999").await?;
+    assert_eq!(too_many.expect(400)["detail"], "limit is too large");
     let malformed = http
         .request(reqwest::Method::POST, "/api/tasks")
         .header("content-type", "application/json")

@@ -36,7 +36,7 @@ async fn a_question_takes_one_valid_answer() -> Result<()> {
     refused(
         answer(json!("seven")).await?,
         422,
-        "at order does not match",
+        "at order must be a whole number",
     );
     let (one, other) = tokio::try_join!(answer(json!(7)), answer(json!(8)))?;
     let (winner, loser) = if one.status == 204 {
@@ -84,8 +84,8 @@ async fn an_answer_is_checked_for_dates_and_not_for_patterns_that_look_ahead() -
         (json!({"day": "2027-04-31"}), "at day is not a valid date"),
         (json!({"at": "2027-03-31"}), "at at is not a valid date"),
         (json!({"times": ["25:00"]}), "at times.0 is not a valid"),
-        (json!({"amount": 3}), "at amount does not match"),
-        (json!({"enum": "A1"}), "at enum does not match"),
+        (json!({"amount": 3}), "at amount must be a string"),
+        (json!({"enum": "A1"}), "at enum must match the pattern"),
     ] {
         refused(answer(value).await?, 422, cause);
     }

@@ -130,7 +130,7 @@ test("an answer that fails its schema is explained, and can be corrected", async
   await order.fill("1001");
   await check("question");
   await button("Send answer").click();
-  await page.getByText(/does not match.*\^A-/).first().waitFor();
+  await page.getByText(/must match the pattern \^A-/).first().waitFor();
   await order.fill("A-1001");
   await button("Send answer").click();
   await page.getByText("Your inbox is empty").waitFor();

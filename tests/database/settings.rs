@@ -33,35 +33,19 @@ async fn each_setting_has_a_unit_range_description_and_valid_default() -> Result
 async fn invalid_value_is_reported_with_its_path() -> Result<()> {
     let db = Database::create().await?;
     for (key, value, told) in [
-        (
-            "max_rescues",
-            json!(0),
-            "value does not match the schema: 0 is less than",
-        ),
-        (
-            "max_rescues",
-            json!(1.5),
-            "value does not match the schema: 1.5 is not of type",
-        ),
-        (
-            "sign_up_open",
-            json!("yes"),
-            "value does not match the schema: ",
-        ),
-        (
-            "new_user_role",
-            json!("admin"),
-            "value does not match the schema: ",
-        ),
+        ("max_rescues", json!(0), "value must be at least 1"),
+        ("max_rescues", json!(1.5), "value must be a whole number"),
+        ("sign_up_open", json!("yes"), "value must be true or false"),
+        ("new_user_role", json!("admin"), "value must be one of "),
         (
             "new_user_domains",
             json!(["example.org", "no domain"]),
-            "value.1 does not match the schema: ",
+            "value.1 must match the pattern ",
         ),
         (
             "outbox_topics",
             json!(["a.b", 7]),
-            "value.1 does not match the schema: ",
+            "value.1 must be a string",
         ),
     ] {
         let refused = refusal(db.set(key, value).await);
@@ -152,11 +136,7 @@ async fn the_command_lists_changes_and_resets() -> Result<()> {
     let db = Database::create().await?;
     for (arguments, succeeds, expected) in [
         ("", true, "lease_seconds = 60 seconds\n"),
-        (
-            "set lease_seconds -1",
-            false,
-            "value does not match the schema: -1",
-        ),
+        ("set lease_seconds -1", false, "value must be at least "),
         (
             "set lease_seconds 90",
             true,

@@ -125,7 +125,8 @@ async fn a_model_takes_over_no_service_but_that_of_a_removed_model() -> Result<(
     let db = Database::create().await?;
     let sql = async |sql: &'static str| sqlx::raw_sql(sql).execute(&db.owner).await;
     let state = async |name: &str| -> Result<String> {
-        let select = "select concat_ws(' ', status, budget_usd::int, period, substitute_name, shared)
+        let select =
+            "select concat_ws(' ', status, budget_usd::int, period, substitute_name, shared)
             from devart.service_status where name = $1";
         let found = sqlx::query_scalar(select).bind(name);
         Ok(found.fetch_one(&db.owner).await?)

@@ -67,7 +67,7 @@ async fn new_user_publishes_finds_and_installs() -> Result<()> {
         (
             "publish wrong.yaml acme/wrong@1.0.0",
             false,
-            "wrong.yaml, line 2: image does not match the schema",
+            "wrong.yaml, line 2: image must match the pattern",
         ),
         (
             "search hello",

@@ -125,15 +125,12 @@ async fn agent_is_registered_with_its_capabilities_and_configuration() -> Result
             .await
     };
     for (configuration, told) in [
-        (json!({}), "configuration does not match the schema"),
+        (json!({}), "configuration must have the field"),
         // Without what was given, which may be a secret: Postgres logs this.
-        (
-            json!({"model": 7}),
-            "configuration.model does not match the schema: value is not of type",
-        ),
+        (json!({"model": 7}), "configuration.model must be a string"),
         (
             json!({"model": "m", "deep": 1}),
-            "configuration does not match the schema",
+            "configuration has an unknown field",
         ),
     ] {
         let refused = refusal(install("r", configuration).await);

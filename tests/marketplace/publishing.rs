@@ -66,7 +66,7 @@ async fn invalid_manifest_is_refused_with_its_path() -> Result<()> {
             flow(json!({"service": "gpt"})),
             "templates.a.service refers to an unknown service: gpt",
         ),
-        ("AGENT", json!({}), "manifest does not match the schema"),
+        ("AGENT", json!({}), "manifest must have the field"),
         (
             "AGENT",
             json!({"capabilities": []}),
@@ -75,7 +75,7 @@ async fn invalid_manifest_is_refused_with_its_path() -> Result<()> {
         (
             "AGENT",
             json!({"capabilities": [], "image": "agent:latest"}),
-            "image does not match the schema",
+            "image must match the pattern",
         ),
         (
             "AGENT",
@@ -85,19 +85,19 @@ async fn invalid_manifest_is_refused_with_its_path() -> Result<()> {
         (
             "AGENT",
             json!({"capabilities": [], "repository": repository("main")}),
-            "repository.digest does not match the schema",
+            "repository.digest must match the pattern",
         ),
         (
             "AGENT",
             json!({"capabilities": [], "repository": {
                 "url": "https://a-token@example.org/r.git", "digest": "a".repeat(40),
             }}),
-            "repository.url does not match the schema",
+            "repository.url must match the pattern",
         ),
         (
             "AGENT",
             agent(json!({"capabilities": ["a", 7]})),
-            "capabilities.1 does not match the schema",
+            "capabilities.1 must be a string",
         ),
         (
             "AGENT",
@@ -125,7 +125,7 @@ async fn invalid_manifest_is_refused_with_its_path() -> Result<()> {
         (
             "AGENT",
             agent(json!({"colour": "red"})),
-            "manifest does not match the schema",
+            "manifest has an unknown field",
         ),
     ] {
         let refused = refusal(publish(&db.owner, ("a/b", "1.0.0", kind), manifest).await);

@@ -588,7 +588,7 @@ async fn schedule_that_can_never_start_is_refused() -> Result<()> {
         ),
         (
             json!({"variables": {"n": 1}}),
-            "variables does not match the schema",
+            "variables has an unknown field \"n\"",
         ),
     ] {
         let changed = sqlx::query("select devart.update_schedule(id, $1) from devart.schedules")

@@ -182,18 +182,18 @@ async fn variables_are_checked_and_filled_in_before_anything_is_made() -> Result
         }))
         .await?;
     for (variables, place) in [
-        (json!({}), "variables does not match the schema"),
+        (json!({}), "variables must have the field \"pr\""),
         (
             json!({"pr": {"number": "7"}}),
-            "variables.pr.number does not match the schema",
+            "variables.pr.number must be a whole number",
         ),
         (
             json!({"pr": {}, "depth": 6}),
-            "variables.depth does not match the schema",
+            "variables.depth must be at most 5",
         ),
         (
             json!({"pr": {}, "dept": 1}),
-            "variables does not match the schema",
+            "variables has an unknown field \"dept\"",
         ),
     ] {
         let refused = refusal(world.trigger(workflow_id, variables).await);

@@ -8,7 +8,6 @@ use pgrx::prelude::*;
 use serde_json::{Map, Value};
 
 use crate::error::Error;
-use crate::json_schema::Misfit;
 use crate::pg::raw_json::RawJsonb;
 use crate::{json, json_schema};
 
@@ -21,26 +20,20 @@ mod devart_private {
     /// Errors: 22023 with the path of the invalid member, such as `variables.pr.number`.
     #[pg_extern(immutable, parallel_safe)]
     fn fill_variables(schema: RawJsonb, variables: RawJsonb) -> Result<RawJsonb, ErrorReport> {
-        Ok(fill("variables", &schema, &variables, |it| it.problem)?)
+        Ok(fill("variables", &schema, &variables)?)
     }
 }
 
-/// Fills in the schema's defaults for the argument `field`, and validates it. `problem` chooses the
-/// message for a validation error.
+/// Fills in the schema's defaults for the argument `field`, and validates it.
 ///
 /// # Errors
 /// [`Error::InvalidArgument`], naming the invalid member.
-pub fn fill(
-    field: &'static str,
-    schema: &RawJsonb,
-    given: &RawJsonb,
-    problem: fn(Misfit) -> String,
-) -> Result<RawJsonb, Error> {
+pub fn fill(field: &'static str, schema: &RawJsonb, given: &RawJsonb) -> Result<RawJsonb, Error> {
     let schema = json::read("schema", schema, json_schema::MAX_BYTES)?;
     let given = json::read(field, given, MAX_TASK_BYTES)?;
     let filled = with_defaults(field, &schema, given)?;
     json_schema::validate(&variables::applied(&schema), &filled)
-        .map_err(|it| ArgumentError::new(format!("{field}{}", it.path), problem(it)))?;
+        .map_err(|it| ArgumentError::new(format!("{field}{}", it.path), it.problem))?;
     let filled = RawJsonb::of(&filled);
     json::check(field, &filled, MAX_TASK_BYTES)?;
     Ok(filled)

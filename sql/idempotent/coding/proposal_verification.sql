@@ -1,6 +1,6 @@
 -- A runner's record of the commands that it ran on a proposed tree, and the status that follows.
 
--- Errors: 22023.
+-- An error names a member of `changes` by itself, as check_changes does. Errors: 22023.
 create or replace function devart_private.check_proposed_json(
     p_field text, p_value jsonb, p_schema jsonb
 )
@@ -8,7 +8,8 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.check_json(p_value, p_field, 1 << 20);
-    perform devart_private.refuse_argument(p_field || (m ->> 'path'), m ->> 'problem')
+    perform devart_private.refuse_argument(
+        regexp_replace(p_field || (m ->> 'path'), '^changes[.]', ''), m ->> 'problem')
     from devart_private.misfit(p_schema, p_value) m where m is not null;
 end
 $$;

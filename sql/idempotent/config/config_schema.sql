@@ -167,8 +167,10 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_misfit jsonb := devart_private.misfit(devart_private.config_format(), p_config);
-    v_problem text := replace(v_misfit ->> 'problem', 'does not match the schema: ', '');
-    v_unknown text := substring(v_problem from '^Additional properties [^'']*''([^'']*)');
+    v_problem text := v_misfit ->> 'problem';
+    v_unknown text := substring(v_problem from '^has an unknown field "([^"]*)');
+    -- The type of a value that is wrong as a whole.
+    v_found text := case when v_problem ~ '^(must be|has none of) ' then v_misfit ->> 'found' end;
 begin
     if p_config -> 'version' is null then
         perform devart_private.refuse_config('{}', 'a configuration begins with `version: 1`');
@@ -179,17 +181,16 @@ begin
             case
                 when v_unknown is not null
                     then 'unknown field. `devart config schema` lists the fields'
-                when v_problem like 'null is not %'
+                when v_found = 'null'
                     then 'the value is missing. Remove the key, or give it a value'
-                        || case when v_problem like '%"object"' then ' such as {}' else '' end
-                -- These messages omit the value, which can contain secrets.
-                when v_misfit ->> 'path' like '%.webhooks.%.secret' then 'must be a string'
-                when v_misfit ->> 'path' like '%.policies.%' and v_problem ~ '^[[{].*"boolean"'
+                        || case when v_problem like '%an object' then ' such as {}' else '' end
+                when v_misfit ->> 'path' like '%.policies.%' and v_found in ('array', 'object')
+                     and v_problem like '%true or false%'
                     then 'must be one expression. Join conditions with `and`, and in YAML quote '
                         'an expression that begins with [ or {'
-                when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
-                when v_problem like '{%' then 'must not be a mapping'
-                when v_problem like '% is not of type "object"' then 'must be a mapping'
+                when v_found = 'array' then 'must not be a list. Write entries as NAME: VALUE'
+                when v_found = 'object' then 'must not be a mapping'
+                when v_problem = 'must be an object' then 'must be a mapping'
                     || case when v_misfit ->> 'path' like '%.budget'
                         then ', such as {usd: 500, period: month}' else '' end
                 when v_misfit ->> 'path' like '%period' then 'must be day, week, month or none'

@@ -109,10 +109,9 @@ async fn supervisors_raise_budgets_and_only_admins_edit_services_prices_and_budg
         (&made["scope"], &made["period"]),
         (&json!("agent"), &json!("day"))
     );
-    assert_eq!(
-        admin.post("/api/budgets", new).await?.problem(409),
-        "duplicate"
-    );
+    let again = admin.post("/api/budgets", new).await?;
+    assert_eq!(again.problem(409), "duplicate");
+    assert!(again.text.contains("has a budget"), "{}", again.text);
     let ask = json!({"service_id": id, "estimate_usd": 3});
     let refused = api
         .agent(&agent)

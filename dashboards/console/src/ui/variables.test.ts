@@ -21,7 +21,7 @@ const schema = {
 
 test("a form begins with defaults, and with something empty where something must be", () => {
   expect(startingValues(schema)).toEqual({ texts: [], loud: false, where: {}, limit: 100 });
-  expect(missingOf(schema, startingValues(schema))).toBe('"who" is a required property');
+  expect(missingOf(schema, startingValues(schema))).toBe('Variables must have the field "who".');
   expect(missingOf(schema, { ...startingValues(schema), who: "Ada" })).toBeUndefined();
 });
 
@@ -38,13 +38,11 @@ test("a schema that declares nothing has no form", () => {
 });
 
 test("a refusal is told beside the variable that it is about", () => {
-  expect(errorsByVariable('Variables.who does not match the schema: 5 is not of type "string".')).toEqual({
-    who: '5 is not of type "string".',
+  expect(errorsByVariable("Variables.who must be a string.")).toEqual({ who: "Must be a string." });
+  expect(errorsByVariable("Variables.texts.2.url must not be empty.")).toEqual({
+    texts: "texts.2.url must not be empty.",
   });
-  expect(errorsByVariable("Variables.texts[2].url does not match the schema: it is too long.")).toEqual({
-    texts: "It is too long.",
-  });
-  expect(errorsByVariable('Variables does not match the schema: "who" is a required property.')).toEqual({
+  expect(errorsByVariable('Variables must have the field "who".')).toEqual({
     who: "This field is required.",
   });
   expect(errorsByVariable("Something else.")).toEqual({ "": "Something else." });

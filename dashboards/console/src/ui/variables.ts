@@ -51,15 +51,15 @@ export function startingValues(schema: JsonSchema): Variables {
 /** What the API would say of the first variable that is missing. */
 export function missingOf(schema: JsonSchema, values: Variables): string | undefined {
   const name = schema.required?.find((it) => values[it] === undefined);
-  return name === undefined ? undefined : `"${name}" is a required property`;
+  return name === undefined ? undefined : `Variables must have the field "${name}".`;
 }
 
 /** A refusal by the variable that it is about; under "" what is about none. */
 export function errorsByVariable(error: string | null): Record<string, string> {
   if (!error) return {};
-  const [, named, why] = /^\w+\.([^\s.[]+)\S* does not match the schema: (.*)$/s.exec(error) ?? [];
-  if (named && why) return { [named]: asSentence(why) };
-  const [, missing] = /^(?:\w+ does not match the schema: )?"([^"]+)" is a required property/.exec(error) ?? [];
+  const [, named, below, why] = /^\w+\.([^\s.[]+)(\S*) (.*)$/s.exec(error) ?? [];
+  if (named && why) return { [named]: below ? `${named}${below} ${why}` : asSentence(why) };
+  const [, missing] = /^\w+ must have the field "([^"]+)"/.exec(error) ?? [];
   return missing ? { [missing]: texts.needed } : { "": error };
 }
 

@@ -163,7 +163,12 @@ fn duplicate(column: Option<&str>) -> ApiError {
         Some("idempotency_key") | None => {
             error("the idempotency key or name was already used for something else".to_owned())
         }
-        Some(column) => error(format!("{column} is already taken")).with_field(column),
+        Some(column) => error(match column {
+            "name" | "email" => format!("{column} is already taken"),
+            "scope_id" => "this already has a budget; edit that one instead".to_owned(),
+            _ => format!("one with this {} already exists", column.replace('_', " ")),
+        })
+        .with_field(column),
     }
 }
 

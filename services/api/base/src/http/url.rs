@@ -187,10 +187,23 @@ pub fn parse_query<T: DeserializeOwned>(query: &str) -> ApiResult<T> {
     serde_path_to_error::deserialize(pairs).map_err(|error| {
         let detail = error.inner().to_string();
         match field_of(&error.path().to_string(), &detail) {
-            Some(field) => ApiError::malformed(format!("{field}: {detail}")).with_field(field),
+            Some(field) => ApiError::malformed(sentence(&field, &detail)).with_field(field),
             None => ApiError::malformed(detail),
         }
     })
+}
+
+/// Words a parse error for the caller, if it is one of the standard library's.
+fn sentence(field: &str, detail: &str) -> String {
+    match detail {
+        "invalid digit found in string" | "cannot parse integer from empty string" => {
+            format!("{field} must be a whole number in its allowed range")
+        }
+        "number too large to fit in target type" => format!("{field} is too large"),
+        "number too small to fit in target type" => format!("{field} is too small"),
+        "provided string was not `true` or `false`" => format!("{field} must be true or false"),
+        _ => format!("{field}: {detail}"),
+    }
 }
 
 /// Returns the parameter that a parse error refers to. Errors about the whole query have the name

@@ -176,8 +176,8 @@ fn shape_error(path: &str, error: &serde_json::Error) -> ApiError {
     let message = error.to_string();
     let detail = without_position(&message);
     match field_of(path, detail) {
-        Some(field) => match expectation(detail) {
-            Some(expected) => ApiError::invalid(&field, format!("{field} must be {expected}")),
+        Some(field) => match problem_of(detail) {
+            Some(problem) => ApiError::invalid(&field, format!("{field} {problem}")),
             None => ApiError::invalid(&field, format!("{field}: {detail}")),
         },
         None => ApiError::new(
@@ -188,31 +188,33 @@ fn shape_error(path: &str, error: &serde_json::Error) -> ApiError {
     }
 }
 
-/// What serde expected in place of a value, in JSON's terms instead of Rust's.
-fn expectation(detail: &str) -> Option<String> {
+/// What is wrong with a value that serde refused, in JSON's terms instead of Rust's.
+fn problem_of(detail: &str) -> Option<String> {
     let is_wrong_type = detail.starts_with("invalid type: ");
     if !is_wrong_type && !detail.starts_with("invalid value: ") {
         return None;
     }
-    let (_, expected) = detail.rsplit_once(", expected ")?;
-    let whole = |least: i128, most: i128| match is_wrong_type {
-        true => "a whole number".to_owned(),
-        false => format!("a whole number from {least} to {most}"),
+    let (found, expected) = detail.rsplit_once(", expected ")?;
+    let is_signed = matches!(expected, "i16" | "i32" | "i64");
+    let is_whole = is_signed || matches!(expected, "u8" | "u16" | "u32" | "u64" | "usize");
+    if is_whole && !is_wrong_type {
+        // The limits of a type are not those of a field, so they would mislead.
+        let problem = match (found.contains("`-"), is_signed) {
+            (false, _) => "is too large",
+            (true, true) => "is too small",
+            (true, false) => "must not be negative",
+        };
+        return Some(problem.to_owned());
+    }
+    let expected = match expected {
+        _ if is_whole => "a whole number",
+        "f32" | "f64" => "a number",
+        "a boolean" => "true or false",
+        "a sequence" => "an array",
+        _ if expected == "a map" || expected.starts_with("struct ") => "an object",
+        _ => expected,
     };
-    Some(match expected {
-        "i16" => whole(i16::MIN.into(), i16::MAX.into()),
-        "i32" => whole(i32::MIN.into(), i32::MAX.into()),
-        "i64" => whole(i64::MIN.into(), i64::MAX.into()),
-        "u8" => whole(0, u8::MAX.into()),
-        "u16" => whole(0, u16::MAX.into()),
-        "u32" => whole(0, u32::MAX.into()),
-        "u64" | "usize" => whole(0, u64::MAX.into()),
-        "f32" | "f64" => "a number".to_owned(),
-        "a boolean" => "true or false".to_owned(),
-        "a sequence" => "an array".to_owned(),
-        _ if expected == "a map" || expected.starts_with("struct ") => "an object".to_owned(),
-        _ => expected.to_owned(),
-    })
+    Some(format!("must be {expected}"))
 }
 
 fn not_json(error: &serde_json::Error) -> ApiError {

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use devart_core::moment;
 use devart_core::usd::unless_vanished;
 use rust_decimal::Decimal;
-use serde::de::Error;
+use serde::de::{Error, Unexpected};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sqlx::encode::IsNull;
 use sqlx::error::BoxDynError;
@@ -36,7 +36,16 @@ impl<'de> Deserialize<'de> for Usd {
             (Err(_), Some(number)) if has_too_many_decimals(number) => {
                 Ok(unless_vanished(Decimal::ZERO, &number.to_string()))
             }
-            (read, _) => read.map_err(D::Error::custom),
+            (Err(_), Some(_)) => {
+                let found = Unexpected::Other("number");
+                Err(D::Error::invalid_value(
+                    found,
+                    &"a number with fewer digits",
+                ))
+            }
+            (read, None) => {
+                read.map_err(|_| D::Error::invalid_type(Unexpected::Other("value"), &"a number"))
+            }
         }
         .map(Self)
     }
