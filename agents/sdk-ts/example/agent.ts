@@ -10,7 +10,9 @@ await new Agent().run<{ question?: string }>(async (task) => {
     (await openai.responses.create({ model, input }, { signal: task.signal })).output_text;
 
   const question = task.payload.question ?? task.title;
-  const outline = await task.step("outline", () => ask(`Outline an answer to: ${question}`));
+  const outline = await task.step("outline", () => ask(`Outline an answer to: ${question}`), {
+    effect: "pure",
+  });
   task.log.info(`The outline has ${outline.length} characters.`);
   return { answer: await ask(`Answer "${question}" with this outline:\n${outline}`) };
 });

@@ -82,7 +82,7 @@ export class Agent {
   /**
    * Wraps a tool so that its calls are recorded, and replayed in later attempts. The first
    * parameter has the model's arguments; a second one is the framework's context, whose changes are
-   * replayed too. Plain data is returned as JSON, as for steps. A rejected or denied call throws
+   * replayed too. Plain data is returned as JSON. A rejected or denied call throws
    * `ToolRejected`. Outside a task the function just runs, unless the call needs approval. The
    * options must have `effect` or `approval`.
    */

@@ -1,6 +1,6 @@
 // The data in a tool's error, such as the `stdout` of a failed command.
 import { storedParts } from "./errors.js";
-import { type Class, pack, type Packed, unpack } from "./values.js";
+import { type Class, packExactly, type Packed, unpack } from "./values.js";
 
 /** By name, a field's value, or null if it cannot be stored. */
 export type ErrorFields = Record<string, Packed | null>;
@@ -18,7 +18,7 @@ export function recordFields(error: Error, classes: readonly Class[]): ErrorFiel
   for (const name of Object.getOwnPropertyNames(error)) {
     if (["name", "message", "stack"].includes(name)) continue;
     try {
-      const packed = pack(Reflect.get(error, name), classes, new Map());
+      const packed = packExactly(Reflect.get(error, name), classes, new Map());
       const text = JSON.stringify([name, packed]);
       fields[name] = text.length <= room && !CREDENTIAL.test(text) ? packed : null;
       if (fields[name]) room -= text.length;

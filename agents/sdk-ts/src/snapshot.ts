@@ -1,6 +1,6 @@
 // Finds what changed in an object graph, and makes the same changes to another.
 import { type Members, membersOf, objectAt, show } from "./members.js";
-import { type Class, isObject, pack, type Packed, type Path, unpack } from "./values.js";
+import { type Class, isObject, packExactly, type Packed, type Path, unpack } from "./values.js";
 
 /** The path of a member and its new value. Without a value, the member was deleted. */
 export type Change = [path: Path, value?: unknown];
@@ -44,7 +44,7 @@ export class Snapshot {
       if (at >= 0)
         throw new TypeError(`a change inside ${show(path.slice(0, at))} cannot be stored`);
     }
-    return pack(changes, classes, this.#paths);
+    return packExactly(changes, classes, this.#paths);
   }
 }
 

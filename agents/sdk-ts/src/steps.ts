@@ -1,18 +1,24 @@
+import { isEffect, needsEffect } from "./effects.js";
 import { hasStatus, StepRefused } from "./errors.js";
 import { gatewayRefusal } from "./gateway.js";
-import { describe, encode, sha256, storable } from "./json.js";
+import { describe, sha256 } from "./json.js";
 import type { Lease } from "./lease.js";
 import type { Work } from "./parallel.js";
 import type { Api } from "./schema.js";
 import { learnNaming, type NamedStep, Names, nameWithin, refuseRepeated } from "./step-names.js";
+import { recordStepResult, restoreStepResult } from "./step-results.js";
+import { asError } from "./tool-record.js";
+import { type Class, restoredClasses } from "./values.js";
 import { OnceWork, OTHER_FILES } from "./workspace/once-work.js";
 
 export interface StepOptions {
   /**
-   * What running the step twice would do: `pure` only costs again, `idempotent` (the default) does
-   * no harm, `once` is irreversible. An unfinished `once` step needs approval to run again.
+   * `pure` if the step only reads, `idempotent` if running it twice does no harm, or `once` if it
+   * must not be repeated. An unfinished `once` step needs approval to run again.
    */
-  effect?: Api["StepEffect"];
+  effect: Api["StepEffect"];
+  /** The classes whose instances are restored in the result. */
+  classes?: readonly Class[];
   /** Lets the name repeat, as `page`, `page#2`. A replay finds such steps by their order, which must never change. */
   numbered?: boolean;
 }
@@ -31,8 +37,16 @@ export class Steps {
     );
   }
 
-  async run(key: string, work: () => unknown, { effect = "idempotent", numbered }: StepOptions): Promise<unknown> {
+  async run(key: string, work: () => unknown, options: Partial<StepOptions> | undefined): Promise<unknown> {
     const { lease } = this;
+    const { effect, numbered } = options ?? {};
+    // Both errors end the task even if they are caught, or it could be done without this step.
+    if (typeof work !== "function") {
+      const message = `step "${key}" needs a function, as in () => send(): a call's result or promise has already run outside the step`;
+      throw lease.interrupt(new StepRefused(message));
+    }
+    if (!isEffect(effect)) throw lease.interrupt(new StepRefused(needsEffect(`step "${key}"`)));
+    const classes = restoredClasses(options?.classes);
     const scope = lease.hasUniqueNames ? lease.parallel.enclosing().at(-1) : undefined;
     const names = scope ? (scope.names ??= new Names()) : lease.stepNames;
     const isRepeated = !numbered && names.used.has(key);
@@ -52,14 +66,15 @@ export class Steps {
       const result = await lease.parallel.run(
         entry,
         () => this.#beginWithFiles(entry, effect),
-        (permit) => (permit.status === "DONE" ? this.#replay(entry, permit) : this.#execute(step, entry, permit, work)),
+        (permit) =>
+          permit.status === "DONE" ? this.#replay(entry, permit) : this.#execute(step, entry, permit, work, classes),
       ).catch((error: unknown) => {
         // A second try is the same step. With a workspace it gets a number, so that a replay has the files of both.
         if (lease.hasUniqueNames && !numbered && !entry.isOnce && !entry.turn) names.unfinished.set(key, { name: step.name });
         throw error;
       });
       names.unfinished.delete(key);
-      return result ?? null;
+      return this.#restore(entry.key, result, classes);
     } catch (error) {
       names.used.delete(key);
       throw error;
@@ -109,13 +124,14 @@ export class Steps {
     entry: Work,
     { tries }: Api["StepPermit"],
     work: () => unknown,
+    classes: readonly Class[],
   ): Promise<unknown> {
     try {
       const value = await (entry.turn ? entry.turn.record(work) : work());
       await this.lease.stream.flush();
       if (entry.interruption) throw entry.interruption;
       await this.#onceInWorkspace(entry)?.noteSaved(tries);
-      return await this.#save(entry.key, value);
+      return await this.#save(entry.key, value, classes);
     } catch (error) {
       step.error = describe(error);
       if (!gatewayRefusal(error)?.endedLease) {
@@ -126,15 +142,25 @@ export class Steps {
     }
   }
 
-  /** Returns the result as a replay will return it. */
-  async #save(name: string, value: unknown): Promise<unknown> {
+  /** Returns the result as it is stored. */
+  async #save(name: string, value: unknown, classes: readonly Class[]): Promise<unknown> {
     try {
-      const result: unknown = JSON.parse(encode(value, storable));
+      const result = recordStepResult(value, classes);
       await this.lease.persist(route(name, "complete"), { result });
       return result;
     } catch (error) {
-      if (!(error instanceof TypeError || hasStatus(error, 400, 413, 422))) throw error;
-      throw new StepRefused(`the result of step "${name}" cannot be saved: ${error.message}`);
+      if (!(error instanceof TypeError || error instanceof RangeError || hasStatus(error, 400, 413, 422))) throw error;
+      const remedy = error instanceof TypeError ? ". Return only the data that you need" : "";
+      throw new StepRefused(`the result of step "${name}" cannot be saved: ${error.message}${remedy}`);
+    }
+  }
+
+  /** The first attempt also gets its result from the stored form, so that a replay gets the same. */
+  #restore(name: string, stored: unknown, classes: readonly Class[]): unknown {
+    try {
+      return restoreStepResult(stored, classes);
+    } catch (error) {
+      throw this.lease.interrupt(new StepRefused(`step "${name}" cannot be replayed: ${asError(error).message}`));
     }
   }
 

@@ -129,11 +129,11 @@ export class Task<Payload = unknown> {
   }
 
   /**
-   * Runs `work` and saves its result, unless an earlier attempt did. The result is returned as
-   * plain JSON in every attempt: a `Date` becomes a string, and `undefined` becomes `null`.
-   * Its name must be unique within the enclosing step or tool call, unless it is `numbered`.
+   * Runs `work` and saves its result, unless an earlier attempt did. Every attempt gets a copy of
+   * the result with the same types. An instance of a class that is not in `classes` is refused.
+   * The step's name must be unique within the enclosing step or tool call, unless it is `numbered`.
    */
-  step<T>(name: string, work: () => T | PromiseLike<T>, options: StepOptions = {}): Promise<T> {
+  step<T>(name: string, work: () => T | PromiseLike<T>, options: StepOptions): Promise<T> {
     return this.#steps.run(name, work, options) as Promise<T>;
   }
 

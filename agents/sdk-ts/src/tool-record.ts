@@ -3,7 +3,7 @@ import { type ErrorFields, recordFields, restoreFields } from "./error-fields.js
 import { NoEffect, ToolRejected } from "./errors.js";
 import { encode, storable } from "./json.js";
 import type { Patch } from "./tool-contexts.js";
-import { type Class, pack, type Packed, unpack } from "./values.js";
+import { type Class, type Packed, packForModel, unpack } from "./values.js";
 import type { FileEvent } from "./workspace/workspace.js";
 
 export interface ToolRecord {
@@ -27,7 +27,7 @@ const ERROR_CLASSES = [TypeError, RangeError, SyntaxError, ReferenceError, URIEr
 
 export function recordResult(value: unknown, classes: readonly Class[]): ToolRecord {
   try {
-    const { json, types } = pack(value, classes);
+    const { json, types } = packForModel(value, classes);
     const extra = Object.keys(types).length > 0 ? { types } : {};
     return { result: limited("the result", JSON.stringify(json)), extra };
   } catch (error) {

@@ -1,5 +1,6 @@
 // One call of a function tool in a task: asks the API whether it runs, and records its outcome.
 import { digestsOf, type Fields, fieldsIn } from "./context-fields.js";
+import { isEffect, needsEffect } from "./effects.js";
 import { hasStatus, isLeaseGone, StepRefused, TaskStopped, ToolRejected } from "./errors.js";
 import type { Lease } from "./lease.js";
 import { errorClasses, hadNoEffect } from "./no-effect.js";
@@ -23,7 +24,7 @@ import {
   restoreResult,
   type ToolRecord,
 } from "./tool-record.js";
-import type { Class } from "./values.js";
+import { type Class, restoredClasses } from "./values.js";
 import { OnceWork, warnOfLostChanges } from "./workspace/once-work.js";
 import { OPEN_FIRST } from "./workspace/slot.js";
 import type { FileEvent } from "./workspace/workspace.js";
@@ -69,18 +70,10 @@ const MAX_REPLAYED_STEPS = 1000;
 
 /** Validates a tool's options and fills in the defaults. `shared` is the agent's `noEffectErrors`. */
 export function toolSettings(name: string, options: ToolOptions<never>, shared: readonly Class[]): Settings {
-  const { wait = 0, replay = true, untrusted = false, workspace = true, classes = [] } = options;
+  const { wait = 0, replay = true, untrusted = false, workspace = true } = options;
   const effect = options.approval ? "once" : options.effect;
-  if (effect === undefined) {
-    throw new TypeError(
-      `tool ${name} must state its effect, as in { effect: "once" }: "pure" if it only reads, ` +
-        '"idempotent" if running it twice does no harm, or "once" if it must not be repeated, as ' +
-        "with an email or a payment. approval: true implies once",
-    );
-  }
-  if (!["pure", "idempotent", "once"].includes(effect)) {
-    throw new TypeError("effect must be pure, idempotent or once");
-  }
+  if (effect === undefined) throw new TypeError(`${needsEffect(`tool ${name}`)}. approval: true implies once`);
+  if (!isEffect(effect)) throw new TypeError("effect must be pure, idempotent or once");
   if (!Number.isFinite(wait) || wait < 0 || wait > MAX_WAIT_SECONDS) {
     throw new RangeError(`wait must be a number of seconds from 0 to ${MAX_WAIT_SECONDS}`);
   }
@@ -90,10 +83,7 @@ export function toolSettings(name: string, options: ToolOptions<never>, shared: 
   if (!replay && effect === "once") {
     throw new TypeError("replay: false cannot be combined with approval or the effect once");
   }
-  const isList = classes instanceof Array && classes.every((it) => typeof it === "function");
-  if (!isList || new Set(classes.map((it) => it.name)).size < new Set(classes).size) {
-    throw new TypeError("classes must be an array of classes with different names");
-  }
+  const classes = restoredClasses(options.classes);
   const approver: unknown = options.approver;
   if (approver !== undefined && (approver !== "customer" || !options.approval)) {
     throw new TypeError('approver must be "customer", together with the option approval');

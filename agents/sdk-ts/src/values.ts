@@ -22,17 +22,30 @@ const SCALARS: Record<string, (json: string) => unknown> = {
 };
 const SYMBOL = "@@";
 
+/** Validates the option `classes`. */
+export function restoredClasses(value: unknown = []): readonly Class[] {
+  if (Array.isArray(value) && value.every((it): it is Class => typeof it === "function")) {
+    if (new Set(value.map((it) => it.name)).size === new Set(value).size) return value;
+  }
+  throw new TypeError("classes must be an array of classes with different names");
+}
+
+/** Like `packExactly`, but plain data takes the JSON form in which a model reads it. */
+export function packForModel(root: unknown, classes: readonly Class[]): Packed {
+  return pack(root, classes, false);
+}
+
 /**
  * Throws a `TypeError` for a value that `unpack` could not restore.
  *
- * @param existing the objects of a context, which are stored as references. With it the value is
- *   kept exactly. Without it, plain data takes the same JSON form as a step's result.
+ * @param existing the objects of a context, which are stored as references. With it, so is each
+ *   repetition of another object.
  */
-export function pack(
-  root: unknown,
-  classes: readonly Class[],
-  existing?: Map<object, Path>,
-): Packed {
+export function packExactly(root: unknown, classes: readonly Class[], existing?: Map<object, Path>): Packed {
+  return pack(root, classes, true, existing);
+}
+
+function pack(root: unknown, classes: readonly Class[], isExact: boolean, existing?: Map<object, Path>): Packed {
   const types: Packed["types"] = {};
   const packed = new Map<object, string>();
   const ancestors = new Set<object>();
@@ -65,8 +78,8 @@ export function pack(
 
   function visitObject(value: object, at: string, exact: boolean): unknown {
     const name = className(value);
-    const members = (source: object, isExact: boolean) =>
-      mapMembers(source, at, (item, position) => visit(item, position, isExact));
+    const members = (source: object, areExact: boolean) =>
+      mapMembers(source, at, (item, position) => visit(item, position, areExact));
     if (classes.some((it) => it.prototype === Object.getPrototypeOf(value))) {
       return typed(at, `class ${name}`, members(fieldsOf(value), true));
     }
@@ -79,13 +92,17 @@ export function pack(
     if (exact && (value instanceof Date || value instanceof URL) && name in SCALARS) {
       return typed(at, name, value instanceof URL ? value.href : value.toISOString());
     }
+    // A subclass would come back as a plain array. In a context it only holds the replayed items.
+    if (isExact && !existing && Array.isArray(value) && name !== "Array") {
+      throw new TypeError(`an instance of ${name} cannot be stored: copy its items, as in [...rows]`);
+    }
     if (!Array.isArray(value) && name !== "Object" && (exact || !isData(value))) {
       throw new TypeError(`an instance of ${name} is not in the option classes`);
     }
     return !exact && hasJsonForm(value) ? visit(value.toJSON(), at, false) : members(value, exact);
   }
 
-  return { json: visit(root, "", Boolean(existing)) ?? null, types };
+  return { json: visit(root, "", isExact) ?? null, types };
 }
 
 /** Restores a packed value. `find` returns the object at a path of the context. */

@@ -168,7 +168,7 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     const refunds = [];
     const handler = async (task) => {
       task.stream({ type: "start", messageId: randomUUID() });
-      await task.step("greet", () => say(task, "step"));
+      await task.step("greet", () => say(task, "step"), { effect: "pure" });
       await agent.tool("look", () => say(task, "tool"), { effect: "idempotent" })();
       say(task, "handler");
       const ask = () => (say(task, "asking"), task.ask("Which?", { schema: { type: "integer" } }));

@@ -11,12 +11,12 @@ async function handle(task) {
   const first = await task.step("first", () => {
     console.log("running first");
     return `${task.payload.text} typescript`;
-  });
+  }, { effect: "pure" });
   return task.step("second", async () => {
     console.log(`running second of ${task.id}.`);
     await text(process.stdin);
     return first;
-  });
+  }, { effect: "pure" });
 }
 
 await new Agent({ fetch: printLease }).run(handle, { maxTasks: 1 });

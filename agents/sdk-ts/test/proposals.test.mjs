@@ -51,7 +51,7 @@ test("a replayed change is proposed without the folder's git configuration", asy
     const folder = await task.workspace({ setup: (it) => task.checkout(it) });
     assert.equal((await task.checkout(folder)).prompt, "Fix it.");
     const edit = "git rm -q b; git commit -qm own; chmod +x a; ln -s a ü; touch x.log; git add -A; git write-tree";
-    tree = await task.step("edit", () => sh(folder, edit));
+    tree = await task.step("edit", () => sh(folder, edit), { effect: "idempotent" });
     if (task.attempt === 1) throw new TaskFailed("interrupted", { retryable: false });
     sh(folder, `cp -r ${origin}/lib .; for it in . lib; do git -C $it config core.fsmonitor 'touch ${origin}/ran; false'; done`);
     await task.propose(folder, { body: "Fixed." });
@@ -87,9 +87,9 @@ test("forced files are proposed, from an earlier turn and from an earlier attemp
   const id = await create();
   const handler = async (task) => {
     const folder = await task.workspace({ setup: (it) => task.checkout(it) });
-    await task.step("edit", () => sh(folder, "touch gone.log other.log wanted.log"));
-    await task.step("add", () => sh(folder, "git add -f gone.log wanted.log"));
-    await task.step("remove", () => sh(folder, "rm gone.log"));
+    await task.step("edit", () => sh(folder, "touch gone.log other.log wanted.log"), { effect: "idempotent" });
+    await task.step("add", () => sh(folder, "git add -f gone.log wanted.log"), { effect: "idempotent" });
+    await task.step("remove", () => sh(folder, "rm gone.log"), { effect: "idempotent" });
     if (task.attempt === 1) throw new TaskFailed("interrupted", { retryable: false });
     await task.propose(folder);
   };

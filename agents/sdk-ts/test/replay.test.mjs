@@ -136,7 +136,7 @@ describe("approvals and waits", SUITE, () => {
     const id = await create();
     const send = agent.tool("send", () => "sent", { approval: true, wait: 600 });
     const running = run(async (task) => {
-      await task.step("outer", () => send({ to: "Ada" }));
+      await task.step("outer", () => send({ to: "Ada" }), { effect: "idempotent" });
       await Promise.all([send({ to: "Bob" }), task.waitForEvent("test.resume", { key: id })]);
     });
     await decide(id, "approve");
@@ -185,10 +185,10 @@ describe("approvals and waits", SUITE, () => {
     const id = await create();
     const handler = async (task) => {
       const ask = agent.tool("ask", async ({ n }) => [
-        await task.step("number", () => n),
+        await task.step("number", () => n, { effect: "pure" }),
         (await task.requestApproval("deploy")).decision,
       ], { effect: "idempotent" });
-      return [await ask({ n: 1 }), await ask({ n: 2 }), await task.step("number", () => 3)];
+      return [await ask({ n: 1 }), await ask({ n: 2 }), await task.step("number", () => 3, { effect: "pure" })];
     };
     for (const decision of ["approve", "reject"]) {
       await run(handler);
@@ -205,6 +205,7 @@ describe("approvals and waits", SUITE, () => {
       task.step(
         "outer",
         agent.tool("ask", () => task.waitForEvent("never").catch(String), { effect: "idempotent" }),
+        { effect: "idempotent" },
       ),
     );
     assert.match((await assertTask(id, { status: "FAILED" })).last_error, /still running/);
@@ -225,6 +226,88 @@ describe("approvals and waits", SUITE, () => {
     await run(handler);
     const { last_error: error } = await assertTask(id, { status: "FAILED" });
     assert.deepEqual(warnings, [`task ${id} failed: ${error}`]);
+  });
+});
+
+describe("steps", SUITE, () => {
+  const pure = { effect: "pure" };
+  const storedResults = async (id) =>
+    Object.fromEntries((await admin("GET", `/tasks/${id}/steps`)).items.map((it) => [it.key, it.result]));
+
+  /** Runs a handler that must fail its task permanently, and returns the error. */
+  async function failure(handler) {
+    const { create, run } = await register();
+    const id = await create();
+    await run(handler);
+    return (await assertTask(id, { status: "FAILED", retry_count: 0 })).last_error;
+  }
+
+  it("does not run without an effect, and fails its task although the error is caught", async () => {
+    let sent = 0;
+    for (const options of [undefined, { numbered: true }, { effect: "wait" }]) {
+      const error = await failure((task) => task.step("send", () => sent++, options).catch(String));
+      assert.match(error, /step "send" must state its effect, as in { effect: "once" }/);
+    }
+    assert.equal(sent, 0);
+  });
+
+  it("does not retry a task that passes a call instead of a function", async () => {
+    const error = await failure((task) => task.step("send", Promise.resolve("sent"), { effect: "once" }));
+    assert.match(error, /step "send" needs a function, as in \(\) => send\(\)/);
+  });
+
+  it("gives every attempt the types that it returned, and stores plain JSON as it is", async () => {
+    const shared = { z: 9.5, a: [null, "7"] };
+    const values = {
+      counts: new Map([[7, 3]]),
+      nothing: undefined,
+      none: null,
+      nested: { at: [new Date(0), undefined], seen: new Set([2n ** 64n, NaN]), png: randomBytes(9), gone: undefined },
+      customer: new Customer(),
+      plain: [shared, shared],
+      lookalike: { value: 1, "devart:types": { "": "bigint" } },
+    };
+    let runs = 0;
+    const { id, seen } = await twice(async (_, task) => {
+      const results = {};
+      for (const [name, value] of Object.entries(values)) {
+        results[name] = await task.step(name, () => ++runs && value, { ...pure, classes: [Customer] });
+      }
+      return results;
+    });
+    assert.deepEqual([seen, runs], [[values, values], Object.keys(values).length]);
+    assert.deepEqual((await storedResults(id)).plain, values.plain);
+  });
+
+  it("replays a step that an earlier release stored", async () => {
+    const stored = { at: "1970-01-01T00:00:00.000Z", 7: null };
+    const asBefore = (url, init) => {
+      if (!url.endsWith("/complete")) return fetch(url, init);
+      return fetch(url, { ...init, body: JSON.stringify({ ...JSON.parse(init.body), result: stored }) });
+    };
+    const { seen } = await twice((_, task) => task.step("read", () => new Date(0), pure), { fetch: asBefore });
+    assert.deepEqual(seen[1], stored);
+  });
+
+  it("refuses a result that would come back as something else", async () => {
+    class Rows extends Array {}
+    for (const [value, reason] of [
+      [{ customer: new Customer() }, /an instance of Customer is not in the option classes/],
+      [new Rows(), /an instance of Rows cannot be stored: copy its items/],
+      [{ total: () => 1 }, /a function cannot be stored/],
+      [new Date(NaN), /Invalid time value/],
+    ]) {
+      const error = await failure((task) => task.step("read", () => value, pure));
+      assert.match(error, /step "read" cannot be saved/);
+      assert.match(error, reason);
+    }
+  });
+
+  it("fails a replay whose class is no longer listed, although the error is caught", async () => {
+    const { id } = await twice((_, task) =>
+      task.step("read", () => new Customer(), { ...pure, classes: task.attempt === 1 ? [Customer] : [] }).catch(String),
+    );
+    assert.match((await assertTask(id, { status: "FAILED" })).last_error, /step "read" cannot be replayed: class Customer/);
   });
 });
 
@@ -330,7 +413,7 @@ describe("replayed values", SUITE, () => {
           classes: [Counter],
         });
         const value = await load({}, { counter: new Counter() }).catch(String);
-        await task.step(`after ${task.attempt}`, () => continued.push(task.attempt)).catch(String);
+        await task.step(`after ${task.attempt}`, () => continued.push(task.attempt), { effect: "idempotent" }).catch(String);
         return value;
       });
       assert.deepEqual([seen[0] === results[0], results.length, continued], [true, 1, [1]]);
@@ -376,7 +459,7 @@ describe("replayed values", SUITE, () => {
     let runs = 0;
     const { seen } = await twice(async (agent, task) => {
       const next = agent.tool("next", () => ++runs, { effect: "idempotent" });
-      return [await task.step("step", next), await agent.tool("outer", next, { effect: "idempotent" })(), await next()];
+      return [await task.step("step", next, { effect: "idempotent" }), await agent.tool("outer", next, { effect: "idempotent" })(), await next()];
     });
     assert.deepEqual(seen, [
       [1, 2, 3],
@@ -572,7 +655,7 @@ describe("a context that differs", SUITE, () => {
         task.step("outer", async () => {
           const result = await load({}, { customer: Math.min(task.attempt, 2) });
           return task.attempt === 1 ? assert.fail("a crash") : result;
-        });
+        }, { effect: "idempotent" });
       await run(handler);
       warnings.length = 0;
       const running = run(handler);
@@ -739,8 +822,8 @@ describe("children without a key", SUITE, () => {
     const { seen } = await twice(async (agent, task) => {
       const create = async () => (await task.createChild(child("A"))).id;
       const tool = agent.tool("create", create, { effect: "idempotent", replay: false });
-      const ids = [await task.step("one", create), await tool(), await tool()];
-      return task.attempt === 1 ? ids : [...ids, await task.step("two", create), await create()];
+      const ids = [await task.step("one", create, { effect: "idempotent" }), await tool(), await tool()];
+      return task.attempt === 1 ? ids : [...ids, await task.step("two", create, { effect: "idempotent" }), await create()];
     });
     assert.deepEqual([seen[1].slice(0, 3), new Set(seen[1]).size], [seen[0], 5]);
   });
@@ -840,7 +923,7 @@ describe("code that varies between attempts", SUITE, () => {
       const pay = agent.tool("pay", (to) => to, { effect: "once" });
       if (task.attempt === 1) return pay("ada");
       const replay = eventually(() => isAhead).then(() => pay("ada"));
-      return Promise.all([task.step("ahead", () => pay("bob")), replay]);
+      return Promise.all([task.step("ahead", () => pay("bob"), { effect: "idempotent" }), replay]);
     };
     const { id, seen } = await twice(work, { fetch: watch });
     await assertTask(id, { status: "DONE" });
@@ -936,7 +1019,7 @@ describe("a conversation whose system prompt has the time", SUITE, () => {
     const { agent, create, run } = await register();
     const id = await create();
     const handler = chat(agent, async (task, _, turn) => {
-      const answer = await task.step("hear", () => `Answer ${turn}`, { numbered: true });
+      const answer = await task.step("hear", () => `Answer ${turn}`, { effect: "pure", numbered: true });
       if (turn === 1 && task.attempt === 1) throw new TaskStopped();
       return answer;
     });

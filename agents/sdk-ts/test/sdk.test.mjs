@@ -92,7 +92,7 @@ test("steps, waits, approvals and children happen once although responses are lo
   const id = await create();
   const ran = [];
   async function handle(task) {
-    const page = await task.step("page", () => ran.push(1) && { z: new Date(0), a: "\0" });
+    const page = await task.step("page", () => ran.push(1) && { z: new Date(0), a: "\0" }, { effect: "idempotent" });
     const second = await task.step("page", () => void ran.push(2), { effect: "once", numbered: true });
     await task.createChild("half", { title: "Half", required_capabilities: [helper.capability] });
     const children = await task.waitForChildren();
@@ -141,7 +141,7 @@ test("a task that is over budget waits, uses no retry and pays once", async () =
   const wrap = (cause) => Promise.reject(new Error("as a framework does", { cause }));
   const handle = async (task) => [
     await ask(task, "mock"),
-    await task.step("ask", () => ask(task, tight.name).catch(wrap)),
+    await task.step("ask", () => ask(task, tight.name).catch(wrap), { effect: "pure" }),
   ];
 
   await run(handle);
@@ -159,13 +159,13 @@ test("a task that is over budget waits, uses no retry and pays once", async () =
 test("an error is retried unless no retry can help, and harms only its task", async () => {
   const { run, create } = await register();
   const later = new TaskFailed("busy", { retryAfterSeconds: 3600 });
-  const twice = (task) => Promise.all([1, 2].map((n) => task.step("same", () => n)));
+  const twice = (task) => Promise.all([1, 2].map((n) => task.step("same", () => n, { effect: "pure" })));
   const cases = [
     [() => Promise.reject(later), "SCHEDULED", /^busy$/],
     [() => Promise.reject(new TaskFailed("no", { retryable: false })), "FAILED", /^no$/],
     [() => ({ seen: new Set() }), "FAILED", /a Set at "seen" is not JSON serializable/],
-    [(task) => task.step("big", () => 1n), "FAILED", /step "big" cannot be saved/],
-    [(task) => task.step("wait", () => task.waitForEvent("never")), "FAILED", /step/],
+    [(task) => task.step("big", () => "x".repeat(2 ** 21), { effect: "pure" }), "FAILED", /step "big" cannot be saved/],
+    [(task) => task.step("wait", () => task.waitForEvent("never"), { effect: "pure" }), "FAILED", /step/],
     [twice, "FAILED", /unique names/],
     [(task) => ask(task, "no-such-model"), "FAILED", /no-such-model/],
   ];

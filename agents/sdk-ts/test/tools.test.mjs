@@ -25,7 +25,7 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
     const handler = async (task) => {
       const pay = ({ item }) => task.step("pay", () => paid.push(item), { effect: "once" });
       for (const item of ["a", "b"]) {
-        await task.step(`item ${item}`, () => pay({ item }));
+        await task.step(`item ${item}`, () => pay({ item }), { effect: "idempotent" });
         await agent.tool("pay", pay, { effect: "idempotent" })({ item: item.toUpperCase() });
         if (item === "a") await task.requestApproval("Go on");
       }
@@ -87,7 +87,7 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
       let runs = 0;
       const handler = async (task) => {
         await new Promise((started) => {
-          task.step("slow", () => setTimeout(300, started(runs++))).then(started, started);
+          task.step("slow", () => setTimeout(300, started(runs++)), { effect: "pure" }).then(started, started);
         });
         return kind === "tool" ? send().catch(String) : (await task.requestApproval("send")).note;
       };
@@ -134,7 +134,7 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
   it("refuses an approval inside a step", async () => {
     const { agent, create, run } = await register();
     const id = await create();
-    await run((task) => task.step("outer", agent.tool("send", assert.fail, { approval: true })));
+    await run((task) => task.step("outer", agent.tool("send", assert.fail, { approval: true }), { effect: "idempotent" }));
     assert.match((await assertTask(id, { status: "FAILED" })).last_error, /outside of steps/);
   });
 

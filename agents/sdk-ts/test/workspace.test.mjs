@@ -83,9 +83,9 @@ describe("a workspace's record", OPTIONS, () => {
   it("repeats the changes of steps, and of calls that throw", async () => {
     const { twice, live, shell, outside, ran } = await coder();
     const results = await twice(async (task) => {
-      await task.step("constructor", () => live("echo a >>log"));
+      await task.step("constructor", () => live("echo a >>log"), { effect: "idempotent" });
       await assert.rejects(shell("echo b >>log; false"));
-      await assert.rejects(task.step("fails", () => outside("echo c >>log; false")));
+      await assert.rejects(task.step("fails", () => outside("echo c >>log; false"), { effect: "idempotent" }));
       return outside("cat log");
     });
     assert.deepEqual([results, ran.length], [["a\nb\nc", "a\nb\nc"], 2]);
@@ -110,7 +110,7 @@ describe("a workspace's record", OPTIONS, () => {
       const { twice, live, outside, done, failed } = await coder();
       await twice(async (task) => {
         await outside(`echo ${task.attempt === 1 ? "old" : found} >app`);
-        await task.step("edit", () => live("echo new >app")).catch(String);
+        await task.step("edit", () => live("echo new >app"), { effect: "idempotent" }).catch(String);
       });
       await (found === "new" ? done() : failed(/step "edit" cannot be replayed: app is neither/));
     });
@@ -122,7 +122,7 @@ describe("a workspace's record", OPTIONS, () => {
     const [, second] = await twice(async (task) => {
       await outside(`echo ${task.attempt} >version.txt`);
       const show = "cat version.txt";
-      return [await shell(show), await task.step("show", () => live(show)), await blind(show)];
+      return [await shell(show), await task.step("show", () => live(show), { effect: "pure" }), await blind(show)];
     });
     assert.deepEqual(second, ["2", "1", "1"]);
     assert.match(await read("why"), /files differ.*\(version\.txt\)/);
@@ -165,7 +165,7 @@ describe("turns in a workspace", OPTIONS, () => {
     it(`replays parallel ${kind} that arrive in another order`, async () => {
       const { twice, shell, live, outside, ran } = await coder();
       const results = await twice(async (task) => {
-        const edit = (it) => (kind === "calls" ? shell(append(it)) : task.step(it, () => live(append(it))));
+        const edit = (it) => (kind === "calls" ? shell(append(it)) : task.step(it, () => live(append(it)), { effect: "idempotent" }));
         await Promise.all([...(task.attempt === 1 ? "abc" : "cba")].map(edit));
         return outside("cat log");
       });
@@ -190,7 +190,7 @@ describe("turns in a workspace", OPTIONS, () => {
       await live(append(`${name}4`));
     }, { effect: "idempotent" });
     const results = await twice(async (task) => {
-      await Promise.all([task.step("step", () => outer("a")), outer("b")]);
+      await Promise.all([task.step("step", () => outer("a"), { effect: "idempotent" }), outer("b")]);
       return outside("cat log");
     });
     assert.deepEqual([results, ran.length], [Array(2).fill("a1 a2 a3 a4 b1 b2 b3 b4"), 8]);
@@ -332,10 +332,10 @@ describe("a workspace's folder", OPTIONS, () => {
     const { agent, taskId, run, shell, outside, ran } = await coder();
     const handler = async (task) => {
       const path = await task.workspace();
-      await task.step("first", () => shell("echo a >>log"));
+      await task.step("first", () => shell("echo a >>log"), { effect: "idempotent" });
       await agent.tool("outer", () => shell("echo b >>log"), { effect: "idempotent" })();
       await new OpenAI(await task.gateway()).responses.create({ model: "mock", input: "Go on." });
-      await task.step("last", () => outside(`echo ${task.id} >>log`));
+      await task.step("last", () => outside(`echo ${task.id} >>log`), { effect: "idempotent" });
       return [path, await outside("cat log")];
     };
     await run(handler);
@@ -348,7 +348,7 @@ describe("a workspace's folder", OPTIONS, () => {
 
   it("opens after a step that is already running", async () => {
     const { run, done } = await coder();
-    await run((task) => Promise.all([task.step("a", () => task.step("b", Math.random)), task.workspace()]));
+    await run((task) => Promise.all([task.step("a", () => task.step("b", Math.random, { effect: "pure" }), { effect: "pure" }), task.workspace()]));
     await done();
   });
 });
@@ -362,14 +362,14 @@ describe("a workspace's errors, which end the attempt even if they are caught", 
 
   it("refuses a step in setup", async () => {
     const { run, failed } = await coder();
-    await run((task) => task.workspace({ setup: () => task.step("a", Math.random) }).catch(String));
+    await run((task) => task.workspace({ setup: () => task.step("a", Math.random, { effect: "pure" }) }).catch(String));
     await failed(/setup may run again/);
   });
 
   for (const kind of ["tool", "step"]) {
     it(`refuses the replay of a ${kind} before the workspace is open`, async () => {
       const { run, shell, live, approve, failed } = await coder();
-      const edit = (task) => (kind === "tool" ? shell("touch a") : task.step("edit", () => live("touch a")));
+      const edit = (task) => (kind === "tool" ? shell("touch a") : task.step("edit", () => live("touch a"), { effect: "idempotent" }));
       await run((task) => task.workspace().then(() => edit(task)).then(() => task.requestApproval("go")));
       await approve();
       await run((task) => edit(task).then(() => task.workspace()).catch(String));
@@ -430,7 +430,7 @@ describe("a workspace whose surroundings change between attempts", OPTIONS, () =
 
   it("does not restore an index onto another commit", async (t) => {
     const { twice, live, failed } = await coder();
-    await twice((task) => task.step("edit", () => live("echo x >a; git add a")), { setup: await moving(t) });
+    await twice((task) => task.step("edit", () => live("echo x >a; git add a"), { effect: "idempotent" }), { setup: await moving(t) });
     await failed(/\.git\/HEAD is neither/);
   });
 
@@ -446,7 +446,7 @@ describe("a workspace whose surroundings change between attempts", OPTIONS, () =
 
   it("does not replay a step from before the workspace", async () => {
     const { twice, failed } = await coder({ fetch: changing("/open", (it) => ({ ...it, unrecorded_steps: ["edit"] })) });
-    await twice((task) => task.step("edit", () => 1));
+    await twice((task) => task.step("edit", () => 1, { effect: "pure" }));
     await failed(/ran before the task had a workspace/);
   });
 });
