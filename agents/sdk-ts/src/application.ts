@@ -117,7 +117,7 @@ class Tasks {
     const query = queryOf(filter);
     return readTranscripts(limit, (cursor) => {
       if (cursor) query.set("cursor", cursor);
-      return this.api.request("GET", `/api/transcripts?${String(query)}`);
+      return this.api.request("GET", `/api/transcripts?${String(query)}`, undefined, { exactIntegers: true });
     });
   }
 

@@ -1,7 +1,7 @@
 // The route of an application's backend that `openChat` talks to.
 import type { CreateOptions, Devart } from "./application.js";
 import { ApiError, hasStatus } from "./errors.js";
-import { sha256 } from "./json.js";
+import { encode, sha256 } from "./json.js";
 import type { TaskHandle } from "./task-handle.js";
 
 /** The options of each new turn, and whose conversation it is. */
@@ -60,7 +60,9 @@ async function respond(
       return new Response(null, { status: 303, headers: { Location } });
     }
     if (taskId !== null) return download(await ownTask(), query.get("file"));
-    return Response.json({ apiUrl, turns: await tasks.transcripts({ customer, conversation }) });
+    const turns = await tasks.transcripts({ customer, conversation });
+    // `Response.json` refuses a `bigint`.
+    return new Response(encode({ apiUrl, turns }), { headers: { "Content-Type": "application/json" } });
   }
   if (request.method !== "POST") return new Response(null, { status: 405, headers: { Allow: "GET, POST" } });
   if (taskId !== null) return Response.json(await (await ownTask()).accessToken());

@@ -2,7 +2,7 @@
 // between attempts, or data that happens to be today's. So the key ignores all dates and times, and
 // a user decides if the child has another date.
 import { TaskFailed } from "./errors.js";
-import { encode, sha256 } from "./json.js";
+import { decodeExactly, encode, sha256 } from "./json.js";
 import type { Lease } from "./lease.js";
 import { Present, TIME } from "./present.js";
 import type { Task } from "./task.js";
@@ -23,7 +23,7 @@ export async function childWithoutKey<Child extends Texts & { id: string }>(
   child: Texts,
   create: (key: string) => Promise<Child>,
 ): Promise<Child> {
-  const content = JSON.parse(encode(child)) as { run_at?: string };
+  const content = decodeExactly(encode(child)) as { run_at?: string };
   // A time with milliseconds was computed from the clock.
   if (/\.\d*[1-9]/.test(content.run_at ?? "")) delete content.run_at;
   const place = lease.parallel.enclosing().map((it) => it.identity ?? it.key);

@@ -37,7 +37,7 @@ export class Completions {
     if (json.length > MAX_RESULT_CHARACTERS) return sendAlone(lease, value);
     // A copy, since the application may change its object before the batch is sent.
     const { result } = JSON.parse(json) as { result?: unknown };
-    // Parsing rounds a long number that was written with `JSON.rawJSON`.
+    // Parsing rounds a `bigint`, and a long number that was written with `JSON.rawJSON`.
     if (JSON.stringify({ result }) !== json) return sendAlone(lease, value);
     const batch = this.#batchFor(json.length);
     batch.characters += json.length;

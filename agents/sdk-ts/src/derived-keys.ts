@@ -1,7 +1,7 @@
 // Starts a run or a task once, when a handler that gives no key runs again.
 import { currentContext } from "./context.js";
 import { ApiError, StepRefused } from "./errors.js";
-import { encode, sha256 } from "./json.js";
+import { decodeExactly, encode, sha256 } from "./json.js";
 import { Present, TIME } from "./present.js";
 import { canonical } from "./tool-record.js";
 
@@ -13,7 +13,7 @@ export async function startOnce<T>(subject: string, content: object, start: (key
   const lease = currentContext()?.lease;
   if (!lease) return start(crypto.randomUUID());
   const place = lease.parallel.enclosing().map((it) => it.identity ?? it.key);
-  const timeless = new Present(lease.started).masked(canonical(JSON.parse(encode(content))).replace(TIME, "<time>"));
+  const timeless = new Present(lease.started).masked(canonical(decodeExactly(encode(content))).replace(TIME, "<time>"));
   const text = JSON.stringify([place, subject, timeless]);
   const name = (await sha256(`${text} ${lease.nextOccurrence(text)}`)).slice(0, 32);
   try {

@@ -1,5 +1,6 @@
 // Turns a task's conversation into the messages of `streamText`.
 import type { AssistantContent, JSONValue, ModelMessage, Tool, ToolResultPart, ToolSet } from "ai";
+import { decodeExactly, encode, hasLargeInteger, rawNumber } from "./json.js";
 import { OUTCOMES } from "./message-chunks.js";
 import type { Api } from "./schema.js";
 import { cutText } from "./short-chunks.js";
@@ -80,10 +81,11 @@ async function stepsOf(turn: Api["ShortTurn"], tools: ToolSet, hasReasoning: boo
     const name = part.tool ?? "";
     const toolCallId = `call_${turn.task_id.slice(-12)}_${index}`;
     const call = { toolCallId, toolName: name.replace(/[^\w-]/g, "_").slice(0, 64) };
-    const input: unknown = JSON.parse(part.arguments ?? "{}");
-    content.push({ type: "tool-call", ...call, input });
+    const input = part.arguments ?? "{}";
+    // Providers write it with `JSON.stringify`, which refuses a `bigint`.
+    content.push({ type: "tool-call", ...call, input: decodeExactly(input, rawNumber) });
     endStep();
-    const output = await outputOf(turn, part, { toolCallId, input }, tools[name]);
+    const output = await outputOf(turn, part, { toolCallId, input: decodeExactly(input) }, tools[name]);
     messages.push({ role: "tool", content: [{ type: "tool-result", ...call, output }] });
   }
   if (turn.note) content.push({ type: "text", text: turn.note });
@@ -101,8 +103,12 @@ async function outputOf(
     return { type: "error-text", value: [OUTCOMES[outcome as keyof typeof OUTCOMES], error].filter(Boolean).join(" ") };
   }
   const text = (number && turn.whole_results?.[number]) || (result ?? "null");
-  const output = JSON.parse(text) as JSONValue;
-  if (!tool?.toModelOutput) return typeof output === "string" ? { type: "text", value: output } : { type: "json", value: output };
+  const output = decodeExactly(text) as JSONValue;
+  if (!tool?.toModelOutput) {
+    if (typeof output === "string") return { type: "text", value: output };
+    // The AI SDK refuses a `bigint` in a JSON result.
+    return hasLargeInteger(text) ? { type: "text", value: text } : { type: "json", value: output };
+  }
   try {
     return limited(await tool.toModelOutput({ ...call, output }), turn.max_result_bytes);
   } catch {
@@ -112,7 +118,7 @@ async function outputOf(
 }
 
 function asText(value: unknown): string {
-  return typeof value === "string" ? value : JSON.stringify(value ?? null);
+  return typeof value === "string" ? value : encode(value);
 }
 
 /** Applies the history's rules to the result of `toModelOutput`. */
@@ -123,6 +129,6 @@ function limited(output: Output, maxBytes: number): Output {
       ? output.value.map((it) => ("text" in it ? it.text : NO_MEDIA)).join("\n")
       : asText(output.value);
   const value = cutText(whole, maxBytes);
-  if (value === whole && output.type !== "content") return output;
+  if (value === whole && output.type !== "content" && !hasLargeInteger(whole)) return output;
   return { type: output.type.startsWith("error") ? "error-text" : "text", value };
 }

@@ -2,6 +2,7 @@
 import type { UIMessage } from "ai";
 import type { ChatMessage } from "./chat-route.js";
 import { DevartChatTransport } from "./chat-transport.js";
+import { decodeExactly } from "./json.js";
 import { hasEnded, type Transcript } from "./transcripts.js";
 import { uiMessages } from "./ui-messages.js";
 
@@ -25,7 +26,7 @@ export async function openChat(
   const request = async <T>(url: string, method: string, body?: FormData) => {
     const response = await fetch(url, { ...init, method, body });
     if (!response.ok) throw new Error((await response.text()) || `status ${response.status} from ${url}`);
-    return (await response.json()) as T;
+    return decodeExactly(await response.text()) as T;
   };
   const load = () => request<{ apiUrl: string; turns: Transcript[] }>(url, "GET");
   const { apiUrl, turns } = await load();

@@ -25,7 +25,7 @@ export async function* serverEvents(
       if (!event || !data) continue;
       failures = 0;
       signal?.throwIfAborted();
-      yield { type: event, data: event === "end" ? decodeExactly(data) : JSON.parse(data) };
+      yield { type: event, data: decodeExactly(data) };
     }
     options.retrySeconds = Infinity;
     await sleep(backoff(failures), signal);

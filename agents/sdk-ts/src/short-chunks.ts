@@ -1,4 +1,6 @@
 // Shortens the AI SDK's tool chunks that are too large for a stream.
+import { encode } from "./json.js";
+
 const MEMBERS = ["input", "output", "errorText"];
 const MAX_MEMBER_BYTES = 64 * 1024;
 const BASE64 = /^(data:[^,]*,)?[A-Za-z0-9+/]{1000}/;
@@ -49,5 +51,5 @@ function isRecord(value: unknown): value is Record<string, unknown> {
 }
 
 function sizeOf(value: unknown): number {
-  return encoder.encode(JSON.stringify(value)).length;
+  return encoder.encode(encode(value)).length;
 }

@@ -1,5 +1,5 @@
 import { ApiError, StepRefused } from "./errors.js";
-import { encode } from "./json.js";
+import { decodeExactly, encode } from "./json.js";
 import type { Lease } from "./lease.js";
 import { shortChunk } from "./short-chunks.js";
 import { StableIds } from "./stable-ids.js";
@@ -34,12 +34,12 @@ export class TaskStream {
       throw new TypeError("a chunk must be text or JSON, not undefined, bytes or a stream");
     }
     let text = encode(value);
-    if (encoder.encode(text).length > MAX_CHUNK_BYTES) text = encode(shortChunk(JSON.parse(text)));
+    if (encoder.encode(text).length > MAX_CHUNK_BYTES) text = encode(shortChunk(decodeExactly(text)));
     if (encoder.encode(text).length > MAX_CHUNK_BYTES) {
       throw new StepRefused("a chunk is over 256 KiB: split it, or use writeFile");
     }
     this.#ids ??= new StableIds(this.lease.task.task_id);
-    this.#add({ chunk: this.#ids.replace(JSON.parse(text), this.lease.parallel.enclosing()) });
+    this.#add({ chunk: this.#ids.replace(decodeExactly(text), this.lease.parallel.enclosing()) });
   }
 
   /** Repeats the chunks of a step or tool call that an earlier attempt finished. */
@@ -83,7 +83,7 @@ export class TaskStream {
     if (this.#isClosed) return;
     const within = this.lease.parallel.enclosing().map((it) => it.key);
     const item = within.length > 0 ? { ...content, within } : content;
-    this.#unsent.push({ item, bytes: encoder.encode(JSON.stringify(item)).length });
+    this.#unsent.push({ item, bytes: encoder.encode(encode(item)).length });
     this.sender.add(this);
   }
 

@@ -216,7 +216,7 @@ export class Task<Payload = unknown> {
     const turns: Turn[] = [];
     let page: Api["Turns"] | undefined;
     do {
-      page = await this.#lease.send<Api["Turns"]>("history", { cursor: page?.next_cursor });
+      page = await this.#lease.send<Api["Turns"]>("history", { cursor: page?.next_cursor }, { exactIntegers: true });
       turns.push(...page.items.map((it) => ({ ...it, message: it.description || it.title })));
     } while (page.next_cursor && turns.length < limit);
     return turns.slice(0, limit).reverse();
@@ -227,7 +227,7 @@ export class Task<Payload = unknown> {
    * that were stopped or failed. They are whole; `modelMessages` of `devart/ai-sdk` makes a prompt.
    */
   async transcripts({ limit = 50 }: { limit?: number } = {}): Promise<Transcript[]> {
-    return readTranscripts(limit, (cursor) => this.#lease.send("transcripts", { cursor }));
+    return readTranscripts(limit, (cursor) => this.#lease.send("transcripts", { cursor }, { exactIntegers: true }));
   }
 
   /** Lists the task's input files. */

@@ -1,7 +1,7 @@
 // A tool call's arguments and outcome, in the form that the API stores.
 import { type ErrorFields, recordFields, restoreFields } from "./error-fields.js";
 import { NoEffect, ToolRejected } from "./errors.js";
-import { encode, storable } from "./json.js";
+import { decodeExactly, encode, storable } from "./json.js";
 import type { Patch } from "./tool-contexts.js";
 import { type Class, type Packed, packForModel, unpack } from "./values.js";
 import type { FileEvent } from "./workspace/workspace.js";
@@ -67,13 +67,14 @@ export function asError(thrown: unknown): Error {
 }
 
 export function argumentsText(input: unknown): string {
-  const value: unknown = JSON.parse(encode(input ?? {}, storable));
+  const value = decodeExactly(encode(input ?? {}, storable));
   const named = typeof value === "object" && !Array.isArray(value) ? value : { input: value };
   return limited("arguments", canonical(named));
 }
 
 /** Returns plain data as JSON with sorted keys. */
 export function canonical(value: unknown): string {
+  if (typeof value === "bigint") return String(value);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
   const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));

@@ -163,6 +163,27 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual(results, [9007199254740993n, 9007199254740993n]);
   });
 
+  it("confirms a large integer exactly, and tells children apart by it", async () => {
+    const { agent, create, run } = await setUp();
+    const [order, task] = [9007199254740993n, await create()];
+    const refund = agent.tool("refund", (input) => input.order, { approval: true, approver: "customer" });
+    const handler = async (it) => {
+      const child = (id) => it.createChild({ title: "Check", required_capabilities: [task.id], payload: { id } });
+      const orders = it.attempt === 1 ? [order, order - 1n] : [order - 1n, order];
+      for (const id of orders) assert.equal((await child(id)).payload.id, id);
+      return refund({ order });
+    };
+    await run(handler);
+    for await (const { type, data } of openTask(task.id, { apiUrl, token }).stream()) {
+      if (type !== "question") continue;
+      assert.deepEqual(data.arguments, { order });
+      await task.answer(data, true);
+      break;
+    }
+    await run(handler);
+    assert.equal(await task.result({ timeoutSeconds: 0 }), order);
+  });
+
   it("streams once across a question and a confirmation, also from steps and tools", async () => {
     const { agent, create, run, warnings } = await setUp();
     const refunds = [];

@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import { createOpenAI } from "@ai-sdk/openai";
-import { AbstractChat, jsonSchema, stepCountIs, streamText } from "ai";
+import { AbstractChat, generateText, jsonSchema, stepCountIs, streamText } from "ai";
 import { Devart, TaskFailed } from "devart";
 import { modelMessages, openChat, taskOutput } from "devart/ai-sdk";
 import { admin, eventually, register } from "./support.mjs";
@@ -82,6 +82,38 @@ describe("chats", { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual([call.input, result.output.value], [{ item: "kettle" }, { usd: 49 }]);
     assert.deepEqual(answer, { type: "text", text: 'The tool returned: {"usd":49}' });
     assert.deepEqual([loaded.error, warnings], [undefined, []]);
+  });
+
+  it("keeps a large integer exact for the page, the handler and the model", async (t) => {
+    const { agent, run, load, backend } = await setUp(t);
+    const ids = { order: 9007199254740993n, parcel: -(10n ** 30n) - 1n, count: 2, share: 0.5 };
+    const json = '{"order":9007199254740993,"parcel":-1000000000000000000000000000001,"count":2,"share":0.5}';
+    const first = async (task) => {
+      task.stream({ type: "tool-input-available", toolCallId: "a", toolName: "track", input: ids });
+      await agent.tool("track", () => "Sent", { effect: "pure" })(ids);
+      task.stream({ type: "tool-output-available", toolCallId: "a", output: ids });
+      return ids;
+    };
+    const chat = await load();
+    await Promise.all([chat.sendMessage({ text: "Where is it?" }), run(first)]);
+    for (const { lastMessage } of [chat, await load()]) {
+      const { input, output } = lastMessage.parts.find((it) => it.type === "tool-track");
+      assert.deepEqual([input, output, taskOutput(lastMessage).result], [ids, ids, ids]);
+    }
+
+    const [next, requests] = [await app.tasks.create("mock:say=Fine", backend.options), []];
+    await run(async (task) => {
+      const [[turn], [{ chunks, tool_calls }]] = [await task.history(), await task.transcripts()];
+      assert.deepEqual([turn.result, chunks[0].input, tool_calls.map((it) => it.call_id)], [ids, ids, ["a"]]);
+      const send = (url, init) => (requests.push(JSON.parse(init.body)), fetch(url, init));
+      const model = createOpenAI({ ...(await task.gateway()), fetch: send }).chat("mock");
+      for (const tools of [{}, { track: { toModelOutput: ({ output }) => ({ type: "json", value: output }) } }]) {
+        await generateText({ model, messages: await modelMessages(task, { tools }) });
+      }
+    });
+    await next.result({ timeoutSeconds: 0 });
+    const sent = requests.flatMap(({ messages }) => [messages[1].tool_calls[0].function.arguments, messages[2].content]);
+    assert.deepEqual(sent, Array(4).fill(json));
   });
 
   it("ends the tool parts of a stopped turn, and tells the model what they did", async (t) => {

@@ -1,5 +1,6 @@
 import type { Question } from "devart/browser";
 import { Fragment, useState, useTransition } from "react";
+import { show } from "./show";
 
 interface Props {
   question: Question;
@@ -33,7 +34,7 @@ export function QuestionForm({ question, connectUrl, onAnswer }: Props) {
           {Object.entries(question.arguments ?? {}).map(([name, value]) => (
             <Fragment key={name}>
               <dt>{name}</dt>
-              <dd>{typeof value === "string" ? value : JSON.stringify(value)}</dd>
+              <dd>{typeof value === "string" ? value : show(value)}</dd>
             </Fragment>
           ))}
         </dl>

@@ -1,11 +1,12 @@
 import { type DynamicToolUIPart, getToolName, type ToolUIPart } from "ai";
+import { show } from "./show";
 
 export function ToolCard({ part }: { part: ToolUIPart | DynamicToolUIPart }) {
   const state = part.state === "output-available" ? "Done" : part.state === "output-error" ? "Not completed" : "In progress";
   return (
     <details className="tool">
       <summary>{getToolName(part).replaceAll("_", " ")}: {state}</summary>
-      <pre>{JSON.stringify({ input: part.input, output: part.output ?? part.errorText }, null, 2)}</pre>
+      <pre>{show({ input: part.input, output: part.output ?? part.errorText }, 2)}</pre>
     </details>
   );
 }
