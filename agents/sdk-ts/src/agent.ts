@@ -3,6 +3,7 @@ import { ApiError } from "./errors.js";
 import { gatewayFetch } from "./gateway-fetch.js";
 import type { GatewayOptions } from "./gateway.js";
 import { errorClasses } from "./no-effect.js";
+import { receiverOf } from "./receivers.js";
 import { type Logger, required, variable } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { leaseOf, type Task, type TaskRecord } from "./task.js";
@@ -25,7 +26,7 @@ export interface AgentOptions {
   logger?: Logger;
   /** Replaces the global `fetch`, for example to use a proxy. */
   fetch?: typeof fetch;
-  /** The fields of tools' contexts that differ in each attempt, such as `request_id`. */
+  /** The fields of tools' contexts, or of their `this`, that differ in each attempt, such as `request_id`. */
   volatile?: readonly string[];
   /** Errors of these classes mean that a tool did nothing, as `NoEffect` does. For all tools. */
   noEffectErrors?: readonly Class[];
@@ -82,15 +83,18 @@ export class Agent {
   /**
    * Wraps a tool so that its calls are recorded, and replayed in later attempts. The first
    * parameter has the model's arguments; a second one is the framework's context, whose changes are
-   * replayed too. Plain data is returned as JSON. A rejected or denied call throws
-   * `ToolRejected`. Outside a task the function just runs, unless the call needs approval. The
-   * options must have `effect` or `approval`.
+   * replayed too. So are those of `this`, if the tool is called as a method. A replay does not repeat
+   * a change of a closure's variables: such a tool needs `replay: false`.
+   *
+   * Plain data is returned as JSON. A rejected or denied call throws `ToolRejected`. Outside a task
+   * the function just runs, unless the call needs approval. The options must have `effect` or
+   * `approval`.
    */
-  tool<Args extends unknown[], Result>(
+  tool<Args extends unknown[], Result, This = unknown>(
     name: string,
-    work: (...args: Args) => Result,
+    work: (this: This, ...args: Args) => Result,
     options: ToolOptions<Args[0]> = {},
-  ): (...args: Args) => Promise<Awaited<Result>> {
+  ): (this: This, ...args: Args) => Promise<Awaited<Result>> {
     if (typeof name !== "string" || !/^[^\s/]{1,128}$/u.test(name)) {
       throw new TypeError("a tool's name must have 1 to 128 characters and no slash or space");
     }
@@ -98,7 +102,7 @@ export class Agent {
     const { approval: asks = false } = options;
     const settings = toolSettings(name, options, this.#noEffectErrors);
     const given = leaseOf(options.task);
-    return async (...args): Promise<Awaited<Result>> => {
+    const invoke = async (self: This, args: Args): Promise<Awaited<Result>> => {
       // An approver would not see them, and calls that differ only there would look identical.
       if (args.slice(1).some((it) => it !== undefined && (typeof it !== "object" || Array.isArray(it)))) {
         throw new TypeError(`tool ${name} must take its arguments as one object`);
@@ -108,12 +112,15 @@ export class Agent {
       const call = { ...settings, tool: name, approval: Boolean(decision), question };
       const lease = given ?? currentContext()?.lease;
       if (lease) {
-        const recorded = new ToolCall(lease, call, args, this.#volatile);
-        return (await recorded.run(() => work(...args))) as Awaited<Result>;
+        const recorded = new ToolCall(lease, call, args, this.#volatile, receiverOf(self, work));
+        return (await recorded.run(() => work.apply(self, args))) as Awaited<Result>;
       }
       if (this.#worker) throw new Error(`tool ${name} has no current task: pass the option task`);
       if (call.approval) throw new Error(`tool ${name} needs approval, so it runs only in a task`);
-      return await work(...args);
+      return await work.apply(self, args);
+    };
+    return function (...args) {
+      return invoke(this, args);
     };
   }
 

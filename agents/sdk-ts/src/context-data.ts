@@ -61,9 +61,20 @@ function ownForm(value: object, classes: readonly Class[] = []): unknown {
   if (unwatched.has(value) || "lc_namespace" in value || "inheritableHandlers" in value) return undefined;
   try {
     if ("toJSON" in value) return (value as { toJSON(): unknown }).toJSON();
-    const isLibrary = LIBRARY_METHODS.some((it) => typeof Reflect.get(value, it) === "function");
-    return isLibrary || value instanceof EventTarget ? undefined : value;
+    return isLibraryObject(value) ? undefined : value;
   } catch {
     return value;
+  }
+}
+
+export function isLibraryObject(instance: object): boolean {
+  return instance instanceof EventTarget || hasMethod(instance, LIBRARY_METHODS);
+}
+
+export function hasMethod(instance: object, names: string[]): boolean {
+  try {
+    return names.some((it) => typeof Reflect.get(instance, it) === "function");
+  } catch {
+    return false;
   }
 }

@@ -1,4 +1,5 @@
 // The data in a tool's error, such as the `stdout` of a failed command.
+import { hasCredential } from "./credential-names.js";
 import { storedParts } from "./errors.js";
 import { type Class, packExactly, type Packed, unpack } from "./values.js";
 
@@ -6,9 +7,6 @@ import { type Class, packExactly, type Packed, unpack } from "./values.js";
 export type ErrorFields = Record<string, Packed | null>;
 
 const MAX_CHARACTERS = 1024 * 1024;
-// The name of a field or a header in JSON: an object's key, or the first of a pair.
-const NAME = String.raw`"[\w-]*(authorization|cookies?|password|secret|token|(api|access|private|secret)[-_]?key)"`;
-const CREDENTIAL = new RegExp(String.raw`${NAME}:|\[${NAME},`, "i");
 // Loggers and frameworks read these on any error, so they must not throw.
 const PROBED = ["cause", "errors", "code", "toJSON"];
 
@@ -20,7 +18,7 @@ export function recordFields(error: Error, classes: readonly Class[]): ErrorFiel
     try {
       const packed = packExactly(Reflect.get(error, name), classes, new Map());
       const text = JSON.stringify([name, packed]);
-      fields[name] = text.length <= room && !CREDENTIAL.test(text) ? packed : null;
+      fields[name] = text.length <= room && !hasCredential(text) ? packed : null;
       if (fields[name]) room -= text.length;
     } catch {
       fields[name] = null;

@@ -23,8 +23,9 @@ export function memberOf(object: object, key: unknown): unknown {
   return object instanceof Map ? object.get(key) : ownValue(object, String(key));
 }
 
+/** The paths of a receiver begin with `this`. */
 export function show(path: Path): string {
-  return ["context", ...path.map(String)].join(".");
+  return (path[0] === "this" ? path : ["context", ...path]).map(String).join(".");
 }
 
 export function membersOf(object: object): Members {

@@ -5,17 +5,29 @@ import { type Class, isObject, packExactly, type Packed, type Path, unpack } fro
 /** The path of a member and its new value. Without a value, the member was deleted. */
 export type Change = [path: Path, value?: unknown];
 
+/** Limits a snapshot. `holder` is the object that has the member at `path`. */
+export interface Filter {
+  /** Whether changes inside the member are looked for. */
+  enters(path: Path, holder: object, value: object): boolean;
+  /** Whether it is a change if the member gets or loses this value. */
+  keeps(path: Path, holder: object, value: unknown): boolean;
+}
+
 export class Snapshot {
   readonly #paths = new Map<object, Path>();
   readonly #members = new Map<object, Members>();
 
-  constructor(readonly root: object) {
+  constructor(
+    readonly root: object,
+    private readonly filter?: Filter,
+  ) {
     this.#paths.set(root, []);
     for (const [object, path] of this.#paths) {
       const members = membersOf(object);
       this.#members.set(object, members);
       for (const [key, item] of members) {
-        if (isObject(item) && !this.#paths.has(item)) this.#paths.set(item, [...path, key]);
+        if (!isObject(item) || this.#paths.has(item) || filter?.enters([...path, key], object, item) === false) continue;
+        this.#paths.set(item, [...path, key]);
       }
     }
   }
@@ -28,10 +40,13 @@ export class Snapshot {
     const changes: Change[] = [];
     for (const [object, before] of this.#members) {
       const [path, after] = [this.#paths.get(object) ?? [], membersOf(object)];
-      for (const key of before.keys()) if (!after.has(key)) changes.push([[...path, key]]);
+      const add = (...change: Change) => {
+        const values = [before, after].map((it) => it.get(change[0].at(-1)));
+        if (values.every((it) => this.filter?.keeps(change[0], object, it) ?? true)) changes.push(change);
+      };
+      for (const key of before.keys()) if (!after.has(key)) add([...path, key]);
       for (const [key, item] of after) {
-        if (!before.has(key) || !Object.is(before.get(key), item))
-          changes.push([[...path, key], item]);
+        if (!before.has(key) || !Object.is(before.get(key), item)) add([...path, key], item);
       }
     }
     return changes;

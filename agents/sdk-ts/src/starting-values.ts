@@ -74,6 +74,21 @@ export function dueChanges(root: object, paths: Path[], start: Start, present: P
   return states.map((it) => it.isDue && !isSaved);
 }
 
+/** Returns whether any of the changes is undone: its place is gone, or has the value that it replaced. */
+export function isUndone(root: object, paths: Path[], { values }: Start, present: Present): boolean {
+  return paths.some((path, at) => {
+    const [before = "", after = ""] = values[at] ?? [];
+    try {
+      const [holder, key] = [objectAt(root, path.slice(0, -1)), path.at(-1)];
+      const value = typeof key === "symbol" ? membersOf(holder).get(key) : memberOf(holder, key);
+      const found = checksums(value, { present });
+      return fit(before, found) && !fit(after, found);
+    } catch {
+      return true;
+    }
+  });
+}
+
 /** Later calls may have changed some members, so the item only has to be the best match. */
 function checkItem(root: object, [path, length, members]: Item, present: Present): void {
   const differences = (item: unknown): string[] => {

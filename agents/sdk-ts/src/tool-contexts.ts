@@ -1,12 +1,14 @@
-// Records and replays the changes that tools make to a framework's context.
+// Records and replays the changes that tools make to a framework's context, or to their receiver.
 //
 // A change cannot be attributed to one of several running calls. So whenever a call starts or ends,
 // the changes so far become a patch that every running call stores. A replay applies each patch once.
+import { hasCredential } from "./credential-names.js";
 import { isMastra, mastraContext } from "./mastra.js";
 import { show } from "./members.js";
 import { Present } from "./present.js";
-import { applyChanges, changedPaths, existingPaths, Snapshot } from "./snapshot.js";
-import { describeStart, dueChanges, type Start } from "./starting-values.js";
+import { dataFilter, type Receiver } from "./receivers.js";
+import { applyChanges, type Change, changedPaths, existingPaths, Snapshot } from "./snapshot.js";
+import { describeStart, dueChanges, isUndone, type Start } from "./starting-values.js";
 import { type Class, isObject, type Packed, type Path } from "./values.js";
 
 export interface Patch {
@@ -17,6 +19,15 @@ export interface Patch {
   start?: Start;
   /** Why the changes could not be stored. */
   problem?: string;
+  /** The fields of a receiver that it changes. */
+  fields?: string[];
+}
+
+/** A receiver, as one attempt sees it. */
+interface Own {
+  receiver: Receiver;
+  taskId: string;
+  volatile: ReadonlySet<string>;
 }
 
 interface RunningCall {
@@ -49,9 +60,9 @@ export class ToolContexts {
     private readonly started: number,
   ) {}
 
-  of(root: object): ToolContext {
+  of(root: object, own?: Own): ToolContext {
     const newPatch = () => ({ attempt: this.attempt, number: ++this.#patches });
-    const context = this.#contexts.get(root) ?? new ToolContext(root, newPatch, this.started);
+    const context = this.#contexts.get(root) ?? new ToolContext(root, newPatch, this.started, own);
     this.#contexts.set(root, context);
     return context;
   }
@@ -74,7 +85,7 @@ export class ToolContexts {
   }
 }
 
-class ToolContext {
+export class ToolContext {
   readonly #running = new Set<RunningCall>();
   readonly #applied = new Set<string>();
   /** By path, the latest patch that changed it, and the calls that made it in this attempt. */
@@ -85,6 +96,7 @@ class ToolContext {
     private readonly root: object,
     private readonly newPatch: () => Patch,
     private readonly started: number,
+    private readonly own?: Own,
   ) {}
 
   /** Starts recording for a call. The returned function stops it and returns the call's patches. */
@@ -101,52 +113,80 @@ class ToolContext {
   replay(patches: Patch[], classes: readonly Class[], within: string[]): void {
     this.#between(() => {
       for (const patch of patches) {
-        if (!patch.changes) throw new TypeError(patch.problem);
-        const id = `${patch.attempt} ${patch.number}`;
-        if (this.#applied.has(id)) continue;
-        this.#applied.add(id);
-        const paths = changedPaths(patch.changes);
-        for (const path of paths) {
-          const last = this.#writes.get(show(path));
-          if (!last || patches.includes(last.patch) || last.calls.some((it) => within.includes(it)))
-            continue;
-          if (compare(last.patch, patch) > 0)
-            throw new TypeError(`a later call has changed ${show(path)}`);
+        if (this.#applied.has(idOf(patch))) continue;
+        try {
+          this.#apply(patch, patches, classes, within);
+        } catch (error) {
+          if (!this.#isNeedless(patch)) throw error;
+          this.#add(patch, [], []);
         }
-        const present = new Present(this.started);
-        const due = patch.start && dueChanges(this.root, paths, patch.start, present);
-        applyChanges(this.root, patch.changes, classes, due);
-        this.#add(patch, paths, []);
+        this.#applied.add(idOf(patch));
       }
     });
   }
 
+  #apply(patch: Patch, patches: Patch[], classes: readonly Class[], within: string[]): void {
+    if (!patch.changes) throw new TypeError(patch.problem);
+    const paths = changedPaths(patch.changes);
+    for (const path of paths) {
+      const last = this.#writes.get(show(path));
+      if (!last || patches.includes(last.patch) || last.calls.some((it) => within.includes(it))) continue;
+      if (compare(last.patch, patch) > 0) throw new TypeError(`a later call has changed ${show(path)}`);
+    }
+    const due = patch.start && dueChanges(this.root, paths, patch.start, new Present(this.started));
+    applyChanges(this.root, patch.changes, classes, due);
+    if (patch.start) this.#remember(patch, paths, patch.start);
+    this.#add(patch, paths, []);
+  }
+
+  /** Whether a receiver has outlived the patch's attempt with its changes, or they are volatile by now. */
+  #isNeedless(patch: Patch): boolean {
+    if (!this.own) return false;
+    const { receiver, taskId, volatile } = this.own;
+    const isVolatile = (field: string) => ["this", field, `this.${field}`].some((it) => volatile.has(it));
+    return receiver.has(`${taskId} ${idOf(patch)}`) || (patch.fields?.every(isVolatile) ?? false);
+  }
+
+  #remember(patch: Patch, paths: Path[], start: Start): void {
+    // The function outlives the attempt, so it must not hold this object.
+    this.own?.receiver.remember(`${this.own.taskId} ${idOf(patch)}`, isKept(this.root, paths, start, this.started));
+  }
+
   /** Ends the current patch, runs `action`, and starts the next patch. */
   #between(action: () => unknown): void {
-    const snapshot = this.#snapshot;
-    const changes = snapshot?.changes() ?? [];
-    if (snapshot && changes.length > 0) {
-      const [patch, calls] = [this.newPatch(), [...this.#running]];
-      try {
-        const classes = calls.flatMap((it) => it.classes);
-        const packed = snapshot.pack(changes, classes);
-        const sources = existingPaths(packed, classes);
-        patch.start = describeStart(snapshot, changes, sources, new Present(this.started));
-        patch.changes = packed;
-      } catch (error) {
-        patch.problem = `it changed the context, and ${(error as Error).message}`;
-      }
-      this.#add(
-        patch,
-        changes.map(([path]) => path),
-        calls.map((it) => it.id),
-      );
-    }
+    const changes = this.#snapshot?.changes() ?? [];
+    if (this.#snapshot && changes.length > 0) this.#record(this.#snapshot, changes);
     try {
       action();
     } finally {
-      this.#snapshot = this.#running.size > 0 ? new Snapshot(this.root) : undefined;
+      const filter = this.own && dataFilter(this.own.volatile, this.#classes());
+      this.#snapshot = this.#running.size > 0 ? new Snapshot(this.root, filter) : undefined;
+      this.own?.receiver.use(this, this.#running.size > 0);
     }
+  }
+
+  #classes(): Class[] {
+    return [...this.#running].flatMap((it) => it.classes);
+  }
+
+  #record(snapshot: Snapshot, changes: Change[]): void {
+    const [patch, classes, present] = [this.newPatch(), this.#classes(), new Present(this.started)];
+    const paths = changes.map(([path]) => path);
+    if (this.own) {
+      patch.fields = [...new Set(paths.map(([, field]) => (typeof field === "string" ? field : "#private")))];
+      this.#remember(patch, paths, describeStart(snapshot, changes, [], present));
+    }
+    try {
+      if (this.own?.receiver.isShared(this)) throw new TypeError("another task used the object at the same time");
+      const packed = snapshot.pack(changes, classes);
+      if (this.own && hasCredential(JSON.stringify(packed.json))) throw new TypeError("a credential is never stored");
+      patch.start = describeStart(snapshot, changes, existingPaths(packed, classes), present);
+      patch.changes = packed;
+    } catch (error) {
+      const subject = patch.fields?.map((it) => `this.${it}`).join(", ") ?? "the context";
+      patch.problem = `it changed ${subject}, and ${(error as Error).message}`;
+    }
+    this.#add(patch, paths, [...this.#running].map((it) => it.id));
   }
 
   #add(patch: Patch, paths: Path[], calls: string[]): void {
@@ -157,4 +197,12 @@ class ToolContext {
 
 function compare(a: Patch, b: Patch): number {
   return a.attempt - b.attempt || a.number - b.number;
+}
+
+function idOf({ attempt, number }: Patch): string {
+  return `${attempt} ${number}`;
+}
+
+function isKept(root: object, paths: Path[], start: Start, started: number): () => boolean {
+  return () => !isUndone(root, paths, start, new Present(started));
 }

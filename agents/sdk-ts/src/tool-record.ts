@@ -15,6 +15,8 @@ export interface ToolRecord {
     errorFields?: ErrorFields;
     steps?: string[];
     patches?: Patch[];
+    /** The changes to the object whose method the tool is. */
+    ownPatches?: Patch[];
     files?: FileEvent[];
     /** Why the call cannot be replayed. */
     problem?: string;

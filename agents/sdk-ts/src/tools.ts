@@ -7,13 +7,14 @@ import { errorClasses, hadNoEffect } from "./no-effect.js";
 import { outcomeOfError } from "./outcome.js";
 import { AheadOfReplay, Busy, type Work } from "./parallel.js";
 import { Present } from "./present.js";
+import type { Receiver } from "./receivers.js";
 import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { learnNaming } from "./step-names.js";
 import type { Task } from "./task.js";
 import { beginCall, type Effects, finishCall, type Permit, type ToolRequest, yieldCall } from "./tool-api.js";
 import { OtherStart } from "./starting-values.js";
-import { contextIn } from "./tool-contexts.js";
+import { contextIn, type Patch, type ToolContext } from "./tool-contexts.js";
 import {
   argumentsText,
   asError,
@@ -105,7 +106,9 @@ export class ToolCall {
   readonly #classes: readonly Class[];
   readonly #noEffectErrors: readonly Class[];
   readonly #comparesFiles: boolean;
-  readonly #context: object | undefined;
+  readonly #context: ToolContext | undefined;
+  /** The object whose method the tool is called as. */
+  readonly #own: ToolContext | undefined;
   readonly #readFields: () => Fields;
   /** The fields of the context when the call was made. */
   readonly #fields: Fields;
@@ -127,6 +130,7 @@ export class ToolCall {
     }: Settings & { tool: string; approval: boolean; question?: string },
     [input, context]: unknown[],
     volatile: ReadonlySet<string>,
+    receiver: Receiver | undefined,
   ) {
     const text = argumentsText(input);
     const occurrence = lease.nextOccurrence(`${call.tool} ${text}`);
@@ -135,7 +139,11 @@ export class ToolCall {
     this.#classes = classes;
     this.#noEffectErrors = noEffectErrors;
     this.#comparesFiles = workspace;
-    this.#context = call.replay ? contextIn(context) : undefined;
+    const root = call.replay ? contextIn(context) : undefined;
+    this.#context = root && lease.contexts.of(root);
+    if (call.replay && receiver && receiver.root.this !== root) {
+      this.#own = lease.contexts.of(receiver.root, { receiver, taskId: lease.task.task_id, volatile });
+    }
     this.#readFields = () =>
       fieldsIn(call.replay ? context : undefined, volatile, classes, new Present(lease.started, { keepsDates: true }));
     this.#fields = this.#readFields();
@@ -219,30 +227,29 @@ export class ToolCall {
       const [digests] = await Promise.all([digestsOf([...this.#fields]), lease.flush(), learnNaming(lease)]);
       lease.throwIfEnded();
       const permit = await beginCall(lease, this.#request, digests);
-      this.#scheduleChanges(permit);
+      const { extra } = permit;
+      if (extra.patches && !this.#context) extra.problem = "it changed a context, and this call has none";
+      if (extra.ownPatches && !this.#own) extra.problem = "it changed this, and this call is not a method's";
+      this.#scheduleChanges(this.#context, extra.patches);
+      this.#scheduleChanges(this.#own, extra.ownPatches);
       return permit;
     };
     try {
-      return await (this.#context ? lease.contexts.inOrder(request()) : request());
+      return await ((this.#context ?? this.#own) ? lease.contexts.inOrder(request()) : request());
     } catch (error) {
       this.#interrupts(error);
       throw error;
     }
   }
 
-  #scheduleChanges({ extra }: Permit): void {
-    const [{ contexts }, context, { patches }] = [this.#lease, this.#context, extra];
-    if (!patches?.[0]) return;
-    if (!context) {
-      extra.problem = "it changed a context, and this call has none";
-      return;
-    }
-    contexts.schedule(patches[0], () => {
+  #scheduleChanges(context: ToolContext | undefined, patches: Patch[] | undefined): void {
+    if (!context || !patches?.[0]) return;
+    this.#lease.contexts.schedule(patches[0], () => {
       try {
-        contexts.of(context).replay(patches, this.#classes, this.#request.within ?? []);
+        context.replay(patches, this.#classes, this.#request.within ?? []);
       } catch (error) {
         // This may run in a parallel call, which must not start with a wrong context.
-        this.#lease.interruption ??= this.#cannotReplay(error);
+        this.#lease.interruption ??= this.#cannotReplay(error, context === this.#own);
       }
     });
   }
@@ -291,20 +298,20 @@ export class ToolCall {
     await turn?.replay(subject, this.#comparesFiles ? events : changes);
   }
 
-  #cannotReplay(cause: unknown): Error {
-    const remedy =
+  #cannotReplay(cause: unknown, isOwn = false): Error {
+    let remedy =
       cause instanceof OtherStart
-        ? "Create the context inside the handler, so that each attempt starts from the same values. " +
-          "If it already is, make this change in a tool with replay: false"
+        ? `Create the ${isOwn ? "object" : "context"} inside the handler, so that each attempt starts from the ` +
+          "same values. If it already is, make this change in a tool with replay: false"
         : "If the tool only reads or sets state, give it replay: false. Otherwise move its side " +
           "effect into a tool that returns plain data";
+    if (isOwn) remedy += ". If the task does not depend on the field, list it in the agent's option volatile";
     return new StepRefused(`tool ${this.#request.tool} cannot be replayed: ${asError(cause).message}. ${remedy}`);
   }
 
   async #execute(work: () => unknown): Promise<unknown> {
-    if (this.#context) this.#lease.throwIfEnded();
-    const stop =
-      this.#context && this.#lease.contexts.of(this.#context).watch(this.#work.key, this.#classes);
+    if (this.#context ?? this.#own) this.#lease.throwIfEnded();
+    const [stop, stopOwn] = [this.#context, this.#own].map((it) => it?.watch(this.#work.key, this.#classes));
     let value: unknown;
     let error: Error | undefined;
     const files: FileEvent[] = [];
@@ -314,10 +321,11 @@ export class ToolCall {
       this.#interrupts(thrown);
       error = asError(thrown);
     }
-    const patches = unlessEmpty(stop?.() ?? []);
+    const [patches, ownPatches] = [stop, stopOwn].map((it) => unlessEmpty(it?.() ?? []));
     if (this.#work.interruption) throw this.#work.interruption;
     const record = error ? recordError(error, this.#classes) : recordResult(value, this.#classes);
     record.extra.patches = patches;
+    record.extra.ownPatches = ownPatches;
     record.extra.files = this.#work.turn && files;
     record.extra.steps = unlessEmpty(this.#work.steps ?? []);
     const changed = [...(patches ? this.#readFields() : [])].filter(
@@ -346,9 +354,12 @@ export class ToolCall {
       Object.assign(record, recordProblem(error));
       await finish();
     }
-    const problem = record.extra.problem ?? record.extra.patches?.find((it) => it.problem)?.problem;
-    if (problem && this.#request.replay)
-      this.#lease.logger.warn(this.#cannotReplay(problem).message);
+    const { patches = [], ownPatches = [] } = record.extra;
+    const unstored = [...patches, ...ownPatches].find((it) => it.problem);
+    const problem = record.extra.problem ?? unstored?.problem;
+    if (problem && this.#request.replay) {
+      this.#lease.logger.warn(this.#cannotReplay(problem, unstored?.fields !== undefined).message);
+    }
   }
 
   /** Notes an error that requeues or suspends the task. A framework would hand it to the model. */

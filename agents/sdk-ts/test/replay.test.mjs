@@ -6,8 +6,12 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { describe, it } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { compileFunction } from "node:vm";
+import { createOpenAI } from "@ai-sdk/openai";
+import { generateText, stepCountIs } from "ai";
 import { NoEffect, TaskStopped } from "devart";
 import OpenAI from "openai";
+import { z } from "zod";
 import { Present } from "../dist/present.js";
 import { admin, assertTask, decide, eventually, pending, register } from "./support.mjs";
 
@@ -503,6 +507,134 @@ async function askedFields(id) {
   await assertTask(id, { status: "AWAITING_APPROVAL" });
   return (await pending(id)).detail.changed.map((it) => it.field);
 }
+
+describe("a tool that is called as a method", SUITE, () => {
+  const idempotent = { effect: "idempotent" };
+
+  /** A client whose pool cannot be stored. */
+  class Database {
+    pool = [];
+    query() {
+      this.pool.push(new Counter());
+    }
+  }
+
+  class Shop {
+    cart = [];
+    ordered = [];
+    db = new Database();
+    priceCache = new Map();
+    constructor(agent, item = (name) => name) {
+      const add = ({ name }) => {
+        this.db.query();
+        this.client ??= new OpenAI({ apiKey: "unused" });
+        this.priceCache.set(name, new Counter());
+        this.accessToken = `hunter2 ${randomUUID()}`;
+        this.cart.push(item(name));
+      };
+      this.add = agent.tool("add", add, idempotent);
+      this.order = agent.tool("order", this.order, { approval: true });
+    }
+    order() {
+      return this.cart.map(String);
+    }
+  }
+
+  /** Fills the cart of each attempt's shop, and orders it after an approval. */
+  async function shopping(shopOf, options) {
+    const bodies = [];
+    const send = (url, init) => (bodies.push(init.body), fetch(url, init));
+    const { agent, create, run, warnings } = await register({ fetch: send, ...options });
+    const id = await create();
+    const handler = async (task) => {
+      const shop = shopOf(agent, task);
+      for (const name of ["tea", "cup"]) await shop.add({ name });
+      return shop.order({});
+    };
+    await run(handler);
+    await decide(id, "approve");
+    await run(handler);
+    assert.doesNotMatch(bodies.join(), /hunter2/);
+    return { ...(await admin("GET", `/tasks/${id}`)), warnings };
+  }
+
+  let [kept, cleared] = [];
+  const shops = {
+    "is new in each attempt": (agent) => new Shop(agent),
+    "outlives its attempt": (agent) => (kept ??= new Shop(agent)),
+    "the handler empties": (agent) => Object.assign((cleared ??= new Shop(agent)), { cart: [] }),
+  };
+  for (const [what, shopOf] of Object.entries(shops)) {
+    it(`orders the whole cart of an object that ${what}`, async () => {
+      const { result, warnings } = await shopping(shopOf);
+      assert.deepEqual([result, warnings], [["tea", "cup"], []]);
+    });
+  }
+
+  it("fails rather than order without a change that could not be stored", async () => {
+    const item = (name) => Object.assign(new Counter(), { toString: () => name });
+    let [kept, cleared] = [];
+    const [fresh, emptied, same] = await Promise.all([
+      shopping((agent) => new Shop(agent, item)),
+      shopping((agent) => Object.assign((cleared ??= new Shop(agent, item)), { cart: [] })),
+      shopping((agent) => (kept ??= new Shop(agent, item))),
+    ]);
+    for (const { status, last_error } of [fresh, emptied]) {
+      assert.match(`${status} ${last_error}`, /^FAILED tool add .* it changed this.cart, .* replay: false/);
+    }
+    assert.deepEqual(same.result, ["tea", "cup"]);
+  });
+
+  it("fails if a field starts from another value, unless it is volatile", async () => {
+    const shopOf = (agent, task) => Object.assign(new Shop(agent), { cart: [`gift ${task.attempt}`].slice(task.attempt - 1) });
+    assert.match((await shopping(shopOf)).last_error, /it changed this.cart.* replay: false.* volatile/);
+    assert.equal((await shopping(shopOf, { volatile: ["cart"] })).status, "DONE");
+  });
+
+  it("stores nothing of another task that uses the object at the same time", async () => {
+    const bodies = [];
+    const { agent, create, run } = await register({ fetch: (url, init) => (bodies.push(init.body), fetch(url, init)) });
+    let arrived = 0;
+    const newLog = () => ({
+      lines: [],
+      write: agent.tool("write", async function () {
+        arrived++;
+        await eventually(() => arrived >= 2);
+        this.lines.push("private");
+      }, idempotent),
+    });
+    const [log, ids] = [newLog(), [await create(), await create()]];
+    const handler = async (task) => {
+      await (task.attempt > 1 && task.id === ids[1] ? newLog() : log).write({});
+      await task.waitForEvent("test.resume", { key: task.id });
+    };
+    await run(handler, { maxTasks: 2, concurrency: 2 });
+    for (const key of ids) await agent.emitEvent("test.resume", { key });
+    await run(handler, { maxTasks: 2 });
+    await assertTask(ids[0], { status: "DONE" });
+    assert.match((await assertTask(ids[1], { status: "FAILED" })).last_error, /another task used the object/);
+    assert.deepEqual([log.lines.length, bodies.filter((it) => it?.includes("private"))], [2, []]);
+  });
+
+  it("orders the cart of the guide through the AI SDK", async () => {
+    const guide = readFileSync(new URL("../../../docs/guides/typescript.md", import.meta.url), "utf8");
+    const [, code] = guide.match(/```js\n(class Shop .*?)```/s);
+    const { agent, create, run, warnings } = await register();
+    const model = createOpenAI(await agent.gateway()).chat("mock");
+    const [id, orders] = [await create({ title: 'call add {"item": "tea"}\ncall order {}' }), []];
+    const given = {
+      agent: { tool: agent.tool.bind(agent), run },
+      placeOrder: (cart) => orders.push([...cart]),
+      ...{ model, generateText, stepCountIs, z },
+    };
+    const attempt = () => compileFunction(`return (async () => {${code}})()`, Object.keys(given))(...Object.values(given));
+    await attempt();
+    await decide(id, "approve");
+    await attempt();
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual([orders, warnings], [[["tea"]], []]);
+  });
+});
 
 describe("a context that differs", SUITE, () => {
   /** Calls a `once` tool in two attempts, with the second argument that `argumentOf` returns. */
