@@ -82,7 +82,7 @@ async function respond(task: Task, serverTools: ToolSet): Promise<string> {
     abortSignal: task.signal,
     onError: ({ error }) => void (failure ??= error),
   });
-  for await (const chunk of reply.toUIMessageStream({ redactToolErrors: true })) task.stream(chunk);
+  for await (const chunk of reply.toUIMessageStream()) task.stream(chunk);
   if (failure) throw failure;
   return reply.text;
 }

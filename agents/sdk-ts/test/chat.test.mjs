@@ -116,6 +116,35 @@ describe("chats", { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual(sent, Array(4).fill(json));
   });
 
+  it("hides a tool's exception from the customer, but not from the model or an operator", async (t) => {
+    const { agent, run, load, url } = await setUp(t);
+    const model = createOpenAI(await agent.gateway()).chat("mock");
+    const inputSchema = jsonSchema({ type: "object", properties: {} });
+    const fail = (message) => () => Promise.reject(new Error(message));
+    const tools = {
+      wrapped: { inputSchema, execute: agent.tool("wrapped", fail("secret one"), { effect: "pure" }) },
+      bare: { inputSchema, execute: fail("secret \0\ud83d two") },
+      check: { inputSchema, execute: () => ({ type: "error", errorText: "Out of stock" }) },
+    };
+    const handler = async (task) => {
+      const reply = streamText({ model, tools, prompt: task.message, stopWhen: stepCountIs(5) });
+      // The mock model repeats what the tools have returned.
+      for await (const chunk of reply.toUIMessageStream()) if (!chunk.type.startsWith("text")) task.stream(chunk);
+    };
+    const chat = await load();
+    await Promise.all([chat.sendMessage({ text: "call wrapped {}\ncall bare {}\ncall check {}" }), run(handler)]);
+    for (const { lastMessage } of [chat, await load()]) {
+      const shown = visible(lastMessage).map((it) => it.errorText ?? it.output.errorText);
+      assert.deepEqual(shown, ["An error occurred.", "An error occurred.", "Out of stock"]);
+    }
+    assert.doesNotMatch(await (await fetch(url)).text(), /secret/);
+    assert.match(JSON.stringify(await admin("GET", `/tool-calls?task_id=${chat.lastMessage.id}`)), /secret one/);
+
+    let messages;
+    await Promise.all([chat.sendMessage({ text: "Why?" }), run(async (task) => void (messages = await modelMessages(task)))]);
+    assert.match(JSON.stringify(messages), /secret one.*secret .* two/);
+  });
+
   it("ends the tool parts of a stopped turn, and tells the model what they did", async (t) => {
     const { agent, run, load } = await setUp(t);
     const chat = await load();

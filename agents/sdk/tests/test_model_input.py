@@ -112,6 +112,38 @@ def test_streamed_calls_keep_their_place_and_replaced_turns_are_left_out(
         assert Recording(tmp_path / "record").run(lambda _: sdk.model_input()) == task.result(0)
 
 
+def test_error_texts_reach_only_the_model_and_large_integers_stay_exact(
+    application: Devart, create: Create, client: Client
+) -> None:
+    order = {"order": 10**30 + 1}
+
+    def chunks(error: str) -> list[dict[str, Any]]:
+        return [
+            {"type": "tool-input-available", "toolCallId": "a", "toolName": "find", "input": order},
+            {"type": "tool-output-error", "toolCallId": "a", "errorText": error},
+            {"type": "tool-input-error", "toolName": "find", "input": order, "errorText": error},
+            {"type": "error", "errorText": error},
+            {"type": "data-form", "errorText": "Enter a name."},
+        ]
+
+    def first(_: Task) -> object:
+        for chunk in chunks("db.internal is down"):
+            client.stream(chunk)
+        return order
+
+    chat = str(uuid.uuid4())
+    turn, task = create("Find it", conversation=chat), create("Why?", conversation=chat)
+    client.run(first, max_tasks=1)
+    client.run(lambda _: [client.model_input(), client.history()[0].result], max_tasks=1)
+    streamed = [it.data for it in turn.stream() if it.type == "chunk"]
+    shown = application.tasks.transcripts(chat)[0]["chunks"]
+    assert streamed == shown == chunks("An error occurred.")
+    items, result = task.result(0)
+    (_, arguments), error = outline(items)[1:3]
+    assert (json.loads(arguments), result) == (order, order)
+    assert error == "The call failed. db.internal is down"
+
+
 def test_large_results_and_images_are_shortened(
     application: Devart, create: Create, client: Client
 ) -> None:

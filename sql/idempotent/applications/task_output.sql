@@ -51,6 +51,29 @@ begin
 end
 $$;
 
+-- Replaces the error texts in the AI SDK's chunks, which can be a tool's exception. They are stored
+-- whole, because a later turn's model needs them. Other members keep their order and their digits.
+create or replace function devart_private.without_error_texts(p_chunks text[])
+returns text[] language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_chunk json;
+begin
+    for v_index in 1..cardinality(p_chunks) loop
+        continue when strpos(p_chunks[v_index], '"errorText"') = 0;
+        v_chunk := devart_private.decodable_json(p_chunks[v_index]);
+        if v_chunk ->> 'type' in ('error', 'tool-input-error', 'tool-output-error') then
+            p_chunks[v_index] := (
+                select json_object_agg(m.key, case m.key
+                    when 'errorText' then '"An error occurred."' else m.value end
+                    order by m.ordinality)
+                from json_each(v_chunk) with ordinality m);
+        end if;
+    end loop;
+    return p_chunks;
+end
+$$;
+
 -- Polls once for all readers of an API process, which has checked their access. Each reader passes
 -- its stream version, its chunk count (null if it wants no chunks) and its last state. A row is
 -- returned only for readers with changes: about 64 KiB of chunks, from the start if is_reset, and
@@ -93,7 +116,8 @@ begin
                     t.status = 'DONE' and h.attempt < t.attempt and t.retry_count > 0 as is_empty) f
             where h.task_id = r.task_id and r.seq is not null offset 0) s on true
     )
-    select r.place, r.new_version, r.is_reset is true, coalesce(c.chunks, '{}'), r.new_state,
+    select r.place, r.new_version, r.is_reset is true,
+        coalesce(devart_private.without_error_texts(c.chunks), '{}'), r.new_state,
         case when r.new_state <> r.state and (c.last < r.length) is not true
             then devart_private.output_of(r.task_id)::text end
     from readers r cross join lateral (

@@ -250,7 +250,9 @@ begin
         v_chunks := devart_private.shown_chunks(v_task.id);
         v_items := array_append(v_items, json_build_object(
             'task_id', v_task.id, 'message', coalesce(nullif(v_task.description, ''), v_task.title),
-            'files', devart_private.files_of(v_task.id, 'input'), 'chunks', v_chunks::json[],
+            'files', devart_private.files_of(v_task.id, 'input'),
+            'chunks', case when p_is_for_model then v_chunks
+                else devart_private.without_error_texts(v_chunks) end::json[],
             'output', devart_private.output_of(v_task.id),
             'tool_calls', case when p_is_for_model then array(
                 select to_json(c) from devart_private.calls_of_turn(v_task.id, v_chunks) c) end,
