@@ -32,8 +32,8 @@ set search_path = pg_catalog, pg_temp as $$
             '@sdk.tool(effect="pure") above it (TypeScript: wrap it in agent.tool).',
         case when p_change ? 'has_other_prompt'
         then 'If nothing was deployed, the system prompt varies by itself. Read what varies in a '
-            'step: value = sdk.step("value")(read_value) (TypeScript: await task.step("value", '
-            'readValue)).' end)
+            'step: value = sdk.step("value", effect="pure")(read_value) (TypeScript: await '
+            'task.step("value", readValue, { effect: "pure" })).' end)
 $$;
 
 -- The passages that were removed and added in the request that raised the question, or else in the
