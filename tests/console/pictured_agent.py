@@ -25,9 +25,9 @@ def main() -> None:
                 return reply.choices[0].message.content
 
             ask("Plan the report.", 300)
-            sdk.step("fetch tickets")(lambda: time.sleep(0.4))
+            sdk.step("fetch tickets", effect="pure")(lambda: time.sleep(0.4))
             ask("Group the tickets.", 800)
-            wake_at = sdk.step("schedule")(lambda: int(time.time()) + 2)
+            wake_at = sdk.step("schedule", effect="pure")(lambda: int(time.time()) + 2)
             sdk.sleep_until(datetime.fromtimestamp(wake_at, UTC))
             ask("Write the report.", 1200)
 

@@ -37,7 +37,7 @@ class Purse:
         waits for it.
         """
         service_id = task.service_id or self._service_id
-        with self._sdk.step(name) as step:
+        with self._sdk.step(name, effect="pure") as step:
             if step.done:
                 return step.result
             if service_id is None:

@@ -73,7 +73,7 @@ def work(folder, seed, version, sdk=None, model=None):
     for number in range(ROUNDS):
         if sdk:
             ask(sdk, model, number)
-            sdk.step("note", numbered=True)(partial(note, number))
+            sdk.step("note", effect="idempotent", numbered=True)(partial(note, number))
         else:
             note(number)
         if number == ROUNDS - 1:

@@ -58,7 +58,7 @@ def work(client: MortalClient, provider_url: str, service_id: str) -> None:
 
 def buy(client: MortalClient, task: Task, provider: httpx.Client, service: str, name: str) -> None:
     """Do a step, unless it is done."""
-    with client.step(name) as step:
+    with client.step(name, effect="pure") as step:
         if step.done:
             assert step.result == f"{name} of {task.id}"
             return

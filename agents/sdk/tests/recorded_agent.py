@@ -80,8 +80,8 @@ def gemini(task: Task) -> object:
 
 
 def durable(task: Task) -> object:
-    now = sdk.step("now")(time.time_ns)
-    draft = sdk.step("draft")(lambda: ask(f"It is {now}"))
+    now = sdk.step("now", effect="pure")(time.time_ns)
+    draft = sdk.step("draft", effect="pure")(lambda: ask(f"It is {now}"))
     sdk.emit_event("test.reviewed", key=task.id, payload={"at": time.time_ns()})
     event = sdk.wait_for_event("test.reviewed", key=task.id)
     approval = sdk.request_approval(task.title)

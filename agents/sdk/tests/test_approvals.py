@@ -24,7 +24,7 @@ def test_an_approved_action_happens_once_wherever_the_agent_dies() -> None:
         if not approval.used:
             rehearsal.sdk.use_approval(approval, "make deploy")
             done.append("make deploy")
-        rehearsal.sdk.step("after")(lambda: None)
+        rehearsal.sdk.step("after", effect="pure")(lambda: None)
         return approval.approved
 
     assert rehearsal.run(handle) is True

@@ -292,7 +292,7 @@ def test_what_else_tells_a_cost_and_is_cancelled_before_it_begins_has_told_it(
         async with AsyncAgentSDK(ledger.url, "dva_key") as sdk:
             [task] = await sdk.claim()
             async with (
-                sdk.step("s", task=task) as step,
+                sdk.step("s", effect="pure", task=task) as step,
                 sdk.spend("s", estimate="0.4", task=task) as spend,
             ):
                 telling = (

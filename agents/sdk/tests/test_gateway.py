@@ -39,7 +39,7 @@ def _messages(sdk: Client, model: str) -> str:
 
 
 def _in_a_step(sdk: Client, model: str) -> str | None:
-    return sdk.step("ask")(lambda: _chat(sdk, model))
+    return sdk.step("ask", effect="pure")(lambda: _chat(sdk, model))
 
 
 @pytest.mark.parametrize("call", [_chat, _responses, _messages, _in_a_step])

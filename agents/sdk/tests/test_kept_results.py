@@ -22,7 +22,7 @@ _SAVED = json_answer(status="DONE", settlement=None)
 
 def _save(rehearsal: Rehearsal, result: object) -> Any:
     def handle(_: Task) -> object:
-        with rehearsal.sdk.step("think") as step:
+        with rehearsal.sdk.step("think", effect="pure") as step:
             if not step.done:
                 with rehearsal.sdk.spend("model", estimate="1") as spend:
                     step.save(result, spend, amount="0.7")
@@ -49,7 +49,7 @@ def test_a_result_that_cannot_be_kept_is_paid_as_told_and_not_again(
     api.offer()
     api.script("begin", _RUNNING)
     with AgentSDK(api.url, "dva_x") as sdk:
-        sdk.run(lambda _: sdk.step("think")(lambda: result), 1)
+        sdk.run(lambda _: sdk.step("think", effect="pure")(lambda: result), 1)
     (failure,) = api.asked("report-failure")
     assert failure["retryable"] is False
 
@@ -58,7 +58,7 @@ def test_a_result_that_the_api_refuses_is_not_paid_again(api: StandIn) -> None:
     api.script("begin", _RUNNING)
     api.script("complete", problem(422, "invalid_argument"))
     with Client(api.url, "dva_x") as client, pytest.raises(StepRefused):
-        client.step("think", task=make_task())(lambda: "too deep")
+        client.step("think", effect="pure", task=make_task())(lambda: "too deep")
 
 
 @pytest.mark.parametrize("status", [404, 409, 422])
@@ -68,7 +68,7 @@ def test_what_is_wrong_with_the_money_does_not_cost_the_result(api: StandIn, sta
     api.script("complete", problem(status, "wrong"), _SAVED)
     api.script("settle", _SETTLED)
     with Client(api.url, "dva_x") as client:
-        step = client.step("think", task=make_task())
+        step = client.step("think", effect="pure", task=make_task())
         with pytest.raises(Exception, match="wrong"), step, client.spend("s", estimate=1) as spend:
             step.save("an answer", spend, usage={"unknown": 1})
         assert (step.done, step.result) == (True, "an answer")
@@ -82,7 +82,7 @@ def test_a_step_that_is_saved_twice_keeps_its_first_result() -> None:
     rehearsal = Rehearsal()
 
     def handle(_: Task) -> object:
-        with rehearsal.sdk.step("think") as step:
+        with rehearsal.sdk.step("think", effect="pure") as step:
             step.save("first")
             with rehearsal.sdk.spend("model", estimate="1") as spend:
                 step.save("second", spend, amount="0.2")

@@ -51,7 +51,10 @@ def test_kinds_without_a_price_are_billed_as_input_and_output(
     def handle(_: Task) -> None:
         with client.spend(service_id, estimate="0.2") as spend:
             spend.settle(usage=call(api).usage)
-        with client.step("ask") as step, client.spend(service_id, estimate="0.2") as spend:
+        with (
+            client.step("ask", effect="pure") as step,
+            client.spend(service_id, estimate="0.2") as spend,
+        ):
             response = call(api)
             step.save(response, spend, usage=response.usage)
 
@@ -204,7 +207,9 @@ def test_a_completion_is_the_same_result_on_replay(api: StandIn, read: Any) -> N
     rehearsal, results = Rehearsal(), []
 
     def handle(_: Task) -> None:
-        results.append(rehearsal.sdk.step("ask", read=read)(lambda: provider.chat(api)))
+        results.append(
+            rehearsal.sdk.step("ask", effect="pure", read=read)(lambda: provider.chat(api))
+        )
         rehearsal.sdk.wait_for_event("later")
 
     rehearsal.run(handle)
@@ -225,9 +230,11 @@ def test_a_step_awaits_what_its_function_returns_also_on_replay(api: StandIn, ki
             create = client.chat.completions.create
             if rehearsal.attempts == 1:
                 with pytest.raises(openai.InternalServerError):
-                    await sdk.step("fails")(lambda: create(model="m", messages=[]))
-            results.append(await sdk.step("ask")(lambda: create(model="m", messages=[])))
-        assert await sdk.step("nothing")(lambda: asyncio.sleep(0)) is None
+                    await sdk.step("fails", effect="pure")(lambda: create(model="m", messages=[]))
+            results.append(
+                await sdk.step("ask", effect="pure")(lambda: create(model="m", messages=[]))
+            )
+        assert await sdk.step("nothing", effect="pure")(lambda: asyncio.sleep(0)) is None
         await rehearsal.async_sdk.wait_for_event("later")
 
     rehearsal.run(handle)

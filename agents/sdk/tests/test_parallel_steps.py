@@ -40,7 +40,7 @@ def test_a_step_in_another_thread_is_saved_before_the_task_waits(
 
     def handle(_: Task) -> None:
         with TaskThreads(1) as threads:
-            threads.submit(client.step("slow"), slow)
+            threads.submit(client.step("slow", effect="pure"), slow)
             assert started.wait(60)
             wait(client)
 
@@ -60,7 +60,9 @@ def test_a_step_in_another_coroutine_runs_once() -> None:
         await asyncio.sleep(0.1)
 
     async def handle(_: Task) -> None:
-        await asyncio.gather(sdk.step("slow")(lambda: slow(1)), sdk.request_approval("deploy"))
+        await asyncio.gather(
+            sdk.step("slow", effect="pure")(lambda: slow(1)), sdk.request_approval("deploy")
+        )
 
     harness.run(handle)
     assert (runs, harness.attempts) == ([1], 2)
@@ -70,7 +72,9 @@ def test_a_wait_that_would_block_a_step_on_its_event_loop_is_refused() -> None:
     harness = Rehearsal()
 
     async def handle(_: Task) -> None:
-        step = asyncio.create_task(harness.sdk.step("slow")(lambda: asyncio.sleep(0)))
+        step = asyncio.create_task(
+            harness.sdk.step("slow", effect="pure")(lambda: asyncio.sleep(0))
+        )
         try:
             harness.sdk.request_approval("deploy")
         finally:

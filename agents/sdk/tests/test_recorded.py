@@ -138,7 +138,9 @@ def test_a_swallowed_mismatch_fails_the_test_and_stops_later_tools(exports: Path
     calls: dict[str, Callable[[], object]] = {
         "at arguments.order": lambda: app.look_up(8),
         "a model call .* none left": lambda: app.ask("Hi"),
-        "step new": lambda: app.sdk.step("new")(lambda: app.ran.append("step")),
+        "step new": lambda: app.sdk.step("new", effect="idempotent")(
+            lambda: app.ran.append("step")
+        ),
         "tool servers": lambda: httpx.post(app.sdk.mcp_server("git")["url"]),
         "no response to /v1/models": app.openai.models.list,
     }
@@ -237,5 +239,7 @@ def test_a_rehearsal_counts_the_calls_inside_what_it_replays() -> None:
     last: _Tool = harness.sdk.tool(
         lambda: harness.attempts, name="last", replay=False, effect="idempotent"
     )
-    result = harness.run(lambda _: [harness.sdk.step("step")(draw), outer(), draw(), last()])
+    result = harness.run(
+        lambda _: [harness.sdk.step("step", effect="pure")(draw), outer(), draw(), last()]
+    )
     assert result == [0, 1, 2, 2]

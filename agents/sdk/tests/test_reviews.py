@@ -184,7 +184,7 @@ def test_a_rehearsal_shows_the_patches_and_keeps_what_is_said_once() -> None:
         (file,) = rehearsal.sdk.pull_request_files(task).files
         rehearsal.sdk.review(task, "Fine", [ReviewComment(file.path, 2, "Why?")])
         rehearsal.sdk.conclude(task, "success")
-        rehearsal.sdk.step("after")(lambda: None)
+        rehearsal.sdk.step("after", effect="pure")(lambda: None)
         return file.additions
 
     assert rehearsal.run(handle, PULL) == 2
@@ -227,7 +227,7 @@ def test_people_decide_about_a_review_word_for_word(decision: str) -> None:
             rehearsal.sdk.review_if_approved(task, "Fine.\nBut", [ReviewComment("a.py", 2, "Why?")])
         except Conflict as refusal:
             return refusal.code
-        rehearsal.sdk.step("after")(lambda: None)
+        rehearsal.sdk.step("after", effect="pure")(lambda: None)
         return "said"
 
     assert rehearsal.run(handle, PULL) == {"approve": "said", "reject": "not_approved"}[decision]

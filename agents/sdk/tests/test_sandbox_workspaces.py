@@ -298,7 +298,7 @@ def test_a_change_that_cannot_be_recorded_warns_the_approver(
         with contextlib.ExitStack() as stack, ThreadPoolExecutor(1) as threads:
             box = stack.enter_context(sdk.sandbox())
             if way == "step":
-                sdk.step("edit")(lambda: sh(box, ": > a"))
+                sdk.step("edit", effect="idempotent")(lambda: sh(box, ": > a"))
             elif way == "thread":
                 sdk.tool(
                     lambda: threads.submit(sh, box, ": > a").result(),
@@ -327,7 +327,7 @@ def test_without_a_later_tool_call_the_request_and_the_log_warn(
     def handle(_: Task) -> object:
         with sdk.sandbox() as box:
             if way == "step":
-                sdk.step("edit")(lambda: sh(box, ": > a"))
+                sdk.step("edit", effect="idempotent")(lambda: sh(box, ": > a"))
             else:
                 sdk.shell(box, ": > a")
                 sh(box, "true")

@@ -23,7 +23,7 @@ def test_a_name_that_looks_counted_is_another_step() -> None:
     rehearsal = Rehearsal(crash_after=("issue#3",))
 
     def handle(_: Task) -> list[int]:
-        step = rehearsal.sdk.step
+        step = partial(rehearsal.sdk.step, effect="pure")
         return [step(key, numbered=True)(partial(int, number)) for number, key in enumerate(keys)]
 
     assert rehearsal.run(handle) == [0, 1, 2, 3, 4]
@@ -36,7 +36,7 @@ def test_steps_in_threads_need_names_of_their_own() -> None:
 
     def read(page: int, key: str) -> int:
         others.wait()
-        return rehearsal.sdk.step(key)(lambda: page)
+        return rehearsal.sdk.step(key, effect="pure")(lambda: page)
 
     def handle(_: Task) -> list[int]:
         with TaskThreads(2) as pool:
@@ -55,13 +55,15 @@ def test_one_thread_after_another_is_no_order_either() -> None:
     def named_by_the_handler(_: Task) -> None:
         with TaskThreads(1) as pool:
             for number in range(2):
-                step = rehearsal.sdk.step("page", numbered=True)
+                step = rehearsal.sdk.step("page", effect="pure", numbered=True)
                 pool.submit(step, partial(int, number)).result()
 
     def named_in_threads(_: Task) -> None:
         with TaskThreads(1) as pool:
             for _number in range(2):
-                pool.submit(lambda: rehearsal.sdk.step("line", numbered=True)(int)).result()
+                pool.submit(
+                    lambda: rehearsal.sdk.step("line", effect="pure", numbered=True)(int)
+                ).result()
 
     rehearsal.run(named_by_the_handler)
     assert rehearsal.steps == {"page": 0, "page#2": 1}
@@ -77,7 +79,7 @@ def test_coroutines_beside_the_handler_need_names_of_their_own() -> None:
         async def give() -> int:
             return page
 
-        return await sdk.step(key, numbered=True)(give)
+        return await sdk.step(key, effect="pure", numbered=True)(give)
 
     async def in_turn(_: Task) -> list[object]:
         pages = [await read(1), await read(2)]
@@ -96,14 +98,14 @@ def test_coroutines_beside_the_handler_need_names_of_their_own() -> None:
 
 def test_what_is_beside_the_handler_takes_no_name_of_its() -> None:
     client, task = Client("http://127.0.0.1:1", "dva_x"), make_task()
-    client.step("page", task=task)
+    client.step("page", effect="pure", task=task)
     for copied in (copy.copy(task), copy.deepcopy(task)):
-        assert client.step("page", task=copied).key.startswith("page#")
+        assert client.step("page", effect="pure", task=copied).key.startswith("page#")
     elsewhere = pickle.loads(pickle.dumps(task))
-    assert client.step("other", task=elsewhere).key == "other"
+    assert client.step("other", effect="pure", task=elsewhere).key == "other"
     for key in ("page", "other"):
         with pytest.raises(StepRefused):
-            client.step(key, task=elsewhere)
+            client.step(key, effect="pure", task=elsewhere)
 
 
 def test_an_event_may_have_a_long_key(api: StandIn) -> None:
@@ -127,7 +129,7 @@ def test_a_name_counts_within_its_step_or_tool_call() -> None:
 
     def handle(_: Task) -> None:
         for item in "ab":
-            sdk.step(f"item {item}")(partial(pay, item))
+            sdk.step(f"item {item}", effect="idempotent")(partial(pay, item))
             sdk.tool(pay, effect="idempotent")(item.upper())
             sdk.wait_for_event("next", item)
 
@@ -148,7 +150,7 @@ def test_a_second_try_is_the_same_step() -> None:
     def handle(_: Task) -> None:
         for _try in range(2):
             with contextlib.suppress(OSError):
-                sdk.step("item")(work)
+                sdk.step("item", effect="idempotent")(work)
                 break
 
     rehearsal.run(handle)
@@ -192,7 +194,9 @@ def test_a_task_in_flight_keeps_its_names_and_numbers(
         client.request_approval("Go on")
 
     def handle(_: Task) -> object:
-        return client.step("all")(lambda: [client.step("page")(int) for _ in range(3)])
+        return client.step("all", effect="pure")(
+            lambda: [client.step("page", effect="pure")(int) for _ in range(3)]
+        )
 
     attempts.run(as_an_older_sdk)
     attempts.approve()

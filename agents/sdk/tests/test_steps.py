@@ -38,8 +38,8 @@ def test_a_handler_goes_on_behind_its_finished_steps_wherever_it_dies() -> None:
     rehearsal = Rehearsal(events={"reviewed": {"by": "ann"}}, crash_after=("one", "two", "three"))
 
     def handle(task: Task) -> object:
-        one = rehearsal.sdk.step("one")(lambda: work.do("one", (1, 2)))
-        two = rehearsal.sdk.step("two")(lambda: work.do("two", one))
+        one = rehearsal.sdk.step("one", effect="pure")(lambda: work.do("one", (1, 2)))
+        two = rehearsal.sdk.step("two", effect="pure")(lambda: work.do("two", one))
         review = rehearsal.sdk.wait_for_event("reviewed", task.id)
         rehearsal.sdk.step("three", effect="once")(lambda: work.do("three"))
         assert review is not None
@@ -77,7 +77,7 @@ def test_a_block_saves_its_result_with_what_it_cost() -> None:
     seen: list[tuple[bool, object]] = []
 
     def handle(_: Task) -> object:
-        with rehearsal.sdk.step("summary") as step:
+        with rehearsal.sdk.step("summary", effect="pure") as step:
             if not step.done:
                 with rehearsal.sdk.spend("model", estimate="0.05") as spend:
                     settlement = step.save({"text": "short"}, spend, amount="0.02")
@@ -95,7 +95,10 @@ def test_names_that_come_again_are_counted() -> None:
     rehearsal = Rehearsal(crash_after=("page#2",))
 
     def handle(_: Task) -> list[int]:
-        return [rehearsal.sdk.step("page", numbered=True)(partial(int, it)) for it in range(3)]
+        return [
+            rehearsal.sdk.step("page", effect="pure", numbered=True)(partial(int, it))
+            for it in range(3)
+        ]
 
     assert rehearsal.run(handle) == [0, 1, 2]
     assert rehearsal.steps == {"page": 0, "page#2": 1, "page#3": 2}
@@ -131,7 +134,7 @@ def test_a_task_does_not_wait_while_one_of_its_steps_runs(
     rehearsal = Rehearsal(events={"go": 1})
 
     def handle(_: Task) -> None:
-        with rehearsal.sdk.step("outer"):
+        with rehearsal.sdk.step("outer", effect="idempotent"):
             leave(rehearsal.sdk)
 
     with pytest.raises(StepRefused, match="step outer is still running") as refused:
@@ -147,7 +150,7 @@ def test_people_are_not_asked_about_a_step_while_another_runs() -> None:
         raise TimeoutError("paid, but the answer was lost")
 
     def handle(_: Task) -> None:
-        with rehearsal.sdk.step("outer"):
+        with rehearsal.sdk.step("outer", effect="idempotent"):
             with contextlib.suppress(TimeoutError):
                 rehearsal.sdk.step("pay", effect="once")(pay)
             rehearsal.sdk.step("pay", effect="once")(pay)
@@ -174,8 +177,8 @@ def test_async_handlers_have_steps_as_well() -> None:
         return work.do("one", 7)
 
     async def handle(_: Task) -> object:
-        first = await rehearsal.async_sdk.step("one")(one)
-        async with rehearsal.async_sdk.step("two") as step:
+        first = await rehearsal.async_sdk.step("one", effect="pure")(one)
+        async with rehearsal.async_sdk.step("two", effect="pure") as step:
             if not step.done:
                 await step.save_async(work.do("two", first))
         await rehearsal.async_sdk.wait_for_event("go")
@@ -185,11 +188,24 @@ def test_async_handlers_have_steps_as_well() -> None:
     assert work.calls == ["one", "two"]
 
 
+@pytest.mark.parametrize("kind", ["sdk", "async_sdk"])
+def test_a_step_without_an_effect_ends_the_attempt_before_it_runs(kind: str) -> None:
+    rehearsal = Rehearsal()
+
+    def handle(_: Task) -> str:
+        with contextlib.suppress(Exception):
+            getattr(rehearsal, kind).step("send")(lambda: pytest.fail("it ran"))
+        return "sent"
+
+    with pytest.raises(TypeError, match=r"""state its effect, as in sdk.step\('send', effect="""):
+        rehearsal.run(handle)
+
+
 def test_a_step_that_raises_is_not_done(api: StandIn) -> None:
     with Client(api.url, "dva_x") as client:
         task = make_task()
         api.script("begin", json_answer(status="RUNNING", tries=1))
-        with pytest.raises(ZeroDivisionError), client.step("half", task=task):
+        with pytest.raises(ZeroDivisionError), client.step("half", effect="pure", task=task):
             _ = 1 / 0
     assert "ZeroDivisionError" in api.asked("fail")[0]["error"]
     assert not api.asked("complete")
@@ -211,7 +227,7 @@ def test_a_step_that_is_cancelled_while_it_begins_does_not_run_on(
     api.script("begin", json_answer(status="RUNNING", tries=1))
 
     async def enter(client: Client) -> None:
-        async with client.step("late", task=make_task()):
+        async with client.step("late", effect="pure", task=make_task()):
             pytest.fail("nobody waits for it any more")
 
     async def cancel(client: Client) -> None:
@@ -299,13 +315,13 @@ def test_what_makes_no_sense_is_refused(api: StandIn) -> None:
     with Client(api.url, "dva_x") as client:
         task = make_task()
         with pytest.raises(RuntimeError, match="no current task"):
-            client.step("one")
+            client.step("one", effect="pure")
         with pytest.raises(ValueError, match="effect must be"):
             client.step("one", effect="twice", task=task)
         with pytest.raises(ValueError, match="200 characters"):
-            client.step("x" * 201, task=task)
+            client.step("x" * 201, effect="pure", task=task)
         api.script("begin", json_answer(status="RUNNING", tries=1))
         with pytest.raises(ValueError, match="store it elsewhere"):
-            client.step("large", task=task)(lambda: "x" * 1024 * 1024)
+            client.step("large", effect="pure", task=task)(lambda: "x" * 1024 * 1024)
         with pytest.raises(ValueError, match="zone"):
             client.sleep_until(datetime(2030, 1, 1), task=task)

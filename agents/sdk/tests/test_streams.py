@@ -65,7 +65,7 @@ def nested_parts(sdk: Client) -> None:
 
     sdk.stream({"type": "start", "messageId": str(uuid.uuid4())})
     say("a")
-    sdk.step("step")(lambda: sdk.tool(say, effect="idempotent")("b"))
+    sdk.step("step", effect="pure")(lambda: sdk.tool(say, effect="idempotent")("b"))
     outer()
     say("e")
     sdk.ask("Outside?")
@@ -220,7 +220,7 @@ def test_a_stream_over_its_limit_fails_the_task_but_keeps_the_step(
                 client.stream("x" * 250_000)
 
     task = create("Hello", max_retries=3)
-    client.run(lambda _: client.step("flood")(flood), max_tasks=1)
+    client.run(lambda _: client.step("flood", effect="pure")(flood), max_tasks=1)
     with pytest.raises(NoResult, match="16 MiB"):
         task.result(60)
     assert admin.steps_done(task.id) == {"flood"}

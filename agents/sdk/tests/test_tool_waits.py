@@ -73,7 +73,11 @@ def test_parallel_calls_wait_in_place_even_inside_a_step(client: Client, finish:
     async def both() -> object:
         return await asyncio.gather(send("ada"), send("bob"))
 
-    assert finish(lambda _: client.step("both")(both)) == (["ada", "bob"], 1, 2)
+    assert finish(lambda _: client.step("both", effect="idempotent")(both)) == (
+        ["ada", "bob"],
+        1,
+        2,
+    )
 
 
 def test_a_rejection_ends_a_wait_in_place(client: Client, finish: Finish) -> None:
@@ -167,7 +171,7 @@ def test_a_refused_wait_inside_a_tool_cannot_be_swallowed() -> None:
             harness.sdk.wait_for_event("reply")
 
     with pytest.raises(ValueError, match="still running"):
-        harness.run(lambda _: harness.sdk.step("outer")(wait))
+        harness.run(lambda _: harness.sdk.step("outer", effect="idempotent")(wait))
 
 
 def _refunds(client: Client, tool: str) -> Callable[[Task], object]:

@@ -269,10 +269,14 @@ def test_what_ran_inside_a_replayed_call_is_not_taken_for_a_later_call(
     draw = client.tool(numbers.__next__, name="draw", effect="idempotent")
 
     def both() -> list[int]:
-        return [draw(), client.step("draw")(numbers.__next__)]
+        return [draw(), client.step("draw", effect="pure")(numbers.__next__)]
 
     seen = twice(
-        lambda: [client.step("outer")(draw), *client.tool(both, effect="idempotent")(), *both()]
+        lambda: [
+            client.step("outer", effect="idempotent")(draw),
+            *client.tool(both, effect="idempotent")(),
+            *both(),
+        ]
     )
     assert seen == [[0, 1, 2, 3, 4]] * 2
 
@@ -491,7 +495,7 @@ def test_the_harness_approves_rejects_and_crashes() -> None:
 def test_an_approval_inside_a_step_is_refused(admin: Admin, agent: Agent, client: Client) -> None:
     tool = client.tool(len, approval=True)
     task_id = admin.create_task(agent)
-    client.run(lambda _: client.step("outer")(lambda: tool("a")), 1)
+    client.run(lambda _: client.step("outer", effect="idempotent")(lambda: tool("a")), 1)
     assert admin.task(task_id)["status"] == "FAILED"
     assert "outside of steps" in admin.task(task_id)["last_error"]
 
@@ -530,5 +534,5 @@ def test_a_task_is_not_done_if_a_call_could_not_ask_for_approval(
             send()
 
     task_id = admin.create_task(agent, max_retries=0)
-    client.run(lambda _: client.step("outer")(outer), 1)
+    client.run(lambda _: client.step("outer", effect="idempotent")(outer), 1)
     assert admin.task(task_id)["status"] == "FAILED"

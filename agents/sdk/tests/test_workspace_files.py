@@ -212,7 +212,7 @@ def test_the_harness_restores_a_workspace_after_crashes_and_approvals() -> None:
 
     def handle(_: Task) -> object:
         folder = sdk.workspace()
-        sdk.step("first")(lambda: sh(folder, "echo 1 >> a"))
+        sdk.step("first", effect="idempotent")(lambda: sh(folder, "echo 1 >> a"))
         sdk.tool(lambda: sh(folder, "echo 2 >> a"), name="edit", effect="idempotent")()
         return sdk.tool(lambda: sh(folder, "cat a"), name="push", approval=True)()
 

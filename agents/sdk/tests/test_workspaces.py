@@ -73,7 +73,7 @@ def test_an_approved_call_finds_the_changes_of_calls_and_steps(
         assert os.listdir(folder) == []
         sh(folder, "printf 0 > a; touch checkout old")
         shell.run("printf 1 >> a; mv old new")
-        client.step("edit")(lambda: shell.plain("printf 2 >> a"))
+        client.step("edit", effect="idempotent")(lambda: shell.plain("printf 2 >> a"))
         with contextlib.suppress(Exception):
             shell.run("printf 3 >> a; false")
         return shell.push("cat a new")
@@ -90,7 +90,9 @@ def test_a_step_that_failed_runs_again_without_its_first_change(
     def handle(task: Task) -> object:
         client.workspace()
         try:
-            client.step("edit")(lambda: shell.plain(f"touch {task.attempt}; test -f 2"))
+            client.step("edit", effect="idempotent")(
+                lambda: shell.plain(f"touch {task.attempt}; test -f 2")
+            )
         except Exception:
             return client.give_back(task)
         return shell.push("ls")
@@ -106,7 +108,7 @@ def test_a_conflict_fails_the_task_even_if_it_is_caught(
     def handle(task: Task) -> None:
         sh(client.workspace(), f"echo {task.attempt} > app.py")
         with contextlib.suppress(Exception):
-            client.step("edit")(lambda: shell.plain("echo x >> app.py"))
+            client.step("edit", effect="idempotent")(lambda: shell.plain("echo x >> app.py"))
         with contextlib.suppress(Exception):
             shell.push("true")
         client.complete(task)
@@ -122,7 +124,7 @@ def test_with_other_files_only_steps_and_tools_without_files_are_replayed(
         sh(client.workspace(), f"echo {task.attempt} > a")
         results = [
             shell.run("cat a; touch made-$(cat a)"),
-            client.step("copy")(lambda: shell.plain("tee b < a")),
+            client.step("copy", effect="idempotent")(lambda: shell.plain("tee b < a")),
             client.tool(shell.plain, workspace=False, effect="idempotent")("tee c < a"),
         ]
         client.request_approval("go on", workspace=False)
@@ -181,7 +183,7 @@ def test_parallel_tools_and_steps_are_replayed_in_their_recorded_order(
         if kinds[number] == "t":
             await shell.run_async(f"printf {number} >> a")
             return
-        async with client.step(f"append {number}") as step:
+        async with client.step(f"append {number}", effect="idempotent") as step:
             if not step.done:
                 await shell.awaited(f"printf {number} >> a")
 
@@ -211,7 +213,7 @@ def test_steps_that_return_coroutines_take_turns(
     client: Client, attempts: Attempts, shell: Shell
 ) -> None:
     def append(text: str) -> Any:
-        return client.step(text)(lambda: shell.awaited(f"printf {text} >> a"))
+        return client.step(text, effect="idempotent")(lambda: shell.awaited(f"printf {text} >> a"))
 
     async def handle(_: Task) -> object:
         client.workspace()
@@ -249,7 +251,7 @@ def test_a_nested_change_belongs_to_the_outer_work_too(
 
         client.workspace()
         if kind == "step":
-            client.step("outer")(outer)
+            client.step("outer", effect="idempotent")(outer)
         else:
             client.tool(outer, workspace=kind == "tool", effect="idempotent")()
         return shell.push("cat a")
@@ -392,10 +394,10 @@ def test_a_step_from_before_the_workspace_is_not_replayed_in_it(
     client: Client, attempts: Attempts
 ) -> None:
     def handle(task: Task) -> None:
-        client.step("plan")(list)
+        client.step("plan", effect="pure")(list)
         if task.attempt > 1:
             client.workspace()
-        client.step("edit")(list)
+        client.step("edit", effect="idempotent")(list)
         client.request_approval("go on")
 
     assert "step edit cannot be replayed: it ran before" in attempts.error(handle)
@@ -467,7 +469,7 @@ def test_what_a_replay_would_skip_is_refused(
     def handle(_: Task) -> None:
         with contextlib.suppress(Exception):
             if "setup" in place:
-                client.workspace(setup=lambda _: client.step("clone")(list))
+                client.workspace(setup=lambda _: client.step("clone", effect="idempotent")(list))
             shell.run("true")
 
     assert place in attempts.run(handle)["last_error"]
@@ -482,7 +484,7 @@ def test_a_change_cannot_be_replayed_before_its_workspace_is_open(
             client.workspace()
         if kind == "tool":
             shell.run("touch a")
-        client.step("edit")(lambda: shell.plain("touch b"))
+        client.step("edit", effect="idempotent")(lambda: shell.plain("touch b"))
         client.workspace()
         client.request_approval("go on")
 
@@ -609,7 +611,7 @@ def test_a_confirmed_call_keeps_the_changes_that_a_later_step_saw(
         client.workspace()
         with contextlib.suppress(asyncio.CancelledError):
             await edit()
-        seen = client.step("list")(lambda: shell.plain("ls"))
+        seen = client.step("list", effect="pure")(lambda: shell.plain("ls"))
         return client.give_back(task) if task.attempt == 1 else [seen, shell.plain("ls")]
 
     attempts.run(handle)

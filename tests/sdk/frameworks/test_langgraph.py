@@ -90,7 +90,7 @@ def test_work_between_two_interrupts_is_done_once(runs: Runs) -> None:
     def node() -> list[Any]:
         first = interrupt("First?")
         runs.pay("Ada")
-        runs.sdk.step("again")(lambda: runs.pay("Ada"))
+        runs.sdk.step("again", effect="idempotent")(lambda: runs.pay("Ada"))
         subgraph(lambda: runs.pay("Bob"), checkpointer=False)()
         found = runs.sdk.step("mail", effect="once")(lambda: runs.paid.append("mail") or [])
         found += [first, runs.sdk.ask("Why?")]
@@ -135,7 +135,7 @@ def test_parallel_interrupts_keep_their_answers(runs: Runs) -> None:
 
 
 def test_parallel_nodes_cannot_share_a_step(runs: Runs) -> None:
-    graph = parallel(lambda name: runs.sdk.step("pay")(lambda: name), "a", "b")
+    graph = parallel(lambda name: runs.sdk.step("pay", effect="pure")(lambda: name), "a", "b")
     assert "a unique name" in runs.finish(graph)
 
 
@@ -151,7 +151,7 @@ def test_an_approved_draft_is_not_written_again(runs: Runs, world: World) -> Non
     def draft() -> str:
         return runs.model(task_in_hand()).invoke(script.id).type
 
-    graph = chain(lambda: interrupt(runs.sdk.step("draft")(draft)))
+    graph = chain(lambda: interrupt(runs.sdk.step("draft", effect="pure")(draft)))
     assert (runs.finish(graph, answers={"ai": True}), len(script.requests)) == ([True], 1)
     assert "n0 calls a model before interrupt()" in runs.finish(chain(lambda: interrupt(draft())))
 
@@ -215,7 +215,7 @@ def test_graphs_that_cannot_be_replayed_fail_their_task(runs: Runs) -> None:
 
     for cause, graph in {
         "inside tool asks": chain(runs.sdk.tool(asks, effect="once")),
-        "inside step s": chain(lambda: [runs.sdk.step("s")(asks)]),
+        "inside step s": chain(lambda: [runs.sdk.step("s", effect="pure")(asks)]),
         "stopped at node n1": chain(int, int, interrupt_before=["n1"]),
         "checkpointer=True": chain(subgraph(int, checkpointer=True)),
         "no checkpointer": chain(int, checkpointer=None),
@@ -238,7 +238,7 @@ def test_a_workspace_has_each_change_once(runs: Runs) -> None:
 
     def node() -> None:
         runs.sdk.tool(add, effect="idempotent")("a")
-        runs.sdk.step("b")(lambda: add("b"))
+        runs.sdk.step("b", effect="idempotent")(lambda: add("b"))
         outer()
 
     graph = chain(node, lambda: interrupt("Go?"), read)
@@ -248,7 +248,7 @@ def test_a_workspace_has_each_change_once(runs: Runs) -> None:
 
 def test_a_loop_asks_the_same_question_each_time(runs: Runs) -> None:
     def pay(name: str) -> None:
-        runs.sdk.step(name, numbered=True)(lambda: runs.pay(name))
+        runs.sdk.step(name, effect="idempotent", numbered=True)(lambda: runs.pay(name))
 
     def node(_: State) -> Any:
         pay("Ada")

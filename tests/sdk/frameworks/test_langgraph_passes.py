@@ -93,7 +93,7 @@ def test_a_subgraph_gets_no_result_of_an_item_that_is_gone(runs: Runs) -> None:
 def test_subgraphs_in_turn_need_the_same_input(runs: Runs, has_step: bool) -> None:
     async def work() -> list[str]:
         mark = uuid.uuid4().hex
-        mark = runs.sdk.step("mark")(lambda: mark) if has_step else mark
+        mark = runs.sdk.step("mark", effect="pure")(lambda: mark) if has_step else mark
         return [await asyncio.create_task(review(it, mark)) for it in ITEMS]
 
     result = finish(runs, work)
@@ -164,7 +164,7 @@ def test_a_reference_from_a_step_is_paid_once(runs: Runs) -> None:
     pay = payer(runs)
 
     def node() -> None:
-        pay("Ada", runs.sdk.step("reference")(lambda: str(uuid.uuid4())))
+        pay("Ada", runs.sdk.step("reference", effect="pure")(lambda: str(uuid.uuid4())))
         interrupt("Go?")
         pay("Bob", str(uuid.uuid4()))
 
@@ -199,7 +199,7 @@ def test_a_method_gets_no_result_of_another_object(runs: Runs, has_step: bool) -
         return [it for it in range(4) if it not in runs.paid]
 
     def node() -> None:
-        for number in runs.sdk.step("list")(unpaid) if has_step else unpaid():
+        for number in runs.sdk.step("list", effect="pure")(unpaid) if has_step else unpaid():
             if number == 2:
                 interrupt("Go?")
             Invoice(number).pay()

@@ -300,7 +300,7 @@ class AsyncAgentSDK(Tools):
         self,
         key: str,
         *,
-        effect: str = "idempotent",
+        effect: str | None = None,
         task: Task | None = None,
         read: Callable[[Any], Any] | None = None,
         numbered: bool = False,

@@ -114,7 +114,7 @@ async def converse() -> object:
 
 async def in_step() -> None:
     """Run the handler `inner` inside a step."""
-    await sdk.step("work")(HANDLERS[option("inner")])
+    await sdk.step("work", effect="idempotent")(HANDLERS[option("inner")])
 
 
 async def hear(reply: str) -> str:
@@ -128,7 +128,9 @@ async def chat() -> object:
     for turn in range(3):
         reply = (await Runner.run(build({}, option("extra", "")), messages)).final_output
         if option("in_step"):
-            answer = await sdk.step("hear", numbered=True)(partial(hear, reply))
+            answer = await sdk.step("hear", effect="idempotent", numbered=True)(
+                partial(hear, reply)
+            )
         else:
             answer = await sdk.ask(reply, key=option("key"))
         messages += [{"role": "assistant", "content": reply}, {"role": "user", "content": answer}]
@@ -207,7 +209,7 @@ async def delegate() -> None:
 async def remind_twice() -> None:
     """Create the same child in two steps, with a wait between them."""
     for name in ("first", "second"):
-        await sdk.step(name)(partial(create_sender, "A reminder"))
+        await sdk.step(name, effect="idempotent")(partial(create_sender, "A reminder"))
         await sdk.wait_for_children()
 
 

@@ -32,6 +32,10 @@ from devart._transport.calls import Calls
 _log = get_logger("devart.steps")
 
 _EFFECTS = frozenset({"pure", "idempotent", "once"})
+EFFECTS_EXPLAINED = (
+    '"pure" if it only reads, "idempotent" if running it twice does no harm, or "once" if it must '
+    "not be repeated, as with an email or a payment"
+)
 _MAX_KEY_CHARACTERS = 200
 _WEEK_SECONDS = 7 * 86_400.0
 _MAX_WAIT_SECONDS = 100 * 365 * 86_400.0
@@ -44,8 +48,8 @@ class Durable(Calls):
     results::
 
         def handle(task: Task) -> dict[str, object]:
-            text = sdk.step("fetch")(lambda: fetch(task.payload["url"]))
-            with sdk.step("summary") as step:
+            text = sdk.step("fetch", effect="pure")(lambda: fetch(task.payload["url"]))
+            with sdk.step("summary", effect="pure") as step:
                 if not step.done:
                     step.save(ask_the_model(text))
             review = sdk.wait_for_event("people.reviewed", key=task.id, timeout=86_400)
@@ -61,7 +65,7 @@ class Durable(Calls):
         self,
         key: str,
         *,
-        effect: str = "idempotent",
+        effect: str | None = None,
         task: Task[Any] | None = None,
         read: Callable[[Any], Any] | None = None,
         numbered: bool = False,
@@ -71,9 +75,9 @@ class Durable(Calls):
         Args:
             key: its name, up to 200 characters. It must be unique within the enclosing step or
                 tool call, unless the earlier step failed. In a loop, include the item's id.
-            effect: what running it twice after a crash would do: `pure` (only costs again),
-                `idempotent` (no harm) or `once` (irreversible). An unfinished `once` step needs
-                approval to run again.
+            effect: required. `pure` if the step only reads, `idempotent` if running it twice does
+                no harm, or `once` if it must not be repeated. After a crash or an error, a `once`
+                step needs approval to run again.
             task: None for the running handler's task.
             read: converts the stored JSON to the step's result, on the first run and on replay,
                 such as `ChatCompletion.model_validate`. Without it the result is plain JSON.
@@ -83,8 +87,17 @@ class Durable(Calls):
         Raises:
             RuntimeError: there is no current task.
             StepRefused: the name is repeated. It is raised before the step runs.
+            TypeError: the effect is missing. This ends the attempt, even if it is caught.
             ValueError: the effect or the key is invalid.
         """
+        if effect is None:
+            error = TypeError(
+                f'step {key!r} must state its effect, as in sdk.step({key!r}, effect="once"): '
+                f"{EFFECTS_EXPLAINED}"
+            )
+            # In a tool, a framework would hand the error to the model and carry on.
+            current = task or task_in_hand()
+            raise current.attempt_state.interrupt(error) if current else error
         if effect not in _EFFECTS:
             raise ValueError(f"effect must be one of {', '.join(sorted(_EFFECTS))}")
         if read is not None:

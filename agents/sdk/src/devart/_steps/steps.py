@@ -70,11 +70,11 @@ class Step:
 
     Call it with a function, which runs unless an earlier attempt finished the step::
 
-        page = sdk.step("fetch")(lambda: fetch(url))
+        page = sdk.step("fetch", effect="pure")(lambda: fetch(url))
 
     Or use it as a block. `save` stores the result and settles a hold in one transaction::
 
-        with sdk.step("summary") as step:
+        with sdk.step("summary", effect="pure") as step:
             if not step.done:
                 with sdk.spend("gpt", estimate="0.05") as spend:
                     response = call_the_model(text)
@@ -83,8 +83,8 @@ class Step:
 
     - A block that ends without `save` saves None. One that raises records the error and runs again
       in the next attempt; with `effect="once"` that needs approval.
-    - In a coroutine, use `async with` and `save_async`, or `await sdk.step("k")(f)` where `f` is
-      async or returns an awaitable.
+    - In a coroutine, use `async with` and `save_async`, or await the step's call with a function
+      that is async or returns an awaitable.
     - Waits and approvals belong between steps. Inside one they raise `StepRefused`. Beside one,
       in another thread or asyncio task, they let it finish first.
 

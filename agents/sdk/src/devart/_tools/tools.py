@@ -15,7 +15,7 @@ from devart._core.models import Task
 from devart._core.reruns import Effect, recall, reruns
 from devart._core.task_in_hand import task_in_hand
 from devart._logs.append import TaskLogs
-from devart._steps.durable import _EFFECTS
+from devart._steps.durable import _EFFECTS, EFFECTS_EXPLAINED
 from devart._tools.call import ToolCall
 from devart._tools.permit import Permit
 from devart._tools.rerun_call import RerunCall
@@ -24,10 +24,6 @@ from devart._tools.values import Values
 
 _F = TypeVar("_F", bound=Callable[..., Any])
 _MARK = "_devart_tool"
-EFFECTS_EXPLAINED = (
-    '"pure" if it only reads, "idempotent" if running it twice does no harm, or "once" if it must '
-    "not be repeated, as with an email or a payment"
-)
 
 
 class Tools:

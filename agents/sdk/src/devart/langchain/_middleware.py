@@ -19,7 +19,8 @@ from langchain_core.tracers.context import register_configure_hook
 from devart._core.task_in_hand import task_in_hand
 from devart._core.threads import in_thread
 from devart._money.gateway import tool_servers
-from devart._tools.tools import EFFECTS_EXPLAINED, Tools, is_wrapped
+from devart._steps.durable import EFFECTS_EXPLAINED
+from devart._tools.tools import Tools, is_wrapped
 from devart.langchain._wrappers import around, refusal
 
 _guard: ContextVar[Any] = ContextVar("devart_guard", default=None)

@@ -31,7 +31,7 @@ def rewind(
     empty = empty_checkpoint()
     head = (latest.checkpoint if latest else empty)["id"]
     found: dict[str, Any] = {"checkpoint": head, "is_new": latest is None, "task": task.id}
-    start = client.step(f"start of thread {name}", numbered=True)(lambda: found)
+    start = client.step(f"start of thread {name}", effect="pure", numbered=True)(lambda: found)
     # A fork replays the step, so it shares its original's origin.
     marks = {"devart_origin": start["task"], "devart_attempt": f"{task.id} {task.attempt}"}
     if written.get("devart_attempt") == marks["devart_attempt"]:

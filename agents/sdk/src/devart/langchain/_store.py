@@ -82,9 +82,9 @@ class RecordedStore(BaseStore):
         targets = [
             (it.namespace, it.key, it.value is None) if isinstance(it, PutOp) else it for it in ops
         ]
-        kind = "write" if _writes(ops) else "read"
+        kind, effect = ("write", "idempotent") if _writes(ops) else ("read", "pure")
         name = f"store {kind} {self._nodes.unique_name(ascii(targets))}"
-        return self._client.step(name, task=self._task, numbered=True)
+        return self._client.step(name, effect=effect, task=self._task, numbered=True)
 
     def _record(self, ops: list[Op], results: list[Result]) -> dict[str, Any]:
         return {"written": _digest(ops), "results": self._dump(results)}
