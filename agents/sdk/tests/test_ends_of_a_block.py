@@ -295,6 +295,7 @@ def test_what_else_tells_a_cost_and_is_cancelled_before_it_begins_has_told_it(
                 sdk.step("s", effect="pure", task=task) as step,
                 sdk.spend("s", estimate="0.4", task=task) as spend,
             ):
+                assert not step.done
                 telling = (
                     step.save_async("result", spend, amount="0.1")
                     if way == "save"

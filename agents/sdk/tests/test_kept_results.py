@@ -69,8 +69,14 @@ def test_what_is_wrong_with_the_money_does_not_cost_the_result(api: StandIn, sta
     api.script("settle", _SETTLED)
     with Client(api.url, "dva_x") as client:
         step = client.step("think", effect="pure", task=make_task())
-        with pytest.raises(Exception, match="wrong"), step, client.spend("s", estimate=1) as spend:
-            step.save("an answer", spend, usage={"unknown": 1})
+
+        def think() -> None:
+            with step, client.spend("s", estimate=1) as spend:
+                assert not step.done
+                step.save("an answer", spend, usage={"unknown": 1})
+
+        with pytest.raises(Exception, match="wrong"):
+            think()
         assert (step.done, step.result) == (True, "an answer")
     with_money, alone = api.asked("complete")
     assert with_money["hold_id"] == "h"
@@ -83,6 +89,7 @@ def test_a_step_that_is_saved_twice_keeps_its_first_result() -> None:
 
     def handle(_: Task) -> object:
         with rehearsal.sdk.step("think", effect="pure") as step:
+            assert not step.done
             step.save("first")
             with rehearsal.sdk.spend("model", estimate="1") as spend:
                 step.save("second", spend, amount="0.2")

@@ -55,6 +55,7 @@ def test_kinds_without_a_price_are_billed_as_input_and_output(
             client.step("ask", effect="pure") as step,
             client.spend(service_id, estimate="0.2") as spend,
         ):
+            assert not step.done
             response = call(api)
             step.save(response, spend, usage=response.usage)
 

@@ -14,10 +14,11 @@ from functools import partial
 from typing import Any
 
 import pytest
+from admin import Admin, Agent
 from flaky_server import Answer, problem
 from stand_in import Request, StandIn, json_answer
 
-from devart import AgentSDK, Client, StepRefused, Task, TaskWaits, TooMany
+from devart import AgentSDK, Client, Step, StepRefused, Task, TaskWaits, TooMany
 from devart._steps.durable import Durable
 from devart.testing import Rehearsal, make_task
 
@@ -89,6 +90,63 @@ def test_a_block_saves_its_result_with_what_it_cost() -> None:
     assert rehearsal.run(handle) == {"text": "short"}
     assert rehearsal.spent_usd == Decimal("0.02")
     assert seen == [(True, {"text": "short"})]
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize("checks", [False, True])
+def test_a_block_before_a_wait_sends_one_email(checks: bool, is_async: bool) -> None:
+    rehearsal, work = Rehearsal(), Work()
+
+    def send(step: Step) -> None:
+        if not (checks and step.done):
+            work.do("send")
+
+    def handle(_: Task) -> None:
+        with rehearsal.sdk.step("send", effect="once") as step:
+            send(step)
+        rehearsal.sdk.wait_for_event("reply")
+
+    async def handle_async(_: Task) -> None:
+        async with rehearsal.async_sdk.step("send", effect="once") as step:
+            send(step)
+        await rehearsal.async_sdk.wait_for_event("reply")
+
+    refused = pytest.raises(StepRefused, match=r"if not step\.done")
+    with contextlib.nullcontext() if checks else refused:
+        rehearsal.run(handle_async if is_async else handle)
+    assert work.calls == ["send"]
+    assert (rehearsal.attempts, list(rehearsal.steps)) == ((2, ["send"]) if checks else (1, []))
+
+
+def test_a_block_that_saves_without_a_check_is_paid_and_ends_the_attempt() -> None:
+    rehearsal = Rehearsal()
+
+    def handle(_: Task) -> None:
+        step = rehearsal.sdk.step("summary", effect="pure")
+        assert not step.done  # Before the block, it is false in every attempt.
+        with contextlib.suppress(Exception), step, rehearsal.sdk.spend("m", estimate=1) as spend:
+            step.save("short", spend, amount="0.02")
+
+    with pytest.raises(StepRefused, match="does not check"):
+        rehearsal.run(handle)
+    assert (rehearsal.steps, rehearsal.spent_usd) == ({}, Decimal("0.02"))
+
+
+def test_a_retry_asks_before_a_once_block_without_a_check_runs_again(
+    admin: Admin, agent: Agent, client: Client
+) -> None:
+    work = Work()
+
+    def handle(_: Task) -> None:
+        with client.step("send", effect="once"):
+            work.do("send")
+
+    task_id = admin.create_task(agent)
+    client.run(handle, 1)
+    assert admin.task(task_id)["status"] == "FAILED"
+    admin._send("POST", f"/api/tasks/{task_id}/retry", {})
+    client.run(handle, 1)
+    assert (admin.task(task_id)["status"], work.calls) == ("AWAITING_APPROVAL", ["send"])
 
 
 def test_names_that_come_again_are_counted() -> None:

@@ -220,8 +220,9 @@ class TaskFailed(Exception):
 class StepRefused(TaskFailed, ValueError):
     """A step cannot be saved, and a retry would only pay for it again.
 
-    Its result cannot be stored, its name is ambiguous, the task tried to wait inside it, or an
-    approver sent it back. If a handler lets this propagate, the task fails permanently.
+    Its result cannot be stored, its name is ambiguous, its block ignores `done`, the task tried to
+    wait inside it, or an approver sent it back. If a handler lets this propagate, the task fails
+    permanently.
     """
 
     def __init__(self, message: str) -> None:

@@ -81,6 +81,8 @@ class Step:
                     step.save(response, spend, usage=response.usage)
         summary = step.result
 
+    - Python runs a block in every attempt, so its work must be under `if not step.done`. A block
+      that has not read `done` when it saves or ends raises `StepRefused`.
     - A block that ends without `save` saves None. One that raises records the error and runs again
       in the next attempt; with `effect="once"` that needs approval.
     - In a coroutine, use `async with` and `save_async`, or await the step's call with a function
@@ -90,7 +92,6 @@ class Step:
 
     Attributes:
         key: the step's name in its task, such as `pay`, `pay in item 7` or `page#2`.
-        done: whether the step is finished and `result` is set.
         result: its result as JSON, or as `read` converted it. It is the same in every attempt.
         tries: how often it was started.
         saved_usd: dollars that an earlier attempt paid for it.
@@ -108,10 +109,11 @@ class Step:
         naming: Naming,
     ) -> None:
         self.key = key
-        self.done = False
         self.result: Any = None
         self.tries = 0
         self.saved_usd: Decimal | None = None
+        self._is_done = False
+        self._was_checked = False
         self._api = api
         self._task = task
         self._effect = effect
@@ -125,6 +127,12 @@ class Step:
         self._for_reruns: list[Any] = []
         task.attempt_state.note_step(key)
 
+    @property
+    def done(self) -> bool:
+        """Whether the step is finished and `result` is set."""
+        self._was_checked = True
+        return self._is_done
+
     def __enter__(self) -> Step:
         self._work.enter()
         self._permit = None
@@ -132,6 +140,7 @@ class Step:
             return when_idle(self._task, self._start)
 
     def _start(self) -> Step:
+        self._was_checked = False
         if self._for_reruns:
             self._note_result(self._for_reruns[0])
             return self
@@ -167,7 +176,23 @@ class Step:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: object
     ) -> None:
-        if self.done:
+        if error is None and not self._was_checked:
+            # It stays unsaved, so a retry of a `once` step asks before the block runs again.
+            self._end(refusal := self._unchecked())
+            raise refusal
+        self._end(error)
+
+    def _unchecked(self) -> Exception:
+        return self._task.attempt_state.interrupt(
+            StepRefused(
+                f"the block of step {self.key!r} does not check step.done, so it would run again "
+                "in every attempt: put its work under `if not step.done:`, or call the step with "
+                "a function"
+            )
+        )
+
+    def _end(self, error: BaseException | None) -> None:
+        if self._is_done:
             return
         try:
             if error is None:
@@ -221,14 +246,14 @@ class Step:
             The settlement; None without `spend`.
 
         Raises:
-            StepRefused: `result` is not JSON serializable or is too large.
+            StepRefused: `result` cannot be stored, or the block has not read `done`.
             LeaseLost: the task's lease was lost, and nothing was saved or settled.
             Conflict, InvalidArgument, NotFound, TypeError, ValueError: the cost is missing or
                 cannot be settled. The result is saved.
         """
         if spend is None and not (amount is None and usage is None):
             raise ValueError("spend must be given when amount or usage is")
-        if self.done:
+        if self._is_done:
             _log.warning(
                 "step %s of task %s was already saved and keeps its first result",
                 self.key,
@@ -236,6 +261,8 @@ class Step:
             )
             return None if spend is None else spend.settle(amount, usage=usage)
         try:
+            if not self._was_checked:
+                raise self._unchecked()
             form, text = self._form_of(result)
             self._files.save_step(self.tries)
         except Exception:
@@ -245,7 +272,7 @@ class Step:
         try:
             return self._complete(form, spend, amount, usage)
         finally:
-            if self.done:
+            if self._is_done:
                 self._note_result(exact_json.decode(text))
 
     def save_async(
@@ -299,7 +326,7 @@ class Step:
         return self.result
 
     def _leave_unentered(self) -> None:
-        if not self.done:
+        if not self._is_done:
             self._fail(asyncio.CancelledError("cancelled before the step started"))
             self._work.finish()
 
@@ -374,7 +401,7 @@ class Step:
         self.result = stored if self._read is None else self._read(stored)
 
     def _note_done(self) -> None:
-        self.done = True
+        self._is_done = True
         self._work.finish()
         self._naming.names.note_done(self._naming.name)
 
