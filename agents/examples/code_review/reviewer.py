@@ -63,7 +63,7 @@ class Reviewer:
         if self._model is None:
             price = price_usd(pull)
             found = self._purse.buy(
-                task, "review", price, lambda: Bought(rules(pull, files), price)
+                task, "review", price, lambda: Bought([*map(asdict, rules(pull, files))], price)
             )
         else:
             model, question = self._model, ask_about(pull, files)
@@ -92,7 +92,9 @@ class Reviewer:
         """Return what is dangerous."""
         pull, files, unread = self._read(task)
         price = price_usd(pull)
-        found = self._purse.buy(task, "check", price, lambda: Bought(check(pull, files), price))
+        found = self._purse.buy(
+            task, "check", price, lambda: Bought([*map(asdict, check(pull, files))], price)
+        )
         return {"safe": not found and not unread, "findings": found}
 
     def _read(self, task: Task) -> tuple[PullRequest, tuple[ChangedFile, ...], list[Finding]]:

@@ -6,7 +6,6 @@ import threading
 import time
 import uuid
 from datetime import UTC, datetime
-from decimal import Decimal
 
 from admin import Admin, Agent
 
@@ -16,7 +15,7 @@ from devart import Client
 def test_a_claim_hands_out_the_task_with_a_lease(
     admin: Admin, agent: Agent, client: Client
 ) -> None:
-    payload = {"pull_number": 7, "weight": Decimal("0.1")}
+    payload = {"pull_number": 7, "weight": 0.1}
     task_id = admin.create_task(
         agent, title="Weigh it", description="exactly", priority="HIGH", payload=payload
     )

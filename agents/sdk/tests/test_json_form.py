@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
+import json
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from decimal import Decimal, DecimalException, Inexact, InvalidOperation, Rounded, localcontext
 from enum import Enum, IntEnum
@@ -13,10 +14,11 @@ from typing import Any, NamedTuple
 from uuid import UUID
 
 import pytest
+from admin import Agent
 from flaky_server import problem
 from stand_in import StandIn
 
-from devart import BudgetRefused, Client, json_form
+from devart import BudgetRefused, Client, Task, TaskHandle, TaskRecord, json_form
 from devart._core import exact_json
 from devart._core.text import first_not_storable
 from devart.testing import make_task
@@ -78,7 +80,6 @@ _NOON = datetime(2026, 11, 28, 12, tzinfo=UTC)
         (Level.HIGH, 3),
         ({3, 1, 2}, [1, 2, 3]),
         ({"b", "a"}, ["a", "b"]),
-        ({Colour.RED: 1, _ID: 2, 3: None}, {"red": 1, str(_ID): 2, "3": None}),
         (Pair(1, 2), [1, 2]),
         (Proxy(), {"a": 1}),
         pytest.param(10**6000, Decimal(10**6000), id="huge"),
@@ -102,7 +103,8 @@ def test_values_have_a_form(value: Any, form: Any) -> None:
     ("value", "reason"),
     [
         (datetime(2026, 11, 28), "without a time zone"),
-        ({1: "a", "1": "b"}, "duplicate key '1'"),
+        ({"stock": {7: 3}}, r"a key of the value\.stock has the type int.*str\(key\)"),
+        ({_ID: 1}, "has the type UUID"),
         ({(1, 2): 3}, "a key of the value"),
         (Finding, "a type is not JSON serializable"),
         (lambda: None, "a function is not JSON serializable"),
@@ -116,6 +118,57 @@ def test_values_have_a_form(value: Any, form: Any) -> None:
 def test_what_has_no_form_is_refused_with_its_place(value: Any, reason: str) -> None:
     with pytest.raises((TypeError, ValueError), match=reason):
         json_form(value)
+
+
+def test_keys_become_text_on_request() -> None:
+    form = json_form({Colour.RED: 1, _ID: 2, 3: None}, any_keys=True)
+    assert form == {"red": 1, str(_ID): 2, "3": None}
+    with pytest.raises(ValueError, match="duplicate key '1'"):
+        json_form({1: "a", "1": "b"}, any_keys=True)
+
+
+def test_a_result_or_a_payload_with_other_keys_than_strings_is_refused(api: StandIn) -> None:
+    api.offer()
+    with Client(api.url, "dva_key") as client:
+        client.run(lambda _: {7: 3}, max_tasks=1)
+        with pytest.raises(TypeError, match="a key of payload"):
+            client.create_task("T", payload={7: 3})
+        with pytest.raises(TypeError, match="a key of payload"):
+            client.emit_event("counted", {7: 3})
+    [failure] = api.asked("report-failure")
+    assert "write str(key)" in failure["error"]
+
+
+def test_the_fractions_of_a_users_json_are_floats_and_amounts_are_decimals(
+    create: Callable[..., TaskHandle], client: Client, agent: Agent
+) -> None:
+    data, seen = {"weights": [0.2]}, []
+
+    def handle(task: Task) -> object:
+        if task.title == "Child":
+            return task.payload
+        capabilities = [agent.capability]
+        client.create_task("Child", parent=task, payload=data, required_capabilities=capabilities)
+        [child] = client.wait_for_children()
+        client.emit_event("weighed", data, key=task.id)
+        event = client.wait_for_event("weighed", task.id)
+        answer = client.ask("Weights?", schema={"type": "object", "default": data})
+        seen.extend(
+            [task.payload, child.result, client.task(child.id).payload, event.payload, answer]
+        )
+        return data
+
+    task = create("Parent", payload=data)
+    client.run(handle, max_tasks=3)
+    question = task.question()
+    task.answer(question, data)
+    client.run(handle, max_tasks=1)
+    *_, end = task.stream()
+    seen += [question.schema["default"], task.result(), end.data["result"]]
+    assert [json.dumps(it) for it in seen] == ['{"weights": [0.2]}'] * 8
+    row = {"id": "t", "title": "T", "status": "TODO", "priority": "LOW", "attempt": 0}
+    record = TaskRecord.from_json({**row, "estimated_cost_usd": Decimal("0.2")})
+    assert record.estimated_cost_usd == Decimal("0.2")
 
 
 def test_a_value_nested_too_deeply_is_refused() -> None:

@@ -38,7 +38,7 @@ def test_characters_that_cannot_be_stored_do_not_cost_the_result() -> None:
     assert rehearsal.spent_usd == Decimal("0.7")
 
 
-@pytest.mark.parametrize("result", ["x" * 1_100_000, {"score": float("nan")}, object()])
+@pytest.mark.parametrize("result", ["x" * 1_100_000, object()])
 def test_a_result_that_cannot_be_kept_is_paid_as_told_and_not_again(
     api: StandIn, result: object
 ) -> None:

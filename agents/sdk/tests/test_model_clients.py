@@ -216,7 +216,7 @@ def test_a_completion_is_the_same_result_on_replay(api: StandIn, read: Any) -> N
     rehearsal.run(handle)
     first, replayed = results
     assert first == replayed
-    assert isinstance(replayed, dict if read is None else ChatCompletion)
+    assert isinstance(replayed, ChatCompletion)
     assert len(api.asked("completions")) == 1
 
 
@@ -239,5 +239,5 @@ def test_a_step_awaits_what_its_function_returns_also_on_replay(api: StandIn, ki
         await rehearsal.async_sdk.wait_for_event("later")
 
     rehearsal.run(handle)
-    assert [result["id"] for result in results] == ["chatcmpl-1"] * 2
+    assert [result.id for result in results] == ["chatcmpl-1"] * 2
     assert len(api.asked("completions")) == 2

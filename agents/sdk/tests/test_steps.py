@@ -47,8 +47,7 @@ def test_a_handler_goes_on_behind_its_finished_steps_wherever_it_dies() -> None:
         assert review.by.startswith("user:")
         return [two, review.payload["by"]]
 
-    # The same value in each attempt: a tuple is an array in JSON.
-    assert rehearsal.run(handle) == [[1, 2], "ann"]
+    assert rehearsal.run(handle) == [(1, 2), "ann"]
     assert work.calls == ["one", "two", "three"]
     assert rehearsal.attempts == 5
 

@@ -8,6 +8,7 @@ import inspect
 import re
 import subprocess
 import threading
+from collections import defaultdict
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
@@ -84,6 +85,10 @@ def twice(admin: Admin, agent: Agent, client: Client, short_pauses: None) -> Twi
         pytest.param("str", '"' * 4_000_000, id="nearly 8 MiB"),
         pytest.param("bytes", b"\x89PNG\0" * 180_000, id="an image"),
         ("Any", b"valid UTF-8"),
+        ("dict", {7: 3}),
+        ("Any", [{"stock": {7: {3}}, "pair": (1, 2.5)}]),
+        ("Any", {"price": Decimal("0.10"), "score": float("nan")}),
+        ("Any", Order(price=Decimal("1.50"), placed=datetime(2026, 1, 2))),
         ("Any", {1: (bytearray(b"\xff"), Order(price=Decimal(1), placed=datetime(2026, 1, 2)))}),
     ],
 )
@@ -100,6 +105,29 @@ def test_every_attempt_gets_the_same_result(
         True,
         True,
     ]
+
+
+def test_a_set_is_sorted_so_that_a_model_gets_the_same_text(client: Client, twice: Twice) -> None:
+    def tags() -> object:
+        return {"tags": {"b", "a"}}
+
+    assert twice(client.tool(tags, effect="pure")) == [{"tags": ["a", "b"]}] * 2
+
+
+def test_keys_that_cannot_be_restored_are_not_replayed_as_text() -> None:
+    harness, seen = Rehearsal(), []
+
+    @harness.sdk.tool(effect="pure")
+    def stock() -> object:
+        return defaultdict(lambda: 0, {7: 3})
+
+    def handle(_: Task) -> None:
+        seen.append(stock().get(7, 0))
+        harness.sdk.wait_for_event("later")
+
+    with pytest.raises(StepRefused, match=r"write str\(key\)"):
+        harness.run(handle)
+    assert seen == [3]
 
 
 @pytest.mark.parametrize(
@@ -520,7 +548,7 @@ def test_generated_defaults_make_no_new_call_and_subclasses_lose_no_field(
         return SentEmail(to=emails[0].to, server="smtp")
 
     first, second = twice(lambda: send([Email(to="a")]))
-    assert (len(sent), first["server"], first) == (1, "smtp", second)
+    assert (len(sent), first.server, first) == (1, "smtp", second)
 
 
 def test_a_task_is_not_done_if_a_call_could_not_ask_for_approval(

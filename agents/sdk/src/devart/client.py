@@ -37,6 +37,7 @@ from devart._sandbox.sandboxes import Sandboxes
 from devart._steps.approvals import Approvals
 from devart._steps.child_keys import child_without_key
 from devart._streams.streams import Streams, flush_stream_before
+from devart._tools import result_types
 from devart._tools.tools import Tools
 from devart._transport.answers import read_answer
 from devart._transport.completions import Completions
@@ -308,9 +309,25 @@ class Client(
         headers = {"Idempotency-Key": f"decline-{task.lease_token}"}
         return self._report_end(task, "POST", "decline", body, headers)
 
-    def json_form(self, value: object, name: str = "the value", *, escape: bool = False) -> Any:
+    def json_form(
+        self,
+        value: object,
+        name: str = "the value",
+        *,
+        escape: bool = False,
+        any_keys: bool = False,
+    ) -> Any:
         """Convert a value to JSON types with this client's `json_hook`; see `json_form`."""
-        return json_form(value, name, self._json_hook, escape=escape)
+        return json_form(value, name, self._json_hook, escape=escape, any_keys=any_keys)
+
+    def _is_plain(self, result: object) -> bool:
+        return result_types.is_plain(result, decimals=True)
+
+    def _typed_form(self, result: object) -> Any:
+        return result_types.typed_form(result)
+
+    def _from_typed_form(self, form: Any) -> Any:
+        return result_types.from_typed_form(form)
 
     def complete(self, task: Task, result: object = None) -> TaskState:
         """Complete a task with a JSON-serializable result; see `json_form`.

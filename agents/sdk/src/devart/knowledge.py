@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any, cast
 
 from devart._core import arguments
+from devart._core.floats import with_floats
 from devart._core.json_form import marked
 from devart._transport.calls import Calls
 
@@ -51,7 +52,7 @@ class Passage:
             headings=answer["headings"],
             content=answer["content"],
             source=answer.get("source"),
-            metadata=answer["metadata"],
+            metadata=with_floats(answer["metadata"]),
             trust=answer["trust"],
             score=float(answer["score"]),
             embedding_model=answer.get("embedding_model"),

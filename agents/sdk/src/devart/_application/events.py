@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
@@ -12,6 +11,7 @@ import httpx
 
 from devart._application.api import Api, given
 from devart._core import arguments, exact_json
+from devart._core.floats import with_floats
 from devart._core.models import parse_time
 from devart._transport.watch import Watch
 
@@ -48,9 +48,9 @@ class Question:
             id=row["id"],
             kind=row["kind"],
             text=row["text"],
-            schema=row["schema"],
+            schema=with_floats(row["schema"]),
             tool=row["tool"],
-            arguments=row["arguments"],
+            arguments=with_floats(row["arguments"]),
             expires_at=row["expires_at"] and parse_time(row["expires_at"]),
             server=row.get("connection", {}).get("server"),
         )
@@ -110,8 +110,7 @@ class Events(Watch[StreamEvent]):
         if b"data" not in fields:
             return None
         kind, text = fields[b"event"].decode(), fields[b"data"]
-        # Applications pass chunks on with `json.dumps`, which refuses a Decimal.
-        data = json.loads(text) if kind == "chunk" else exact_json.decode(text)
+        data = with_floats(exact_json.decode(text))
         if kind in ("status", "question"):  # Each connection repeats these.
             identity = data["id"] if kind == "question" else data
             if self._latest.get(kind) == identity:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import Generator, Iterable, Sequence
 from datetime import datetime
@@ -15,6 +14,7 @@ from devart._application.ending import Ending
 from devart._application.events import Events, Question, StreamEvent
 from devart._core import arguments
 from devart._core.errors import NoResult
+from devart._core.floats import with_floats
 from devart._core.models import TaskRecord
 from devart._core.usd import estimated_usd
 from devart._transport.answers import read_answer
@@ -234,7 +234,7 @@ class Tasks:
         filters = {"conversation": arguments.identifier("conversation", conversation)}
         if customer is not _UNFILTERED:
             filters["customer"] = arguments.identifier("customer", customer)
-        return self._api.pages("/api/transcripts", filters, _with_floats, limit)[::-1]
+        return self._api.pages("/api/transcripts", filters, with_floats, limit)[::-1]
 
     def list(
         self,
@@ -265,11 +265,6 @@ class Tasks:
 
     def _handle(self, row: Any) -> TaskHandle:
         return TaskHandle(self._api, row)
-
-
-def _with_floats(row: Any) -> dict[str, Any]:
-    """Replace each Decimal, which `json.dumps` refuses."""
-    return dict(json.loads(json.dumps(row, default=float)))
 
 
 def _open_question(output: Any) -> Question | None:

@@ -44,7 +44,7 @@ class TaskApi(Protocol):
     def decline(self, task: Task, error: str, *, for_now: bool = False) -> TaskState:
         """Hand back a task that the agent does not know, or cannot do at the moment."""
 
-    def json_form(self, value: object, name: str = "the value") -> Any:
+    def json_form(self, value: object, name: str = "the value", *, any_keys: bool = False) -> Any:
         """Return what a result or payload is sent as."""
 
     def heartbeat(
@@ -70,8 +70,24 @@ class StepApi(Protocol):
     `Client` has it, and says all about each method.
     """
 
-    def json_form(self, value: object, name: str = "the value", *, escape: bool = False) -> Any:
+    def json_form(
+        self,
+        value: object,
+        name: str = "the value",
+        *,
+        escape: bool = False,
+        any_keys: bool = False,
+    ) -> Any:
         """Return what a result is sent as."""
+
+    def _is_plain(self, result: object) -> bool:
+        """Return whether JSON keeps all of a result's types."""
+
+    def _typed_form(self, result: object) -> Any:
+        """Return a form that keeps them, or None if there is none."""
+
+    def _from_typed_form(self, form: Any) -> Any:
+        """Rebuild a result from that form."""
 
     def begin_step(self, task: Task, key: str, effect: str) -> StepPermit:
         """Ask whether a step is to be done."""

@@ -20,6 +20,20 @@ _MARK = f"decimal:{secrets.token_hex(16)}:"
 _MARKED_NUMBER = re.compile(f'"{_MARK}([^"]*)"')
 
 
+class TaggedNumber(Decimal):
+    """A number that keeps its text, in which an exponent of 0 tells its type.
+
+    As with SQL's approximate literals, `9.5e0` is a float. `5E0` is a `Decimal`. To any other
+    reader of JSON, they are 9.5 and 5.
+    """
+
+    def __init__(self, text: str) -> None:
+        self._text = text
+
+    def __str__(self) -> str:
+        return self._text
+
+
 def encode(value: object, hook: Hook | None = None) -> bytes:
     """Encode as compact UTF-8 JSON, in the form that `json_form` gives, a `Decimal` as a number.
 
@@ -63,7 +77,7 @@ def _integer(digits: str) -> int | Decimal:
 
 def _decimal(digits: str) -> Decimal:
     try:
-        return number(digits)
+        return TaggedNumber(digits) if digits.endswith(("e0", "E0")) else number(digits)
     except InvalidOperation:
         raise ValueError(f"the number {digits[:40]} is out of range") from None
 
@@ -71,7 +85,7 @@ def _decimal(digits: str) -> Decimal:
 def _mark_decimal(value: object) -> str:
     if not isinstance(value, Decimal):
         raise TypeError(f"a {type(value).__name__} is not JSON serializable")
-    return f"{_MARK}{value}"
+    return f"{_MARK}{value!s}"
 
 
 def _refuse_constant(name: str) -> NoReturn:

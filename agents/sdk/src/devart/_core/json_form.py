@@ -5,7 +5,7 @@
 | None, bool, str, int, finite float and Decimal | themselves, numbers exactly |
 | an enum's member | its value's form |
 | dataclass, Pydantic model | an object of its fields |
-| dict and other mappings | an object; keys become text, which arrays and objects cannot |
+| dict and other mappings | an object; its keys must be strings |
 | list, tuple | an array |
 | set, frozenset | an array in the order of its elements' JSON text |
 | datetime with a zone, date, time | ISO 8601 text |
@@ -40,7 +40,12 @@ _MAX_INT_BITS = 10_000
 
 
 def json_form(
-    value: object, name: str = "the value", hook: Hook | None = None, *, escape: bool = False
+    value: object,
+    name: str = "the value",
+    hook: Hook | None = None,
+    *,
+    escape: bool = False,
+    any_keys: bool = False,
 ) -> Any:
     """Convert a result or payload to None, bool, str, int, float, Decimal, list and dict.
 
@@ -52,16 +57,27 @@ def json_form(
         name: what error messages call it.
         hook: converts any other type, and raises `TypeError` if it cannot.
         escape: whether to escape NUL and lone surrogates instead of raising.
+        any_keys: whether a key such as 7 becomes "7" instead of raising. A lookup of 7 then misses.
 
     Raises:
-        TypeError: a part is not JSON serializable; the message gives its path.
+        TypeError: a part is not JSON serializable, or a key is not a string; the message gives its
+            path.
         ValueError: a number is not finite, a string cannot be stored, a datetime has no time zone,
             a key is duplicated, or the value contains itself.
     """
     try:
-        return _Form(hook, escape).of(value, name)
+        return _Form(hook, escape, any_keys).of(value, name)
     except RecursionError:
         raise ValueError(f"{name} is nested too deeply for JSON") from None
+
+
+def check_key(key: object, place: str) -> None:
+    """Raise `TypeError` for a key that JSON would turn into text, so that a lookup misses it."""
+    if not isinstance(key, str):
+        raise TypeError(
+            f"a key of {place} has the type {type(key).__name__}, but JSON has only strings as "
+            "keys: write str(key)"
+        )
 
 
 def marked(form: Any) -> Any:
@@ -80,9 +96,10 @@ class _FormArray(list[Any]):
 
 
 class _Form:
-    def __init__(self, hook: Hook | None, escape: bool) -> None:
+    def __init__(self, hook: Hook | None, escape: bool, any_keys: bool) -> None:
         self._hook = hook
         self._escape = escape
+        self._any_keys = any_keys
         self._open: set[int] = set()
 
     def of(self, value: Any, place: str) -> Any:
@@ -150,6 +167,8 @@ class _Form:
         return form
 
     def _key(self, key: object, place: str) -> str:
+        if not self._any_keys:
+            check_key(key, place)
         if isinstance(key, (tuple, frozenset)):
             raise TypeError(f"a key of {place} must be a string or a scalar, not an array")
         form = self.of(key, f"a key of {place}")

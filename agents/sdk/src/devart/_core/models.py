@@ -16,6 +16,7 @@ from typing import Any
 
 from devart._core.attempt import Attempt
 from devart._core.claimed_hold import ClaimedHold
+from devart._core.floats import with_floats
 from devart._core.lost_lease import LostLease
 from devart._core.pull_request import PullRequest
 from devart._core.step_names import StepNames
@@ -38,7 +39,7 @@ class Task[PayloadT = Any]:
     Attributes:
         id: the task's UUID.
         priority: CRITICAL, HIGH, MEDIUM or LOW.
-        payload: the task's input. JSON numbers with a fraction are `Decimal`.
+        payload: the task's input. JSON numbers with a fraction are floats.
         attempt: 1 at the first claim, one more at each later claim.
         lease_token: proof of the claim, sent with every report.
         lease_expires_at: the lease's end as of the claim or the last `extend_lease`. Heartbeats
@@ -87,7 +88,7 @@ class Task[PayloadT = Any]:
             title=row["title"],
             description=row.get("description"),
             priority=row["priority"],
-            payload=row.get("payload"),
+            payload=with_floats(row.get("payload")),
             attempt=int(row["attempt"]),
             lease_token=row["lease_token"],
             lease_expires_at=parse_time(row["lease_expires_at"]),
@@ -195,8 +196,8 @@ class TaskRecord:
             status=row["status"],
             priority=row["priority"],
             parent_task_id=row.get("parent_task_id"),
-            payload=row.get("payload"),
-            result=row.get("result"),
+            payload=with_floats(row.get("payload")),
+            result=with_floats(row.get("result")),
             attempt=int(row["attempt"]),
             last_error=row.get("last_error"),
             run_at=_optional_time(row.get("run_at")),
@@ -312,7 +313,7 @@ class Event:
         return cls(
             name=outcome["name"],
             key=outcome["key"],
-            payload=outcome.get("payload"),
+            payload=with_floats(outcome.get("payload")),
             at=parse_time(outcome["at"]),
             by=str(outcome["by"]),
         )
@@ -342,7 +343,7 @@ class Child:
             id=row["task_id"],
             title=row["title"],
             status=row["status"],
-            result=row.get("result"),
+            result=with_floats(row.get("result")),
             last_error=row.get("last_error"),
         )
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 from decimal import Decimal
 from functools import partial
+from types import NoneType
 from typing import Any, NoReturn, cast
 from urllib.parse import quote
 
@@ -79,8 +80,8 @@ class Durable(Calls):
                 no harm, or `once` if it must not be repeated. After a crash or an error, a `once`
                 step needs approval to run again.
             task: None for the running handler's task.
-            read: converts the stored JSON to the step's result, on the first run and on replay,
-                such as `ChatCompletion.model_validate`. Without it the result is plain JSON.
+            read: converts the result's JSON form, on the first run and on replay, such as
+                `Order.model_validate`. Without it the result keeps its types.
             numbered: lets the name repeat, as `page`, `page#2`. A replay finds such steps by their
                 order, which must never change, so they cannot repeat in threads or asyncio tasks.
 
@@ -222,9 +223,9 @@ class Durable(Calls):
         if (
             permit.status == "DONE"
             and headers is not None
-            and isinstance(permit.result, (dict, list))
+            and not isinstance(permit.result, (str, bool, NoneType))
         ):
-            # A stored idempotent response has lost the order of its keys.
+            # A stored idempotent response has lost the order of keys and the text of numbers.
             permit = self._call("POST", path, body, read=StepPermit.from_json)
         if permit.streamed:
             self._replay_stream(task, key)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import copy
 import inspect
 from collections.abc import Awaitable, Callable, Coroutine
 from decimal import Decimal
@@ -12,7 +11,6 @@ from functools import partial
 from types import TracebackType
 from typing import Any, NamedTuple, TypeVar, cast
 
-from devart._core import exact_json
 from devart._core.agent_api import StepApi
 from devart._core.attempt import Work
 from devart._core.errors import (
@@ -29,11 +27,11 @@ from devart._core.logs import get_logger
 from devart._core.models import Settlement, StepPermit, Task
 from devart._core.reruns import note_effect, pauses, reruns
 from devart._core.step_names import StepNames
-from devart._core.text import text_of
 from devart._core.threads import InThread
 from devart._money.provider_errors import gateway_refusal
 from devart._money.spend import Settle, Spend
 from devart._money.usage import Usage
+from devart._steps import stored_result
 from devart._steps.parallel import when_idle, when_idle_async
 from devart._worker.handler import describe_error
 from devart._workspaces.work_files import WorkFiles
@@ -41,12 +39,6 @@ from devart._workspaces.work_files import WorkFiles
 _log = get_logger("devart.steps")
 
 _T = TypeVar("_T")
-
-# Of the megabyte that the API takes, a little is for what is around the result.
-_MAX_RESULT_BYTES = 1024 * 1024 - 16 * 1024
-# Wraps the stored result of a plain function that returned an awaitable. A replay does not call
-# the function, so only this tells it to return an awaitable too.
-_AWAITED = "devart:awaited"
 
 
 class Naming(NamedTuple):
@@ -92,7 +84,7 @@ class Step:
 
     Attributes:
         key: the step's name in its task, such as `pay`, `pay in item 7` or `page#2`.
-        result: its result as JSON, or as `read` converted it. It is the same in every attempt.
+        result: a copy of its result, or what `read` made of it. It is the same in every attempt.
         tries: how often it was started.
         saved_usd: dollars that an earlier attempt paid for it.
     """
@@ -237,7 +229,8 @@ class Step:
         finished step keeps its first result.
 
         Args:
-            result: a JSON-serializable value of up to 1 MiB; see `json_form`.
+            result: data of up to 1 MiB, which keeps its types. If it contains an object that
+                cannot be rebuilt, its JSON form is saved; see `json_form`.
             spend: the `spend` block to settle in the same transaction.
             amount: with `spend`, the cost in dollars.
             usage: with `spend`, the usage instead; see `Spend.settle`.
@@ -263,7 +256,13 @@ class Step:
         try:
             if not self._was_checked:
                 raise self._unchecked()
-            form, text = self._form_of(result)
+            form = stored_result.write(
+                self._api,
+                self.key,
+                result,
+                as_json=self._read is not None,
+                is_awaited=self._is_awaited,
+            )
             self._files.save_step(self.tries)
         except Exception:
             if spend is not None:
@@ -273,7 +272,7 @@ class Step:
             return self._complete(form, spend, amount, usage)
         finally:
             if self._is_done:
-                self._note_result(exact_json.decode(text))
+                self._note_result(form)
 
     def save_async(
         self,
@@ -344,22 +343,6 @@ class Step:
                 self._note_failed()
             raise
 
-    def _form_of(self, result: object) -> tuple[Any, bytes]:
-        """Return what is kept of a result, also as text."""
-        name = f"the result of step {self.key!r}"
-        try:
-            form = self._api.json_form(result, name, escape=True)
-            form = {_AWAITED: form} if self._is_awaited else form
-            text = exact_json.encode(form)
-        except Exception as error:  # of the hook, or of the result itself
-            raise StepRefused(f"{name} cannot be saved: {text_of(error)}") from error
-        if len(text) > _MAX_RESULT_BYTES:
-            raise StepRefused(
-                f"{name} is {len(text)} bytes, over the limit of 1 MiB: store it elsewhere and "
-                "save a reference"
-            )
-        return form, text
-
     def _complete(
         self,
         form: Any,
@@ -393,12 +376,16 @@ class Step:
 
     def _note_result(self, stored: Any) -> None:
         if reruns.get():
-            self._for_reruns = [copy.deepcopy(stored)]
+            self._for_reruns = [stored]
             if self._work.is_once:
                 note_effect()
-        if isinstance(stored, dict) and stored.keys() == {_AWAITED}:
-            self._is_awaited, stored = True, stored[_AWAITED]
-        self.result = stored if self._read is None else self._read(stored)
+        self._is_awaited |= stored_result.is_awaited(stored)
+        try:
+            result = stored_result.read(self._api, self.key, stored, as_json=self._read is not None)
+        except StepRefused as error:
+            self._task.attempt_state.interrupt(error)
+            raise
+        self.result = result if self._read is None else self._read(result)
 
     def _note_done(self) -> None:
         self._is_done = True

@@ -58,7 +58,7 @@ class Streams(Calls):
             self._write(task, output, ready)
 
     def _write(self, task: Task[Any], output: Output, chunk: object) -> None:
-        form = self.json_form(chunk, "chunk", escape=True)
+        form = self.json_form(chunk, "chunk", escape=True, any_keys=True)
         if (size := size_of(form)) > _MAX_CHUNK_BYTES:
             form = short_chunk(form)
             if size_of(form) > _MAX_CHUNK_BYTES:

@@ -12,9 +12,11 @@ from collections.abc import Callable, Mapping
 from types import SimpleNamespace
 from typing import Any
 
+from devart._core.json_form import check_key
 from devart._core.logs import get_logger
 from devart._tools.injected import Injected
-from devart._tools.objects import FRAMEWORKS, attributes, is_record, package_of
+from devart._tools.objects import FRAMEWORKS, package_of
+from devart._tools.result_types import is_plain, parts_of, typed_form
 from devart._tools.signatures import signature_of
 from devart._tools.typed_json import Decoder, Encoder, is_scalar
 from devart._transport.calls import Calls
@@ -77,10 +79,8 @@ class Values:
 
         For anything but plain data that is `typed`: the typed form, or True if the text is that.
         """
-        if not (_is_content_and_artifact(result) or self._has_types(result, set())):
+        if (typed := self._typed(result, injected)) is None:
             return self._plain(result), {}
-        convert = functools.partial(self._client.json_form, name="result", escape=True)
-        typed = Encoder(self.home, injected.refer, convert).encode(result)
         try:
             return self._plain(result), {"typed": typed}
         except (TypeError, ValueError):
@@ -99,18 +99,31 @@ class Values:
         pair = (message, None)
         return pair if returns.startswith("tuple[") and _is_content_and_artifact(pair) else message
 
-    def _has_types(self, value: Any, seen: set[int]) -> bool:
-        """Return whether a value contains bytes, an image or one of a framework's own types."""
-        if is_scalar(value) or id(value) in seen:
-            return isinstance(value, (bytes, bytearray))
-        seen.add(id(value))
-        if {package_of(cls) for cls in type(value).__mro__} & {*FRAMEWORKS, "PIL"}:
-            return True
-        if isinstance(value, Mapping):
-            value = value.values()
-        elif not isinstance(value, (list, tuple, set, frozenset)):
-            value = attributes(value).values() if is_record(type(value), self.home) else ()
-        return any(self._has_types(item, seen) for item in value)
+    def _typed(self, result: object, injected: Injected) -> Any:
+        """Return the typed form of a result, or None if its JSON form is what is stored."""
+        if is_plain(result):
+            return None
+        parts = list(parts_of(result, self.home))
+        if _is_content_and_artifact(result) or any(map(_needs_types, parts)):
+            convert = functools.partial(self._client.json_form, name="result", escape=True)
+            return Encoder(self.home, injected.refer, convert).encode(result)
+        if self._is_as_annotated(result):
+            return None
+        keys = [key for it in parts if isinstance(it, Mapping) for key in it]
+        other_keys = [key for key in keys if not isinstance(key, str)]
+        # A set's order differs between processes, and a model must get the same text in each.
+        if not other_keys and any(isinstance(it, (set, frozenset)) for it in parts):
+            return None
+        if (typed := typed_form(result)) is None and other_keys:
+            check_key(other_keys[0], "result")
+        return typed
+
+    def _is_as_annotated(self, result: object) -> bool:
+        """Return whether the annotation restores a result, which then survives a moved class."""
+        with contextlib.suppress(TypeError, ValueError):
+            restored = self._read_plain(self._plain(result))
+            return bool(restored == result) and repr(restored) == repr(result)
+        return False
 
     def _plain(self, result: object) -> str:
         return json_text(self._form(result, "result"), "result")
@@ -137,7 +150,7 @@ class Values:
 
     def _form(self, value: object, name: str) -> Any:
         try:
-            return self._client.json_form(value, name, escape=True)
+            return self._client.json_form(value, name, escape=True, any_keys=True)
         except (TypeError, ValueError) as error:
             try:  # Frameworks accept Pydantic's types, such as URLs and naive datetimes.
                 return json.loads(_adapter(Any).dump_json(value, by_alias=True))
@@ -153,6 +166,13 @@ def json_text(form: object, name: str, *, sort_keys: bool = False) -> str:
     if len(text) > _MAX_BYTES:
         raise ValueError(f"{name} must be at most 8 MiB as JSON, not {len(text)} bytes")
     return text.decode()
+
+
+def _needs_types(part: object) -> bool:
+    """Return whether a value is bytes, an image or of one of a framework's own types."""
+    if is_scalar(part):
+        return isinstance(part, (bytes, bytearray))
+    return not {package_of(cls) for cls in type(part).__mro__}.isdisjoint({*FRAMEWORKS, "PIL"})
 
 
 def _is_content_and_artifact(result: object) -> bool:

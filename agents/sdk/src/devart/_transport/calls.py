@@ -34,8 +34,24 @@ class Calls:
     _volatile: frozenset[str]
     _no_effect_errors: tuple[type[Exception], ...]
 
-    def json_form(self, value: object, name: str = "the value", *, escape: bool = False) -> Any:
+    def json_form(
+        self,
+        value: object,
+        name: str = "the value",
+        *,
+        escape: bool = False,
+        any_keys: bool = False,
+    ) -> Any:
         """Return what a value is sent as; see `Client.json_form`."""
+        raise NotImplementedError
+
+    def _is_plain(self, result: object) -> bool:
+        raise NotImplementedError
+
+    def _typed_form(self, result: object) -> Any:
+        raise NotImplementedError
+
+    def _from_typed_form(self, form: Any) -> Any:
         raise NotImplementedError
 
     async def _in_thread(

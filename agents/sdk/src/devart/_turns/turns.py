@@ -10,6 +10,7 @@ from typing import Any, Literal
 
 from devart._core import arguments
 from devart._core.errors import StepRefused
+from devart._core.floats import with_floats
 from devart._core.json_form import marked
 from devart._core.models import Task
 from devart._core.task_in_hand import given_or_in_hand
@@ -43,9 +44,9 @@ class Turn:
         """Parse a response."""
         return cls(
             title=row["title"],
-            result=row["result"],
+            result=with_floats(row["result"]),
             description=row["description"],
-            payload=row["payload"],
+            payload=with_floats(row["payload"]),
             files=tuple(map(TaskFile.from_json, row["files"])),
             task_id=row["task_id"],
         )
@@ -104,7 +105,7 @@ class Turns(Durable):
                 "ask() repeats a question in a thread, asyncio task or process, where the order "
                 'can differ on replay: give each call its own key, such as key=f"confirm {number}"'
             ) from error
-        return self._outcome(task, question, "questions").get("answer")
+        return with_floats(self._outcome(task, question, "questions").get("answer"))
 
     def history(self, limit: int | None = None, *, task: Task[Any] | None = None) -> list[Turn]:
         """Return the conversation's earlier DONE turns, oldest first, the same in every attempt.

@@ -68,7 +68,7 @@ class Heartbeat:
             "sdk": f"devart-python/{VERSION}",
             "host": socket.gethostname(),
             "pid": os.getpid(),
-            **client.json_form(detail or {}, "detail"),
+            **client.json_form(detail or {}, "detail", any_keys=True),
         }
         self._on_stop = on_stop or (lambda: None)
         self._on_answer = on_answer or (lambda _: None)

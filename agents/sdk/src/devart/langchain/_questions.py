@@ -19,7 +19,8 @@ def ask(client: Client, interrupt: Interrupt, key: str) -> Any:
     def text_of(value: object) -> str:
         if isinstance(value, str):
             return value
-        return json.dumps(client.json_form(value, "interrupt"), default=str, ensure_ascii=False)
+        form = client.json_form(value, "interrupt", any_keys=True)
+        return json.dumps(form, default=str, ensure_ascii=False)
 
     def answer(text: str, schema: Any, number: int = 0) -> Any:
         # An answer holds only for the text that the customer saw.

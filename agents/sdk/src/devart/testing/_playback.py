@@ -78,6 +78,7 @@ class Playback:
         self._comparison = comparison
         self._tools = tools
         self._steps = steps
+        self._step_results: dict[str, Any] = {}
         self._naming = "unique" if record.get("unique_names") else "numbered"
         self._decision = "approve"
         self._requested: Counter[str] = Counter()
@@ -187,7 +188,9 @@ class Playback:
             # A step that failed is not in the record.
             self.unused = [entry for entry in self.unused if entry.kind != kind]
             return {"status": "RUNNING", "tries": 1}
-        return {"status": "DONE", "tries": 1, "result": self._take(kind, {}).row["result"]}
+        if key not in self._step_results:  # The SDK requests a `once` step's result twice.
+            self._step_results[key] = self._take(kind, {}).row["result"]
+        return {"status": "DONE", "tries": 1, "result": self._step_results[key]}
 
     def _wait(self, body: _Json) -> Any:
         outcome = self._take(f"wait {body['step']}", {}).row["result"]

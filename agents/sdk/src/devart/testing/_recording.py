@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import contextlib
-import copy
 import os
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+from devart._core.floats import with_floats
 from devart._core.models import Task
 from devart._core.task_in_hand import in_hand
 from devart._logs.buffer import buffers
@@ -51,8 +51,8 @@ class Recording:
 
     @property
     def result(self) -> Any:
-        """The recorded task's result. JSON numbers with a fraction are `Decimal`."""
-        return self._record["task"]["result"]
+        """The recorded task's result. JSON numbers with a fraction are floats."""
+        return with_floats(self._record["task"]["result"])
 
     def run(
         self,
@@ -96,7 +96,7 @@ class Recording:
         recorded = {
             it: self._record["task"][it] for it in ("id", "title", "description", "payload")
         }
-        task = make_task(**{**copy.deepcopy(recorded), **fields})
+        task = make_task(**{**with_floats(recorded), **fields})
         comparison = Comparison(ignore_fields, ignore_text)
         playback = Playback(self._record, comparison, tools, steps, input_files or {})
         with (

@@ -15,8 +15,10 @@ from urllib.parse import unquote
 
 from devart._core import exact_json
 from devart._core.errors import TaskWaits, error_from_problem
+from devart._core.floats import with_floats
 from devart._core.models import Task
 from devart._core.task_in_hand import in_hand
+from devart._steps import stored_result
 from devart._steps.approved_files import approved_files
 from devart._streams.sender import Output
 from devart._transport.transfers import Download, Upload
@@ -131,6 +133,7 @@ class Rehearsal:
         self._decide = people
         self._files = [_changed_file(path, patch) for path, patch in (patches or {}).items()]
         self._approvals: dict[str, dict[str, Any]] = {}
+        self._stored: dict[str, Any] = {}
         self._tries: dict[str, int] = {}
         self._running: set[str] = set()
         self._tools = RehearsedTools(people, self._running)
@@ -163,7 +166,9 @@ class Rehearsal:
                 self.chunks.clear()
                 self._tools.start_attempt()
                 self._crashed = False
-                task = make_task(payload, **{"id": task_id, "attempt": self.attempts, **fields})
+                task = make_task(
+                    with_floats(payload), **{"id": task_id, "attempt": self.attempts, **fields}
+                )
                 try:
                     with in_hand(task), task.attempt_state.handling():
                         result = runner.run(task)
@@ -195,7 +200,7 @@ class Rehearsal:
         if key in self.steps:
             return {
                 "status": "DONE",
-                "result": self.steps[key],
+                "result": self._stored.get(key, self.steps[key]),
                 "tries": self._tries[key],
                 "streamed": key in self._stream.by_scope,
             }
@@ -211,7 +216,8 @@ class Rehearsal:
 
     def _complete_step(self, body: Mapping[str, Any], key: str) -> Any:
         settlement = self._settle(body, body["hold_id"]) if "hold_id" in body else None
-        self.steps[key] = body["result"]
+        self._stored[key] = body["result"]
+        self.steps[key] = stored_result.read(self.sdk, key, body["result"])
         self._running.discard(key)
         self._crash_after(key)
         return {"status": "DONE", "settlement": settlement}
