@@ -1,9 +1,3 @@
-# Where devart-kubernetes itself is, when it runs in the cluster.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: devart
----
 # Where sandboxes are, and nothing else.
 apiVersion: v1
 kind: Namespace

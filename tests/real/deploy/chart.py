@@ -14,6 +14,7 @@ from complete_task import complete_task
 from support import DEPLOY, PROGRAMS, VERSION, Scratch, free_port, is_ready, run, succeeds, tool
 
 CHART = DEPLOY / "helm/devart"
+MANIFESTS = DEPLOY / "kubernetes"
 IMAGE = "--set=image.repository=registry.example.org/devart"
 OPTIONAL = ("rabbitmq", "github", "telegram", "kubernetes")
 TOOLS = {"search": {"url": "http://search/mcp", "headers": {"Authorization": "Bearer ${KEY}"}}}
@@ -47,6 +48,32 @@ def check_values():
     assert "https://a.example.org" in run(*ingress)
     assert "ingress.tls=false" in run(*ingress, "--set=ingress.tlsSecret=", check=False)
     assert "http://a.example.org" in run(*ingress, "--set=ingress.tlsSecret=,ingress.tls=false")
+
+
+def check_forwarded_addresses() -> None:
+    """Check that X-Forwarded-For is trusted only behind a network policy, or by choice."""
+
+    def render(*values: str, check: bool = True) -> str:
+        return str(run(tool("helm"), "template", CHART, IMAGE, *EVERYTHING, *values, check=check))
+
+    def trusting(*values: str) -> set[str]:
+        return set(re.findall(r'(\w+)_TRUST_FORWARDED_FOR\s+value: "true"', render(*values)))
+
+    everyone, no_policy = "--set-json=networkPolicy.clients=[]", "--set=networkPolicy.enabled=false"
+    chosen = "--set=services.api.env.API_TRUST_FORWARDED_FOR="
+    assert trusting() == {"API", "REALTIME"}
+    for value in (everyone, no_policy):
+        assert "set networkPolicy.clients" in render(value, check=False), value
+    assert trusting(everyone, "--set=ingress.enabled=false") == {"REALTIME"}
+    assert trusting(everyone, f"{chosen}false") == {"REALTIME"}
+    assert trusting(no_policy, f"{chosen}true") == {"API"}
+
+
+def check_sandbox_manifests() -> None:
+    """Check that `kubectl delete -k` would leave the namespace of the release and its database."""
+    rendered = run(tool("kubectl"), "kustomize", MANIFESTS).split("\n---\n")
+    namespaces = [it for it in rendered if "\nkind: Namespace\n" in it]
+    assert re.findall(r"(?m)^  name: (.*)", "\n".join(namespaces)) == ["devart-sandboxes"]
 
 
 def kubectl(*arguments, **options):
@@ -223,9 +250,12 @@ def check_external_database(scaler_query):
 
 
 check_values()
+check_forwarded_addresses()
+check_sandbox_manifests()
 with Scratch() as scratch:
     config = cluster.start(scratch)
-    run(tool("kubectl"), f"--kubeconfig={config}", "apply", "-k", DEPLOY / "kubernetes")
+    kubectl("create", "namespace", "devart")
+    run(tool("kubectl"), f"--kubeconfig={config}", "apply", "-k", MANIFESTS)
     kubectl("label", "namespace", "devart", "pod-security.kubernetes.io/enforce=restricted")
     # A controller would create this one.
     kubectl("create", "serviceaccount", "default")

@@ -183,7 +183,7 @@ def check_a_failing_migration() -> None:
 existing = kubectl("get", "namespace", *NAMESPACES, "--ignore-not-found", "-oname")
 assert not existing, f"this cluster is in use: {existing}"
 with Scratch() as scratch:
-    scratch.callback(kubectl, "delete", "namespace", DATABASE, RUNNERS, "--ignore-not-found")
+    scratch.callback(kubectl, "delete", "namespace", *NAMESPACES, "--ignore-not-found")
     scratch.callback(kubectl, "delete", "-k", DEPLOY / "kubernetes", "--ignore-not-found")
     try:
         install()

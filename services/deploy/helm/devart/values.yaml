@@ -74,7 +74,8 @@ caBundle:
 # Incoming traffic. Each list holds NetworkPolicy peers.
 networkPolicy:
   enabled: true
-  # Who may reach the API and the gateway. Empty allows everyone.
+  # Who may reach the API and the gateway. Empty allows everyone. An Ingress requires it, because
+  # the API then trusts these clients' X-Forwarded-For: list its controller and your agents.
   clients: []
   # Who may reach the metrics of the other services.
   monitoring: []

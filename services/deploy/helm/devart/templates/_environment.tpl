@@ -20,6 +20,11 @@
     {{- $_ := set $secrets . . }}
   {{- end }}
   {{- $_ := set $plain "API_PUBLIC_URL" (include "devart.publicUrl" (list $root $values.publicUrl $values.ingress.host "api")) }}
+  {{- /* Trusting every pod lets it forge an address, and trusting none gives all users one limit. */}}
+  {{- $isRestricted := and $values.networkPolicy.enabled $values.networkPolicy.clients }}
+  {{- if and $values.ingress.enabled (not $isRestricted) (not (hasKey (last .) "API_TRUST_FORWARDED_FOR")) }}
+    {{- fail "with an Ingress, set networkPolicy.clients to its controller and your agents, such as [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}}], and keep networkPolicy.enabled, or any pod could forge X-Forwarded-For. If you restrict access to the API in another way, set services.api.env.API_TRUST_FORWARDED_FOR=true" }}
+  {{- end }}
   {{- $_ := set $plain "API_TRUST_FORWARDED_FOR" $values.ingress.enabled }}
   {{- if $values.services.gateway.enabled }}
     {{- $_ := set $plain "GATEWAY_URL" (include "devart.publicUrl" (list $root $values.gatewayUrl $values.ingress.gatewayHost "gateway")) }}
@@ -34,7 +39,8 @@
   {{- $_ := set $plain "API_PUBLIC_URL" (include "devart.publicUrl" (list $root $values.publicUrl $values.ingress.host "api")) }}
 {{- else if eq $name "realtime" }}
   {{- $_ := set $secrets "SUPABASE_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
-  {{- $_ := set $plain "REALTIME_TRUST_FORWARDED_FOR" true }}
+  {{- /* Its network policy admits the API, which sets that header. */}}
+  {{- $_ := set $plain "REALTIME_TRUST_FORWARDED_FOR" $values.networkPolicy.enabled }}
 {{- else if eq $name "postgrest" }}
   {{- $_ := set $secrets "PGRST_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
   {{- $_ := merge $plain (dict "PGRST_DB_SCHEMAS" "devart" "PGRST_DB_ANON_ROLE" "anon" "PGRST_DB_MAX_ROWS" "1000" "PGRST_ADMIN_SERVER_PORT" "3001") }}
