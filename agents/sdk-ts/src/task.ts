@@ -65,6 +65,11 @@ export interface Child {
   last_error?: string | null;
 }
 
+interface TaskPage {
+  items: TaskRecord[];
+  next_cursor?: string | null;
+}
+
 const DAY_SECONDS = 86_400;
 const WEEK_SECONDS = 7 * DAY_SECONDS;
 const leases = new WeakMap<object, Lease>();
@@ -291,7 +296,19 @@ export class Task<Payload = unknown> {
   /** Waits until all children have ended or the timeout passes. Returns them in creation order. */
   async waitForChildren({ timeoutSeconds = WEEK_SECONDS }: WaitOptions = {}): Promise<Child[]> {
     const wait = { children: true, expires_in_seconds: Math.ceil(timeoutSeconds) };
-    return (await this.#wait<{ children: Child[] }>("children", wait)).children;
+    const outcome = await this.#wait<{ children: Child[]; is_truncated?: boolean }>("children", wait);
+    if (!outcome.is_truncated) return outcome.children;
+    const children: Child[] = [];
+    const query = new URLSearchParams({ limit: "200" });
+    for (;;) {
+      const path = `/api/tasks/${this.id}/children?${query.toString()}`;
+      const page = await this.#lease.api.request<TaskPage>("GET", path, undefined, { exactIntegers: true });
+      for (const { id, title, status, result, last_error } of page.items) {
+        children.push({ task_id: id, title, status, result, last_error });
+      }
+      if (!page.next_cursor) return children.reverse();
+      query.set("cursor", page.next_cursor);
+    }
   }
 
   /** Requests approval of an exact action, waits for the decision and returns it. */

@@ -86,6 +86,20 @@ test("an outage of the gateway's database uses no retry", async () => {
   await admin("POST", `/tasks/${id}/cancel`, {});
 });
 
+test("a parent gets every result, although they exceed a wait's outcome", async () => {
+  const { run, create, capability } = await register();
+  const id = await create();
+  const letters = [..."abcdef"];
+  async function handle(task) {
+    if (task.id !== id) return task.title.repeat(250_000);
+    for (const title of letters) await task.createChild(title, { title, required_capabilities: [capability] });
+    return (await task.waitForChildren()).map((it) => [it.title, it.result === it.title.repeat(250_000)]);
+  }
+
+  await run(handle, { maxTasks: 8 });
+  await assertTask(id, { status: "DONE", result: letters.map((it) => [it, true]) });
+});
+
 test("steps, waits, approvals and children happen once although responses are lost", async () => {
   const { agent, run, create } = await register({ fetch: losingResponses() });
   const helper = await register();

@@ -29,8 +29,8 @@ comment on function devart.await_event is
     'Waits for an event with this name and key. Returns the outcome, or null if the task is now '
     'WAITING and its lease has ended. otherwise is the payload on timeout.';
 comment on function devart.await_children is
-    'Waits until all children of the task have ended. Returns up to 1,000 of them, or null if the '
-    'task is now WAITING.';
+    'Waits until all children of the task have ended. Returns up to 1,000 of them with up to 1 MiB '
+    'of results, and is_truncated if there is more. Returns null if the task is now WAITING.';
 comment on function devart.sleep_until is
     'Waits until a time. Returns the outcome, or null if the task is now WAITING.';
 comment on function devart.emit_event is

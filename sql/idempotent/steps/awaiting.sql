@@ -287,7 +287,8 @@ end
 $$;
 
 -- Waits until every child of the task is DONE, SKIPPED, FAILED or CANCELLED. Returns up to 1000
--- children, oldest first, and includes their results up to a total of 1 MiB.
+-- children, oldest first, and includes their results up to a total of 1 MiB. If that leaves out a
+-- child or a result, the outcome has "is_truncated": true, and the caller reads the tasks.
 -- Errors: as in await_event.
 create or replace function devart.await_children(
     task_id uuid, lease_token uuid, expires_at timestamptz default now() + interval '7 days',
@@ -351,22 +352,28 @@ begin
 end
 $$;
 
--- Returns a summary of the task's children, as a JSON object with the field `children`.
+-- Returns a summary of the task's children, as a JSON object with the field `children`, and
+-- `is_truncated` if it is incomplete. An omitted result is never null, which a child can return.
 create or replace function devart_private.children_in_short(p_task_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('children', coalesce(jsonb_agg(
         jsonb_build_object(
             'task_id', c.id, 'title', c.title, 'status', c.status, 'last_error', c.last_error,
-            'result', case when c.bytes <= 1048576 then devart.readable_json(c.result) end)
-        order by c.id), '[]'))
+            'result', case when c.bytes <= 1048576 or coalesce(c.result, 'null') = 'null'
+                then devart.readable_json(c.result)
+                else '{"unreadable": "the results exceed 1 MiB together: read the task"}' end)
+        order by c.id) filter (where c.number <= 1000), '[]'))
+        || case when count(*) > 1000 or max(c.bytes) > 1048576
+            then '{"is_truncated": true}'::jsonb else '{}' end
     from (
         select t.id, t.title, t.status, left(t.last_error, 1000) as last_error, t.result,
             sum(coalesce(octet_length(devart.readable_json(t.result)::text), 0))
-                over (order by t.id) as bytes
+                over (order by t.id) as bytes,
+            row_number() over (order by t.id) as number
         from devart.tasks t
         where t.parent_task_id = p_task_id
-        order by t.id limit 1000
+        order by t.id limit 1001
     ) c
 $$;
 

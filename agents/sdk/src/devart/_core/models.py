@@ -327,7 +327,7 @@ class Child:
         id: the child's UUID.
         status: DONE, SKIPPED, FAILED or CANCELLED; any other if the wait timed out.
         result: its result, if it is DONE.
-        last_error: the error of its last failed attempt.
+        last_error: the error of its last failed attempt, which may be cut at 1,000 characters.
     """
 
     id: str

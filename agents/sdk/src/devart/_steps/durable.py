@@ -12,7 +12,7 @@ from decimal import Decimal
 from functools import partial
 from types import NoneType
 from typing import Any, NoReturn, cast
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 from devart._core import arguments
 from devart._core.backoff import delay_seconds
@@ -29,6 +29,7 @@ from devart._steps.parallel import suspending
 from devart._steps.steps import Naming, Step
 from devart._transport.answers import read_answer
 from devart._transport.calls import Calls
+from devart._transport.pages import read_pages
 
 _log = get_logger("devart.steps")
 
@@ -175,8 +176,7 @@ class Durable(Calls):
             task: None for the running handler's task.
 
         Returns:
-            Up to 1,000 children in creation order, with results up to 1 MB in total. Read the
-                others with `task`.
+            Every child with its result, in creation order.
         """
         task = given_or_in_hand(task)
         wait = {
@@ -184,7 +184,16 @@ class Durable(Calls):
             "expires_in_seconds": _whole_seconds(timeout),
             "step": _wait_key(task, "children"),
         }
-        return read_answer(_children, self._outcome(task, wait))
+        outcome = self._outcome(task, wait)
+        if not outcome.get("is_truncated"):
+            return read_answer(_children, outcome)
+        path = f"/api/tasks/{task.id}/children?"
+        newest_first = read_pages(
+            lambda at: self._call("GET", path + urlencode({"limit": 200, **at}), None),
+            lambda row: Child.from_json({**row, "task_id": row["id"]}),
+            None,
+        )
+        return newest_first[::-1]
 
     def emit_event(self, name: str, payload: object = None, key: str = "") -> bool:
         """Emit an event for tasks that wait for it now or later.

@@ -194,8 +194,8 @@ class Playback:
 
     def _wait(self, body: _Json) -> Any:
         outcome = self._take(f"wait {body['step']}", {}).row["result"]
-        if body.get("children") and "children" not in outcome:
-            raise RecordMismatch("the record does not have the results of the child tasks")
+        if body.get("children") and ("children" not in outcome or outcome.get("is_truncated")):
+            raise RecordMismatch("the record does not have the results of all child tasks")
         return {"waiting": False, "outcome": outcome}
 
     def _approval(self, body: _Json) -> Any:
