@@ -209,3 +209,14 @@ def test_a_method_gets_no_result_of_another_object(runs: Runs, has_step: bool) -
         assert (result, runs.paid) == ([None], [0, 1, 2, 3])
     else:
         assert ("with another self.number" in result, runs.paid) == (True, [0, 1])
+
+
+def test_a_node_that_runs_again_fills_its_new_cart(runs: Runs) -> None:
+    def node() -> None:
+        cart: list[str] = []
+        runs.sdk.tool(cart.append, name="add", effect="idempotent")("tea")
+        interrupt("Go?")
+        runs.pay(f"for {cart}")
+
+    result = runs.finish(chain(node), answer=lambda *_: 1)
+    assert (result, runs.paid) == ([None], ["for ['tea']"])

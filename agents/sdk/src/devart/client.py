@@ -100,6 +100,7 @@ class Client(
         project: the name of the project. The key of another project gets `Forbidden`.
         volatile: the fields of tools' contexts that differ between attempts at the same work, such
             as `request_id`. A user is asked when any other field differs from the recorded call's.
+            A tool's changes to variables and attributes with these names are not replayed.
         no_effect_errors: the classes of error that mean no effect in every tool; see `tool`.
 
     Raises:

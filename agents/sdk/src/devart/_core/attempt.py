@@ -15,6 +15,7 @@ from typing import Any
 from devart._core.step_names import StepNames
 
 _enclosing: ContextVar[tuple[Work, ...]] = ContextVar("devart_enclosing", default=())
+_handled: set[Attempt] = set()
 
 
 class _Numbering:
@@ -46,7 +47,8 @@ class Attempt(_Numbering):
         has_unfinished_call: whether a tool call ended without a recorded outcome.
         interruption: an error from a tool that ends the attempt, even if a framework catches it.
         replayed_steps: the keys of the steps that were replayed.
-        journals: what tools changed in each of a framework's contexts, by the context's id.
+        journals: what tools changed in each context and each variable, by its identity.
+        has_company: whether another handler has run in this process at the same time.
         changed_in_owners: the fields of `self` that tools have changed, such as `self.count`.
         has_unique_names: False if an older SDK began the task, which then keeps its names. None
             until the first step or tool call.
@@ -68,7 +70,8 @@ class Attempt(_Numbering):
         self.has_unfinished_call = False
         self.interruption: Exception | None = None
         self.replayed_steps: list[str] = []
-        self.journals: dict[int, Any] = {}
+        self.journals: dict[object, Any] = {}
+        self.has_company = False
         self.changed_in_owners: set[str] = set()
         self.has_unique_names: bool | None = None
         self.is_draining: Callable[[], bool] = lambda: False
@@ -82,9 +85,14 @@ class Attempt(_Numbering):
     def handling(self) -> Iterator[None]:
         """Run a handler in this block. The attempt ends with it."""
         self._has_handler = True
+        _handled.add(self)
+        for other in _handled.copy() - {self}:
+            if other.process_id == self.process_id:
+                self.has_company = other.has_company = True
         try:
             yield
         finally:
+            _handled.discard(self)
             self.on_end()
 
     def note_reported(self) -> None:

@@ -8,7 +8,7 @@ import inspect
 import json
 import threading
 import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
@@ -33,11 +33,13 @@ from devart._money.provider_errors import gateway_refusal
 from devart._steps.parallel import Busy, when_idle, when_idle_async
 from devart._tools import exceptions
 from devart._tools.changes import OtherStart
-from devart._tools.context import Contexts
+from devart._tools.context import Contexts, context_journals
 from devart._tools.fields import Fields, owner_digests
 from devart._tools.injected import Injected
 from devart._tools.permit import Permit
+from devart._tools.state import StateError, is_left_out, state_journals
 from devart._tools.values import Values, json_text
+from devart._tools.variables import GLOBAL, LOCAL, name_of
 from devart._workspaces.work_files import WorkFiles
 
 _log = get_logger("devart.tools")
@@ -48,10 +50,12 @@ class ToolCall:
 
     Beside the result, the record has `extra`: an object with the result's types (see `Values`), the
     changes to the `contexts`, `workspaces` and `sandboxes`, and the names of the `steps` inside it.
+    The tool's own variables are among the contexts, under the keys that `variables` gives them.
 
     Args:
         permit: the API's side of the call.
         values: converts the result.
+        function: the tool.
         injected: the framework's arguments.
         on_reject: the tool's option, or None if it has none.
         volatile: the fields of the context that are not compared.
@@ -62,6 +66,7 @@ class ToolCall:
         self,
         permit: Permit,
         values: Values,
+        function: Callable[..., Any],
         injected: Injected,
         *,
         on_reject: str | None,
@@ -86,7 +91,8 @@ class ToolCall:
             self._owner = self._digests_of(injected.owner)
             permit.context = self._fields.digests() | (self._owner if permit.is_once else {})
         self._changed_fields: dict[str, str] = {}
-        self._contexts = Contexts(self._attempt, self._work, injected.contexts, values.home)
+        self._volatile = volatile
+        self._contexts = self._watched(function, injected.owner)
         self._files = WorkFiles(self._task, self._work, f"tool {self._name}")
         self._extra: dict[str, Any] = {}
         self._asking = threading.Lock()
@@ -137,6 +143,12 @@ class ToolCall:
             raise
         self._note_changes()  # before other coroutines make theirs
         return await in_thread(partial(self._succeed, result))
+
+    def _watched(self, function: Callable[..., Any], owner: object) -> Contexts:
+        home = self._values.home
+        journals = context_journals(self._attempt, self._injected.contexts, home)
+        state = state_journals(self._attempt, function, owner, home, self._volatile)
+        return Contexts(self._work, journals | state)
 
     @contextlib.contextmanager
     def _beginning(self) -> Iterator[None]:
@@ -218,7 +230,10 @@ class ToolCall:
             elif not self._permit.replay:
                 remedy = "Pass replay=False to the other tools that change it too"
             reason = text_of(error) if type(error) in (TypeError, ValueError) else repr(error)
-            if isinstance(error, OtherStart):
+            if isinstance(error, StateError):
+                reason = text_of(error)
+                remedy += f', or pass volatile=["{error.name}"] to the SDK if no task needs it back'
+            elif isinstance(error, OtherStart):
                 reason = text_of(error)
                 remedy = (
                     "Create the context inside the handler, so that each attempt starts from the "
@@ -241,7 +256,7 @@ class ToolCall:
                 if self._permit.replay:
                     fields = self._fields.digests().items() - self._permit.context.items()
                     self._changed_fields.update(fields)
-        # A replay lacks these changes, which must not look like another object to a `once` call.
+        # A replay may lack some of these, which must not look like another object to a `once` call.
         if before := self._owner:
             self._owner = {}
             changes = dict(self._digests_of(self._injected.owner).items() - before.items())
@@ -256,7 +271,17 @@ class ToolCall:
             for name in self._extra.get("steps", ()):
                 self._task.step_names.skip(name)
                 self._attempt.note_step(name)
-            yield from self._contexts.replay(self._extra.get("contexts", {}))
+            yield from self._replay_changes(self._extra.get("contexts", {}))
+
+    def _replay_changes(self, recorded: Mapping[str, Any]) -> Iterator[float]:
+        recorded = dict(recorded)
+        for key in recorded.keys() - self._contexts.journals.keys():
+            if key.startswith((GLOBAL, LOCAL)):
+                if not is_left_out(name := name_of(key), self._volatile):
+                    reason = f"it changed {name}, which its code does not reach in this attempt"
+                    raise StateError(reason, name)
+                del recorded[key]
+        yield from self._contexts.replay(recorded)
 
     def _replay(self) -> Any:
         result, error = self._permit.response.get("result"), self._permit.response.get("error")

@@ -9,7 +9,7 @@ from collections import UserDict, UserList, deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import Any
+from typing import Any, NamedTuple
 
 from devart._core.models import Task
 from devart._core.present import Present
@@ -49,19 +49,35 @@ class Change:
         return f"{place}.".startswith(f"{self.place}.") or self.place.startswith(f"{place}.")
 
 
+class Difference(NamedTuple):
+    """A change before it is stored. `old` and `new` are a member's values, or else the contents."""
+
+    target: object
+    path: tuple[Any, ...]
+    action: str
+    key: Any
+    value: Any
+    old: Any
+    new: Any
+
+    @property
+    def is_member(self) -> bool:
+        """Whether it changes an attribute, or an item of a mapping."""
+        return self.action in ("set", "delete")
+
+
 class Snapshot:
     """A shallow copy of each object in a context. Clients and locks are not looked into."""
 
     def __init__(self, name: str, root: object, home: str) -> None:
         self._name = name
-        self._root = root
         self._home = home
         self._objects: dict[int, tuple[object, tuple[Any, ...], Any]] = {}
         queue: deque[tuple[object, tuple[Any, ...]]] = deque([(root, ())])
         while queue:
             value, path = queue.popleft()
             if id(value) not in self._objects:
-                content = self._content(value)
+                content = self._content(value, path)
                 self._objects[id(value)] = value, path, content
                 queue.extend(
                     (item, (*path, key))
@@ -69,44 +85,52 @@ class Snapshot:
                     if not is_scalar(item) or isinstance(item, bytearray)
                 )
 
-    def changes(self, later: Snapshot) -> list[Change]:
-        """Return what has changed up to a later snapshot."""
-        found, encoder = [], Encoder(self._home, self._refer)
+    def differences(self, later: Snapshot) -> Iterator[Difference]:
+        """Yield what has changed up to a later snapshot."""
         for identity, (target, path, old) in self._objects.items():
-            if identity not in later._objects:
-                continue
-            new = later._objects[identity][2]
-            for action, key, value in _differences(old, new):
-                is_member = isinstance(old, dict)
-                place = ".".join(map(str, (self._name, *path, *([key] if is_member else []))))
-                change = Change(place, "unsaved", f"a {type(target).__name__} cannot be stored")
-                found.append(change)
-                if action == "unsaved":
-                    continue
-                try:
-                    change.form, change.action = encoder.encode([target, key, value]), action
-                except (TypeError, RecursionError) as error:
-                    change.form = str(error)
-                    continue
-                before, after = (old.get(key), value) if is_member else (old, new)
-                if action != "update" and _may_derive(after, before):
-                    change.before, change.after = _fingerprint(before), _fingerprint(after)
-        return found
+            new = later._objects[identity][2] if identity in later._objects else None
+            for action, key, value in () if old is None or new is None else _differences(old, new):
+                before, after = (old.get(key), value) if isinstance(old, dict) else (old, new)
+                yield Difference(target, path, action, key, value, before, after)
 
-    def changed_items(self, later: Snapshot) -> list[list[Any]]:
+    def place(self, difference: Difference) -> str:
+        """Return the name of what has changed."""
+        return self._place((*difference.path, *([difference.key] if difference.is_member else [])))
+
+    def encoder(self) -> Encoder:
+        """Return an encoder that refers to this snapshot's objects by their paths."""
+        return Encoder(self._home, self._refer)
+
+    def change(self, difference: Difference, encoder: Encoder) -> Change:
+        """Return a difference as it is stored. The changes of one entry share an encoder."""
+        target, _, action, key, value, before, after = difference
+        reason = f"a {type(target).__name__} cannot be stored"
+        change = Change(self.place(difference), "unsaved", reason)
+        if action == "unsaved":
+            return change
+        try:
+            change.form, change.action = encoder.encode([target, key, value]), action
+        except (TypeError, RecursionError) as error:
+            change.form = str(error)
+            return change
+        if action != "update" and _may_derive(after, before):
+            change.before, change.after = fingerprint(before), fingerprint(after)
+        return change
+
+    def changed_items(self, differences: list[Difference]) -> list[list[Any]]:
         """Describe each item of a list that has changed inside, by its unchanged members."""
         found, by_path = {}, {path: content for _, path, content in self._objects.values()}
-        for identity, (_, path, old) in self._objects.items():
-            if identity not in later._objects:
-                continue
-            changed = [key for _, key, _ in _differences(old, later._objects[identity][2])]
-            for end in range(1, len(path) + 1) if changed else ():
+        keys: dict[tuple[Any, ...], list[Any]] = {}
+        for difference in differences:
+            keys.setdefault(difference.path, []).append(difference.key)
+        for path, changed in keys.items():
+            for end in range(1, len(path) + 1):
                 siblings, item = by_path[path[: end - 1]], by_path[path[:end]]
                 if isinstance(siblings, list) and isinstance(item, dict):
                     kept = {
-                        key: it for key, it in item.items() if item is not old or key not in changed
+                        key: it for key, it in item.items() if end < len(path) or key not in changed
                     }
-                    place = ".".join(map(str, (self._name, *path[:end])))
+                    place = self._place(path[:end])
                     form = Encoder(self._home).encode(path[:end])
                     found[place] = [place, form, len(siblings), list_items.describe(kept)]
         return list(found.values())
@@ -115,8 +139,8 @@ class Snapshot:
         """Take in replayed changes, but not what running calls have changed at the same time."""
         contents = {identity: content for identity, (_, _, content) in self._objects.items()}
         for target, key, _ in made:
-            old, new = contents.get(id(target)), self._content(target)
-            if not isinstance(old, dict):
+            old, new = contents.get(id(target)), later._objects.get(id(target), (None,))[-1]
+            if not (isinstance(old, dict) and isinstance(new, dict)):
                 contents[id(target)] = new
             elif key in new:
                 old[key] = new[key]
@@ -127,7 +151,10 @@ class Snapshot:
             for identity, (value, path, content) in later._objects.items()
         }
 
-    def _content(self, value: Any) -> Any:
+    def _place(self, path: tuple[Any, ...]) -> str:
+        return ".".join(map(str, (self._name, *path))).removeprefix(".")
+
+    def _content(self, value: Any, path: tuple[Any, ...]) -> Any:
         for kinds, copy in ((_DICTS, dict), ((*_LISTS, tuple), list), (set, set)):
             if isinstance(value, kinds):
                 return copy(value)
@@ -137,7 +164,7 @@ class Snapshot:
         if isinstance(value, bytearray) or hasattr(cls, "__array__"):
             return repr(value)
         own, record = is_own(cls, self._home), is_record(cls, self._home)
-        if isinstance(value, (Task, type)) or not (own or record or value is self._root):
+        if isinstance(value, (Task, type)) or not (own or record or not path):
             return None
         members = attributes(value).items()
         return {name: it for name, it in members if (own and record) or not name.startswith("_")}
@@ -152,7 +179,7 @@ def decode(changes: list[Change], root: object, home: str) -> list[Any]:
     """Return the operands of each change. Their paths are valid until the first one is made."""
 
     def resolve(path: Any) -> object:
-        return _follow(root, Decoder(home, resolve).decode(path))
+        return follow(root, Decoder(home, resolve).decode(path))
 
     decoder = Decoder(home, resolve)
     return [None if it.action == "unsaved" else decoder.decode(it.form) for it in changes]
@@ -161,10 +188,8 @@ def decode(changes: list[Change], root: object, home: str) -> list[Any]:
 def make(change: Change, operands: list[Any], *, raced: bool) -> None:
     """Make a change. `raced` says that a call which ran in this attempt changed the same place."""
     target, key, value = operands
-    current = target
-    if change.action in ("set", "delete"):
-        current = target.get(key) if isinstance(target, _DICTS) else getattr(target, key, None)
-    if change.before not in (None, found := _fingerprint(current)):
+    current = member(target, key) if change.action in ("set", "delete") else target
+    if change.before not in (None, found := fingerprint(current)):
         if found == change.after and not raced and _is_made(change, current, value):
             return  # The context outlives the attempt.
         if not (change.action == "extend" if raced else _is_time(current)):
@@ -190,11 +215,17 @@ def check_items(items: list[list[Any]], root: object, home: str) -> None:
     """Raise if the items of lists that `Snapshot.changed_items` described have moved."""
     for place, path, length, members in items:
         *outer, index = Decoder(home, lambda _: None).decode(path)
-        if list_items.has_moved(list(_follow(root, outer)), index, length, members):
+        if list_items.has_moved(list(follow(root, outer)), index, length, members):
             raise OtherStart(f"it changed {place}, which is now another item of its list")
 
 
-def _follow(value: Any, path: Iterable[Any]) -> Any:
+def member(target: Any, key: Any) -> Any:
+    """Return an attribute or an item of a mapping, or None."""
+    return target.get(key) if isinstance(target, _DICTS) else getattr(target, key, None)
+
+
+def follow(value: Any, path: Iterable[Any]) -> Any:
+    """Return the object at the end of a path."""
     for key in path:
         is_container = isinstance(value, (*_DICTS, *_LISTS, tuple))
         value = value[key] if is_container else getattr(value, key)
@@ -246,7 +277,7 @@ def _may_derive(new: object, old: object) -> bool:
     return isinstance(new, kinds) and not isinstance(new, bool)
 
 
-def _fingerprint(value: object) -> str:
+def fingerprint(value: object) -> str:
     """Identify a collection by its length, since its items may have new ids or times."""
     if isinstance(value, (*_DICTS, *_LISTS, tuple, set)):
         return f"{len(value)} items"

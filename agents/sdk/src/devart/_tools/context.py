@@ -10,12 +10,12 @@ from __future__ import annotations
 import threading
 import time
 import uuid
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
 from devart._core.attempt import Attempt, Work
 from devart._tools import changes
-from devart._tools.changes import Change, Snapshot
+from devart._tools.changes import Change, Difference, Snapshot
 from devart._tools.typed_json import is_scalar
 
 # How long a call waits for a parallel one that came first. The model may not make that call again.
@@ -27,56 +27,62 @@ _PAUSE_SECONDS = 0.01
 Entry = dict[str, Any]
 
 
+def context_journals(attempt: Attempt, roots: Mapping[str, Any], home: str) -> dict[str, Journal]:
+    """Return the attempt's journal of each of a framework's contexts."""
+    return {
+        name: attempt.journals.setdefault(id(root), Journal(name, root, home))
+        for name, root in roots.items()
+        if not is_scalar(root)
+    }
+
+
 class Contexts:
     """The contexts of one call. The methods raise if a replay would leave other data in them."""
 
-    def __init__(self, attempt: Attempt, work: Work, roots: Mapping[str, Any], home: str) -> None:
+    def __init__(self, work: Work, journals: Mapping[str, Journal]) -> None:
+        self.journals = journals
         self._work = work
-        self._journals: dict[str, _Journal] = {
-            name: attempt.journals.setdefault(id(root), _Journal(name, root, home))
-            for name, root in roots.items()
-            if not is_scalar(root)
-        }
         self.note_undecided()
 
     def note_undecided(self) -> None:
         """Make parallel calls wait, since this one may have changes to replay."""
-        for journal in self._journals.values():
+        for journal in self.journals.values():
             journal.undecided.add(self._work)
 
     def note_decided(self) -> None:
         """Let parallel calls start, since this one has no changes to replay, or no more."""
-        for journal in self._journals.values():
+        for journal in self.journals.values():
             journal.undecided.discard(self._work)
 
     def start(self) -> Iterator[float]:
         """Yield pauses until parallel calls are replayed, and start to record."""
         self.note_decided()
         deadline = time.monotonic() + _ORDER_SECONDS
-        for journal in self._journals.values():
+        for journal in self.journals.values():
             while journal.undecided and time.monotonic() < deadline:
                 yield _PAUSE_SECONDS
             journal.start(self._work)
 
     def finish(self) -> dict[str, list[Entry]]:
         """Return the call's entries by context."""
-        found = {name: journal.finish(self._work) for name, journal in self._journals.items()}
+        taken: set[int] = set()
+        found = {name: it.finish(self._work, taken) for name, it in self.journals.items()}
         return {name: entries for name, entries in found.items() if entries}
 
     def replay(self, recorded: Mapping[str, list[Entry]]) -> Iterator[float]:
         """Yield pauses until the call's entries are applied."""
         for name, entries in recorded.items():
-            if name not in self._journals:
+            if name not in self.journals:
                 raise ValueError(f"it changed {name}, which this call does not have")
-            self._journals[name].replay(entries, waits=True)
+            self.journals[name].replay(entries, waits=True)
         self.note_decided()
         deadline = time.monotonic() + _ORDER_SECONDS
         for name, entries in recorded.items():
-            while not self._journals[name].replay(entries, waits=time.monotonic() < deadline):
+            while not self.journals[name].replay(entries, waits=time.monotonic() < deadline):
                 yield _PAUSE_SECONDS
 
 
-class _Journal:
+class Journal:
     """The changes to one context in one attempt."""
 
     def __init__(self, name: str, root: object, home: str) -> None:
@@ -95,14 +101,17 @@ class _Journal:
         self._replayed: dict[str, list[Change]] = {}
 
     def start(self, work: Work) -> None:
+        """Start to record for a call."""
         with self._lock:
             self._close_entry()
             self._snapshot = self._snapshot or self._look()
             self._running[work] = []
 
-    def finish(self, work: Work) -> list[Entry]:
+    def finish(self, work: Work, taken: set[int]) -> list[Entry]:
+        """Return a call's entries. `taken` has the objects that its other journals have covered."""
         with self._lock:
-            self._close_entry()
+            is_alone = self._running.keys() == {work}
+            taken.update(self._close_entry(taken if is_alone else ()))
             self._ran.setdefault(work.key, set())
             entries = self._running.pop(work, [])
             if not self._running:
@@ -124,21 +133,30 @@ class _Journal:
     def _look(self) -> Snapshot:
         return Snapshot(self._name, self._root, self._home)
 
-    def _close_entry(self) -> None:
+    def _close_entry(self, taken: Container[int] = ()) -> set[int]:
+        """Add an entry if anything has changed, and return the ids of the changed objects."""
         if (earlier := self._snapshot) is None:
-            return
+            return set()
         self._snapshot = self._look()
-        if not (found := earlier.changes(self._snapshot)):
-            return
+        differences = [
+            it for it in earlier.differences(self._snapshot) if id(it.target) not in taken
+        ]
+        if not differences:
+            return set()
         outer = {it for work in self._running for it in work.enclosing}
         calls = [work.key for work in self._running if work not in outer]
         for call in calls:
-            self._ran.setdefault(call, set()).update(change.place for change in found)
+            self._ran.setdefault(call, set()).update(map(earlier.place, differences))
             for change in self._replayed.get(call, ()):
                 self._is_redone(change, [call])
-        stored = [vars(change) for change in found]
-        items = earlier.changed_items(self._snapshot)
-        self._add({"id": uuid.uuid4().hex, "calls": calls, "changes": stored, "items": items})
+        self._add({**self._entry(earlier, differences), "calls": calls})
+        return {id(it.target) for it in differences}
+
+    def _entry(self, earlier: Snapshot, differences: list[Difference]) -> Entry:
+        encoder = earlier.encoder()
+        stored = [vars(earlier.change(it, encoder)) for it in differences]
+        items = earlier.changed_items(differences)
+        return {"id": uuid.uuid4().hex, "changes": stored, "items": items}
 
     def _add(self, entry: Entry) -> None:
         entry = {**entry, "after": self._last}
@@ -167,11 +185,15 @@ class _Journal:
             )
         return is_redone
 
-    def _apply(self, entry: Entry) -> None:
+    def _to_make(self, entry: Entry) -> list[tuple[Change, Any]]:
+        """Return the changes that a replay must make, each with its operands."""
         found = [Change(**it) for it in entry["changes"]]
         changes.check_items(entry.get("items", []), self._root, self._home)
-        decoded = changes.decode(found, self._root, self._home)
-        for change, operands in zip(found, decoded, strict=True):
+        return list(zip(found, changes.decode(found, self._root, self._home), strict=True))
+
+    def _apply(self, entry: Entry) -> None:
+        due = self._to_make(entry)
+        for change, operands in due:
             if self._is_redone(change, entry["calls"]):
                 continue
             if change.action == "unsaved":
@@ -179,8 +201,8 @@ class _Journal:
             raced = any(change.place in places for places in self._ran.values())
             changes.make(change, operands, raced=raced)
         for call in entry["calls"]:
-            self._replayed.setdefault(call, []).extend(found)
+            self._replayed.setdefault(call, []).extend(change for change, _ in due)
         del self._queued[entry["id"]]
         self._add(entry)
         if self._snapshot is not None:
-            self._snapshot.adopt(self._look(), [it for it in decoded if it is not None])
+            self._snapshot.adopt(self._look(), [it for _, it in due if it is not None])

@@ -23,6 +23,11 @@ _CREDENTIAL = re.compile(
 )
 
 
+def has_credential(text: str) -> bool:
+    """Return whether the JSON text of a pair of name and form has a credential's name in it."""
+    return _CREDENTIAL.search(text) is not None
+
+
 def write(error: Exception, home: str) -> dict[str, list[Any]]:
     """Return each attribute's form in a list, which is empty if it cannot be stored."""
     forms: dict[str, list[Any]] = {}
@@ -40,7 +45,7 @@ def write(error: Exception, home: str) -> dict[str, list[Any]]:
             form = Encoder(home).encode(value)
             text = json.dumps([name, form])
             is_argument = any(value is it for it in plain)
-            if len(text) <= room and (is_argument or not _CREDENTIAL.search(text)):
+            if len(text) <= room and (is_argument or not has_credential(text)):
                 forms[name], room = [form], room - len(text)
     return forms
 

@@ -23,13 +23,21 @@ _ADK_CONTEXTS = ("Context", "ToolContext")
 _ANNOTATION = re.compile(r"\b(RunnableConfig|Injected(State|Store|ToolArg|ToolCallId))\b")
 
 
+def context_members(value: object) -> dict[str, Any] | None:
+    """Return the application's state in a framework's context, or None for another object."""
+    for cls in type(value).__mro__:
+        if (members := _CLASSES.get((package_of(cls), cls.__name__))) is not None:
+            return {member: getattr(value, member) for member in members}
+    return None
+
+
 class Injected:
     """The injected arguments of one call.
 
     Attributes:
         names: their parameters.
         contexts: the objects in them whose changes are replayed, by name.
-        owner: the object whose method the tool is, or None. Its changes are not replayed.
+        owner: the object whose method the tool is, or None.
     """
 
     def __init__(
@@ -59,13 +67,13 @@ class Injected:
             if cls.__module__.startswith("google.adk.") and cls.__name__ in _ADK_CONTEXTS:
                 self._take_adk(value)
                 return True
-            if (members := _CLASSES.get((package_of(cls), cls.__name__))) is not None:
-                self.contexts.update({member: getattr(value, member) for member in members})
-                self._call_id = getattr(value, "tool_call_id", self._call_id)
-                if "state" in members:
-                    self._take_state(value.state)
-                    self._take_config(value.config)
-                return True
+        if (members := context_members(value)) is not None:
+            self.contexts.update(members)
+            self._call_id = getattr(value, "tool_call_id", self._call_id)
+            if "state" in members:
+                self._take_state(value.state)
+                self._take_config(value.config)
+            return True
         if (marker := _ANNOTATION.search(annotation)) is None:
             return name == "self" or (name == "cls" and isinstance(value, type))
         if marker[0] == "InjectedToolCallId":

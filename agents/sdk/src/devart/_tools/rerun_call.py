@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import copy
-from collections.abc import Awaitable, Callable, Iterator
+import time
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Any
 
 from devart._core.errors import StepRefused
@@ -17,11 +19,14 @@ class RerunCall(ToolCall):
     """A later run gets the call's outcome again, or continues the call if it was paused."""
 
     _is_paused = False
+    _lacking: Mapping[str, Any] = {}
     _outcome: tuple[Any, Exception | None] | None = None
 
     def run(self, function: Callable[[], Any]) -> Any:
         """Run a plain function, unless the call has an outcome."""
         if self._outcome:
+            for seconds in self._catch_up():
+                time.sleep(seconds)
             return _again(*self._outcome)
         with self._keeping_error():
             return self._keep(super().run(function))
@@ -29,6 +34,8 @@ class RerunCall(ToolCall):
     async def run_async(self, function: Callable[[], Awaitable[Any]], in_thread: InThread) -> Any:
         """Run an async function, unless the call has an outcome."""
         if self._outcome:
+            for seconds in self._catch_up():
+                await asyncio.sleep(seconds)
             return _again(*self._outcome)
         with self._keeping_error():
             return self._keep(await super().run_async(function, in_thread))
@@ -51,6 +58,25 @@ class RerunCall(ToolCall):
                         "result: read the node's list in a step, or list the field in volatile"
                     )
                 )
+
+    def follow_state(self, function: Callable[..., Any], owner: object) -> None:
+        """Turn to the variables of a later run, which may have created them again."""
+        if not (self._outcome or self._is_paused):
+            return
+        earlier, self._contexts = self._contexts.journals, self._watched(function, owner)
+        recorded = self._extra.get("contexts", {})
+        new = {
+            name for name in recorded if self._contexts.journals.get(name) is not earlier.get(name)
+        }
+        if self._is_paused:  # It starts again, and so makes these changes itself.
+            self._extra["contexts"] = {name: it for name, it in recorded.items() if name not in new}
+        else:
+            self._lacking = {name: it for name, it in recorded.items() if name in new}
+        self._contexts.note_decided()
+
+    def _catch_up(self) -> Iterator[float]:
+        with self._exactly():
+            yield from self._replay_changes(self._lacking)
 
     def _keep(self, result: Any) -> Any:
         self._outcome = _copied(result), None

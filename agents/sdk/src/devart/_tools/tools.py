@@ -113,7 +113,8 @@ class Tools:
                 gateway, and otherwise raises.
             wait: seconds, up to a day, for which a call keeps the lease and waits for its approval
                 before the task is suspended.
-            replay: False runs the tool in every attempt, for tools that only read or set state.
+            replay: False runs the tool in every attempt, for a tool that only reads, or that
+                changes state which cannot be stored.
             approver: `customer` asks the task's customer for the approval; None asks a supervisor.
             untrusted: whether its results are untrusted input, such as web pages or email. After
                 one, the task's `once` calls need approval.
@@ -283,6 +284,7 @@ class _Tool:
                 lambda: kind(
                     self._permit(task, request),
                     self._values,
+                    self._function,
                     injected,
                     on_reject=self._on_reject,
                     volatile=self._client._volatile,
@@ -292,6 +294,7 @@ class _Tool:
             )
             if isinstance(call, RerunCall):
                 call.check_owner(injected.owner)
+                call.follow_state(self._function, injected.owner)
             return call
         if self._client._is_consuming():
             raise RuntimeError(

@@ -13,6 +13,7 @@ from typing import Any
 from urllib.parse import unquote, urlsplit
 
 from devart._core import exact_json
+from devart._tools.variables import GLOBAL
 from devart._transport.transport import BINARY
 from devart.testing._comparison import Comparison
 from devart.testing._loopback import KEY, listener
@@ -180,7 +181,8 @@ class Playback:
             raise RecordMismatch(f"tool {name} has replay=False: add it to tools= to run it")
         if call["outcome"] == "unknown":
             raise RecordMismatch(f"tool {name} has no recorded outcome: add it to tools= to run it")
-        return {"verdict": "replay", **{it: call[it] for it in ("result", "error", "extra")}}
+        outcome = {it: call[it] for it in ("result", "error")}
+        return {"verdict": "replay", **outcome, "extra": _without_globals(call["extra"])}
 
     def _step(self, _: _Json, key: str) -> Any:
         kind = f"step {key}"
@@ -203,6 +205,14 @@ class Playback:
         self._decision = row["decision"]
         self._rehearsal._ask(body)  # The first response is PENDING.
         return {**self._rehearsal._ask(body), "note": row["note"]}
+
+
+def _without_globals(extra: str | None) -> str | None:
+    """Keep a recorded call from changing the test's modules, where later tests would see that."""
+    if extra is None or "contexts" not in (members := json.loads(extra)):
+        return extra
+    kept = {key: it for key, it in members["contexts"].items() if not key.startswith(GLOBAL)}
+    return json.dumps({**members, "contexts": kept})
 
 
 _ROUTES: Mapping[str, Callable[..., Any]] = {
