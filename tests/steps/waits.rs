@@ -301,6 +301,25 @@ async fn parent_resumes_when_its_last_child_ends() -> Result<()> {
 }
 
 #[tokio::test]
+async fn outcome_says_when_it_leaves_children_out() -> Result<()> {
+    let (db, _, parent) = at_work().await?;
+    let add = "insert into devart.tasks (title, parent_task_id)
+               select 'part ' || n, $1 from generate_series(1, $2) n";
+    let summary = "select jsonb_array_length(it -> 'children'), it ? 'is_truncated'
+                   from devart_private.children_in_short($1) it";
+    for (more, is_truncated) in [(1000, false), (1, true)] {
+        let adding = sqlx::query(add).bind(parent.task_id).bind(more);
+        adding.execute(&db.owner).await?;
+        let found: (i32, bool) = sqlx::query_as(summary)
+            .bind(parent.task_id)
+            .fetch_one(&db.owner)
+            .await?;
+        assert_eq!(found, (1000, is_truncated));
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn parent_gets_the_revision_note_of_its_child() -> Result<()> {
     let (db, agent, parent) = at_work().await?;
     let child = json!({

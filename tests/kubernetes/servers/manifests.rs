@@ -23,6 +23,9 @@ pub async fn prepare(client: &Client, namespace: &str) -> Result<()> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../services/deploy/kubernetes");
     let order = read(&folder.join("kustomization.yaml"), namespace)?;
     let files = order[0]["resources"].as_array().context("resources")?;
+    // The manifests leave this one to the user, so that deleting them keeps it.
+    let home = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "devart"}});
+    apply(client, &home).await?;
     for file in files {
         let file = folder.join(file.as_str().context("a file")?);
         for object in read(&file, namespace)? {

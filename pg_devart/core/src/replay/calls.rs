@@ -95,8 +95,8 @@ pub fn compare(record: &Record, call: &Call) -> Verdict {
 }
 
 /// A difference is explained if a parallel call changed the field, or if a call that this attempt
-/// has not reached wrote either value. A replay does not change a method's object, so there it is
-/// also explained if a replayed call wrote the recorded value, and none has changed it since.
+/// has not reached wrote either value. A replay may leave a method's object as it is, so there it
+/// is also explained if a replayed call wrote the recorded value, and none has changed it since.
 fn is_explained(record: &Record, call: &Call, field: &str) -> bool {
     let writes = || {
         let all = record.writes.iter();
