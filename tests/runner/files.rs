@@ -86,3 +86,34 @@ async fn an_output_that_cannot_be_stored_fails_the_task_and_is_kept() -> Result<
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn standard_output_of_over_16_mib_is_stored_whole_or_fails_the_task() -> Result<()> {
+    let world = World::start().await?;
+    // The secret spans the end of the first part.
+    let script = r#"read files; mkdir outputs; (cd outputs; touch $(seq $files))
+        echo start; head -c $(((16 << 20) - 10)) /dev/zero | tr '\0' .; echo "$KEY end""#;
+    let _runner = world.run(&["--env=KEY=is-hidden", "--concurrency=2"], script)?;
+    let id = world.create(json!({"title": "1"})).await?;
+    let full = world.create(json!({"title": "99"})).await?;
+    world.reaches(id, "DONE").await;
+    let output = world.admin.get(&format!("/api/tasks/{id}/output")).await?;
+    let (output, mut text) = (output.expect(200), String::new());
+    for name in ["devart-stdout.txt", "devart-stdout-2.txt"] {
+        let mut files = output["files"].as_array().into_iter().flatten();
+        let file = files.find(|it| it["name"] == name).context(name)?;
+        let file = file["id"].as_str().context("an id")?;
+        let path = format!("/api/tasks/{id}/files/{file}");
+        text += &world.admin.get(&path).await?.text;
+    }
+    let dots = ".".repeat((16 << 20) - 10);
+    assert!(text == format!("start\n{dots}[token] end\n"));
+
+    let error = world.reaches(full, "FAILED").await.last_error;
+    let error = error.context("an error")?;
+    assert!(error.contains("standard output was not saved"), "{error}");
+    let folder = error.split_once("keeps the files in ").context("a path")?.1;
+    let kept = std::fs::metadata(format!("{folder}/devart-stdout.txt"))?;
+    assert_eq!(kept.len(), (16 << 20) + 10);
+    Ok(())
+}

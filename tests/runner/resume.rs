@@ -26,7 +26,7 @@ async fn the_next_attempt_continues_the_session_and_removes_its_files() -> Resul
     let result = world.reaches(id, "DONE").await.result.context("a result")?;
     let text = result.as_str().context("a string")?;
     assert!(
-        text.starts_with("half\nYou were interrupted.") && text.ends_with("Write"),
+        text.starts_with("half\nYou were interrupted.") && text.contains("\nWrite\n"),
         "{text}"
     );
     assert!(

@@ -722,6 +722,8 @@ export interface components {
             pending: boolean;
             /** Format: int64 */
             room_bytes: number;
+            /** @description For `runner`: the key with which it encrypts the secrets that it masks in archives. */
+            secrets_key?: string | null;
             /** @description The archives of each finished step. */
             steps: {
                 [key: string]: string[];

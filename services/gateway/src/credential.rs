@@ -2,9 +2,11 @@
 //! it.
 
 use std::ops::Deref;
+use std::sync::Arc;
 
 use axum::http::{HeaderMap, Uri, header};
 use devart_core::api_key::{self, Holder};
+use devart_masking::Fingerprints;
 use uuid::Uuid;
 
 use crate::error::GatewayError;
@@ -17,6 +19,8 @@ pub struct Credential {
     pub task_id: Option<Uuid>,
     pub key_id: Option<String>,
     pub secret: Secret,
+    /// The secrets to mask in requests, which a runner appends to a task token.
+    pub masked: Option<Arc<Fingerprints>>,
 }
 
 /// The secret of a task token, or the hash of a key.
@@ -90,11 +94,16 @@ impl Credential {
     }
 
     fn of_task_token(text: &str) -> Option<Self> {
-        let (task_id, secret) = text.strip_prefix("dvg_")?.split_once('_')?;
+        let mut parts = text.strip_prefix("dvg_")?.splitn(3, '_');
+        let task_id: Uuid = parts.next()?.parse().ok()?;
         Some(Self {
-            task_id: Some(task_id.parse().ok()?),
+            task_id: Some(task_id),
             key_id: None,
-            secret: Secret::from_hex(secret)?,
+            secret: Secret::from_hex(parts.next()?)?,
+            masked: match parts.next() {
+                Some(text) => Some(Fingerprints::parse(text, task_id.into_bytes())?.into()),
+                None => None,
+            },
         })
     }
 
@@ -104,6 +113,7 @@ impl Credential {
             task_id: None,
             key_id: Some(parsed.key_id),
             secret: Secret::Plain(api_key::sha256(text)),
+            masked: None,
         })
     }
 
@@ -114,6 +124,7 @@ impl Credential {
             task_id: None,
             key_id: Some(format!("{GATEWAY_KEY}{id}")),
             secret: Secret::Plain(api_key::sha256(text)),
+            masked: None,
         })
     }
 

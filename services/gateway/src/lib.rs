@@ -26,6 +26,7 @@ mod in_flight;
 mod incoming;
 mod input_count;
 mod key_file;
+mod masking;
 mod media;
 mod model_list;
 mod named_input;

@@ -135,6 +135,7 @@ async fn call(gateway: &Arc<Gateway>, test: &ModelTest) -> Result<Response, Gate
             task_id: None,
             key_id: None,
             secret: Secret::Plain([0; 32]),
+            masked: None,
         },
         request: Arc::new(ModelRequest::parse(endpoint, body.to_string().into())?),
         query: None,

@@ -146,7 +146,8 @@ impl ModelRequest {
         self.all().find(|it| it.0 == name).map(|(_, raw)| raw)
     }
 
-    fn all(&self) -> impl Iterator<Item = (&str, &str)> {
+    /// The name and the JSON of each member.
+    pub fn all(&self) -> impl Iterator<Item = (&str, &str)> {
         let members = self.members.iter();
         members.map(|(name, at)| (name.as_str(), &self.body[at.clone()]))
     }

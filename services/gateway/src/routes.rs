@@ -17,7 +17,7 @@ use crate::incoming::Call;
 use crate::named_input::NamedInput;
 use crate::request::{self, ModelRequest};
 use crate::state::Gateway;
-use crate::{body, model_list, other_models, provider_objects, tags, unmetered};
+use crate::{body, masking, model_list, other_models, provider_objects, tags, unmetered};
 
 /// Anthropic's clients append `/v1` to the base URL and OpenAI's do not. With all of these, either
 /// form of the base URL works for both. Azure's clients append `/openai`.
@@ -89,6 +89,10 @@ async fn serve(
             None => body,
         })
         .and_then(|body| ModelRequest::parse(route, body))
+        .and_then(|request| match &caller.masked {
+            Some(secrets) => masking::mask(request, secrets),
+            None => Ok(request),
+        })
         .and_then(|mut request| {
             request.streamed |= is_stream_in_path;
             crate::provider_fetch::check(&caller, &request)?;

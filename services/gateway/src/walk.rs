@@ -197,7 +197,7 @@ pub fn walk(json: &str, is_gemini: bool) -> impl Iterator<Item = Found<'_>> {
 }
 
 /// The length of the string at the start of `json`, with its quotes.
-fn string_length(json: &[u8]) -> Option<usize> {
+pub fn string_length(json: &[u8]) -> Option<usize> {
     let backslashes = |at: usize| {
         json[..at]
             .iter()

@@ -96,9 +96,11 @@ begin
             'name', 'must have 1 to 64 lowercase letters, digits, hyphens or underscores');
     end if;
     perform devart_private.check_length('path', path, 4096);
-    insert into devart_private.workspaces as w (task_id, name, path, first_attempt)
-    values (task_id, name, path, v_attempt)
-    on conflict on constraint workspaces_pkey do update set path = coalesce(w.path, excluded.path)
+    insert into devart_private.workspaces as w (task_id, name, path, first_attempt, secrets_key)
+    values (task_id, name, path, v_attempt, case when name = 'runner' then gen_random_uuid() end)
+    on conflict on constraint workspaces_pkey do update
+        set path = coalesce(w.path, excluded.path),
+            secrets_key = coalesce(w.secrets_key, excluded.secrets_key)
     returning w.* into v_workspace;
     perform devart_private.refuse_argument('name', 'A task can have at most 1000 workspaces.')
     from devart_private.workspaces w where w.task_id = task_id having count(*) > 1000;
@@ -124,6 +126,7 @@ begin
             select s.key from devart_private.plain_steps(task_id) s
             where s.status = 'DONE' and s.effect <> 'wait'
               and s.attempt < v_workspace.first_attempt),
+        'secrets_key', v_workspace.secrets_key,
         'room_bytes', greatest(devart_private.room_for_archives(task_id), 0));
 end
 $$;

@@ -154,3 +154,27 @@ async fn a_secret_is_masked_in_texts_and_refused_in_a_change() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn only_a_secret_or_a_mask_that_the_change_adds_fails_it() -> Result<()> {
+    let team = Team::start().await?;
+    let url = "postgres://app:testing@localhost/test";
+    let files = json!({"settings": format!("{url}\n"), "old": format!("{url} [devart:masked]\n")});
+    team.push("main", files).await?;
+    let script = r#"case $(cat) in
+        *Copy*) echo "$DATABASE_URL" >>settings ;;
+        *Rewrite*) echo 'postgres://[devart:masked]@localhost/test' >settings ;;
+        *) sed -i "s/^/$NODE_ENV=/" settings; mv old new; echo 'cache[token]' >code ;;
+    esac"#;
+    let variable = format!("--env=DATABASE_URL={url}");
+    let _runner = team.run(&[&variable, "--env=NODE_ENV=production"], script)?;
+    team.label("Edit").await?;
+    team.proposal(team.task(1).await).await?;
+    for (number, body, cause) in [(2, "Copy", "a token"), (3, "Rewrite", "[devart:masked]")] {
+        team.label(body).await?;
+        let task = team.reaches(team.task(number).await, "FAILED").await;
+        let expected = format!("\"settings\" contains {cause}");
+        assert_has(&task.last_error.unwrap_or_default(), &[&expected]);
+    }
+    Ok(())
+}

@@ -1,10 +1,9 @@
 //! `devart task download` for a workspace.
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use serde_json::json;
 
-use super::{CLONE, World, create_origin, shell, start};
-use crate::support::cli;
+use super::{CLONE, World, create_origin, download, shell, start};
 
 #[tokio::test]
 async fn a_failed_task_gives_its_files_and_commits_but_no_repository() -> Result<()> {
@@ -19,25 +18,16 @@ async fn a_failed_task_gives_its_files_and_commits_but_no_repository() -> Result
         .await?;
     world.reaches(id, "FAILED").await;
 
-    let token = world.db.person("admin").await?.token().context("a token")?;
-    let download = |more: &[&str]| {
-        let mut command = cli::without_database(&world.folder, &["task", "download"])?;
-        command
-            .args([&id.to_string(), "-o", &world.folder.path("got")])
-            .args(more);
-        cli::run(
-            command
-                .env("DEVART_API_URL", &world.api.url)
-                .env("DEVART_TOKEN", &token),
-        )
-    };
-    download(&["--workspace", "local"])?.refused("--workspace: runner");
-    let listed = download(&[])?.ok().stdout;
+    let download = async |more: &[&str]| download(&world, id, more).await;
+    download(&["--workspace", "local"])
+        .await?
+        .refused("--workspace: runner");
+    let listed = download(&[]).await?.ok().stdout;
     assert!(
         listed.contains("modified  code\n") && listed.contains("deleted   old\n"),
         "{listed}"
     );
-    download(&[])?.refused("name a new folder");
+    download(&[]).await?.refused("name a new folder");
     let inspect = "echo $(ls; cat code; grep -rl marker .)
         for it in $(find . -type d); do git rev-parse --resolve-git-dir $it || :; done
         find . -name .git";

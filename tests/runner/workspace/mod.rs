@@ -3,6 +3,8 @@
 mod approvals;
 mod attempts;
 mod download;
+mod leftovers;
+mod secrets;
 mod snapshots;
 
 use std::process::Command;
@@ -13,8 +15,8 @@ use tokio::process::Child;
 use uuid::Uuid;
 
 use super::{PRELUDE, World, terminate};
-use crate::support::queue;
 use crate::support::wait::eventually;
+use crate::support::{cli, queue};
 
 /// The start of every script.
 const SHELL: &str = r#"set -e
@@ -88,6 +90,18 @@ pub async fn saves(world: &World, id: Uuid, path: &str) -> Value {
         files.any(|it| it["path"] == path).then(|| saved.clone())
     })
     .await
+}
+
+/// Runs `devart task download` into the folder `got`.
+async fn download(world: &World, id: Uuid, more: &[&str]) -> Result<cli::Ran> {
+    let token = world.db.person("admin").await?.token().context("a token")?;
+    let mut command = cli::without_database(&world.folder, &["task", "download"])?;
+    command
+        .args([&id.to_string(), "-o", &world.folder.path("got")])
+        .args(more)
+        .env("DEVART_API_URL", &world.api.url)
+        .env("DEVART_TOKEN", &token);
+    cli::run(&mut command)
 }
 
 async fn result(world: &World, id: Uuid) -> Result<String> {

@@ -4,7 +4,7 @@ use std::fs::File;
 
 use anyhow::Result;
 use devart_snapshot::{
-    Archives, Area, DEFAULT_EXCLUDED, Scanner, Selection, restore, write_archive,
+    Archives, Area, DEFAULT_EXCLUDED, Scanner, Secrets, Selection, restore, write_archive,
 };
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -43,7 +43,13 @@ fn a_restore_repeats_every_kind_of_change() -> Result<()> {
     ] {
         shell(&folder.path("work"), edit)?;
         let changes = scanner.scan()?;
-        archives.add(write_archive(&changes, &[&scanner], Value::Null, u64::MAX)?)?;
+        archives.add(write_archive(
+            &changes,
+            &[&scanner],
+            Value::Null,
+            u64::MAX,
+            &Secrets::default(),
+        )?)?;
         let (other, baseline) = prepared(setup)?;
         baseline.check(&archives.changes)?;
         restore(&archives, &baseline)?;
@@ -134,7 +140,13 @@ fn restored(setup: [&str; 2], edit: &str, inspect: &str) -> Result<String> {
     let ((folder, mut scanner), mut archives) = (prepared(setup[0])?, Archives::new()?);
     shell(&folder.path("work"), edit)?;
     let changes = scanner.scan()?;
-    archives.add(write_archive(&changes, &[&scanner], Value::Null, u64::MAX)?)?;
+    archives.add(write_archive(
+        &changes,
+        &[&scanner],
+        Value::Null,
+        u64::MAX,
+        &Secrets::default(),
+    )?)?;
     let (other, baseline) = prepared(setup[1])?;
     restore(&archives, &baseline)?;
     shell(&other.path("work"), inspect)
@@ -198,5 +210,35 @@ fn a_checkout_is_its_commit_or_else_its_files() -> Result<()> {
         };
         assert_eq!(checkout(1)? == checkout(2)?, is_same, "{setup}");
     }
+    Ok(())
+}
+
+#[test]
+fn secrets_that_overlap_or_span_two_reads_are_restored_only_with_the_key() -> Result<()> {
+    let ((folder, mut scanner), mut archives) = (prepared("true")?, Archives::new()?);
+    let edit = "truncate -s 1048570 a; echo https://me:password@a.example me:password >> a";
+    shell(&folder.path("work"), edit)?;
+    let secrets = Secrets {
+        values: vec!["https://me:password@a.example".into(), "me:password".into()],
+        key: Some("key".to_owned()),
+    };
+    let changes = scanner.scan()?;
+    archives.add(write_archive(
+        &changes,
+        &[&scanner],
+        Value::Null,
+        u64::MAX,
+        &secrets,
+    )?)?;
+    let (other, baseline) = prepared("true")?;
+    assert!(restore(&archives, &baseline).is_err());
+    assert_eq!(shell(&other.path("work"), "tr -d '\\0*' < a")?, "");
+    assert!(archives.unseal("another").is_err());
+    assert_eq!(archives.unseal("key")?.len(), 2);
+    restore(&archives, &baseline)?;
+    shell(
+        &other.path("work"),
+        &format!("cmp a {}", folder.path("work/a")),
+    )?;
     Ok(())
 }

@@ -3,6 +3,7 @@
 mod checkout;
 mod execution;
 mod outage;
+mod results;
 mod screening;
 mod setup;
 mod turn;
@@ -11,7 +12,7 @@ use std::process::ExitStatus;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use devart_common::{output::one_line, say, warn};
 use devart_core::coding::turn_report::Cause;
 use devart_snapshot::TooLarge;
@@ -25,22 +26,15 @@ use crate::cache::Caches;
 use crate::cleanup;
 use crate::crashes::{self, Crashes};
 use crate::directory::{self, InUse};
-use crate::files;
 use crate::launch::Launcher;
 use crate::leases::{Lease, Leases};
 use crate::obstacle::{Interruption, Obstacle};
 use crate::options::Options;
-use crate::output::{self, ERROR_BYTES, Printed};
+use crate::output::{ERROR_BYTES, Printed};
 use crate::program::Program;
 use crate::sandbox::Sandbox;
 use crate::scripts::ScriptFailed;
-use crate::secrets;
 
-const RESULT_BYTES: usize = 128 * 1024;
-/// The output file with all of a result that is longer.
-const WHOLE_RESULT_FILE: &str = "devart-stdout.txt";
-/// The API takes 256 KiB, and JSON needs six bytes for each escape character of colored output.
-const RESULT_JSON_BYTES: usize = 255 * 1024;
 /// How long to wait for the gateway to record the end of a stream.
 const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -168,7 +162,7 @@ impl Attempt<'_> {
         needs_reply: bool,
         interrupted: &mut oneshot::Receiver<Interruption>,
     ) -> Result<Outcome> {
-        let Printed { result, errors } = &printed;
+        let (result, errors) = (&printed.result, &printed.errors);
         let cause = match status.success() {
             true => self
                 .why_unfinished(result, errors)
@@ -181,7 +175,7 @@ impl Attempt<'_> {
                 true => "(No reply.)",
                 false => result,
             };
-            return self.store_results(launcher, result).await;
+            return self.store_results(launcher, result, printed.whole).await;
         };
         // Send a heartbeat now: the command may have failed because of a stop, which the gateway
         // enforces before the next heartbeat reports it.
@@ -190,34 +184,6 @@ impl Attempt<'_> {
             return Ok(Outcome::Interrupted(interruption));
         }
         Ok(self.diagnose(status, cause, &printed.ends()).await)
-    }
-
-    /// Stores the files of a command that has succeeded, and a result that is too long for the task.
-    async fn store_results(&self, launcher: &Launcher<'_>, result: &str) -> Result<Outcome> {
-        let (api, lease) = (self.api, self.lease);
-        let (work, folder) = (launcher.directory.join("work"), launcher.own_folder());
-        let uploading = files::upload_outputs(api, lease, &work, folder, &self.program.secrets);
-        if let Some(problem) = uploading.await? {
-            return Ok(Outcome::Unsaved(secrets::masked(
-                &problem,
-                &launcher.secrets(),
-            )));
-        }
-        let limit = if result.len() > RESULT_BYTES {
-            RESULT_BYTES
-        } else {
-            RESULT_JSON_BYTES
-        };
-        let end = output::end_of(result, limit);
-        if end != result {
-            let stored = files::store(api, lease, WHOLE_RESULT_FILE, result.as_bytes()).await;
-            stored.with_context(|| format!("uploading the long result as {WHOLE_RESULT_FILE}"))?;
-            self.log(&format!(
-                "the result is cut; the file {WHOLE_RESULT_FILE} has its beginning"
-            ))
-            .await;
-        }
-        Ok(Outcome::Completed(end))
     }
 
     /// Why the work is not done despite an exit status of 0.

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::Result;
+use devart_masking::Fingerprints;
 use devart_snapshot::Folder;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -21,7 +22,8 @@ use crate::leases::Lease;
 use crate::preset::{Events, LIMITS, Servers};
 use crate::program::Program;
 use crate::pull_request;
-use crate::workspace::Notes;
+use crate::secrets;
+use crate::workspace::{Notes, Saved};
 
 /// The variables whose values must not reach the log or the result.
 const TOKENS: [&str; 2] = ["DEVART_TASK_TOKEN", "DEVART_GATEWAY_KEY"];
@@ -47,6 +49,8 @@ pub struct Launch {
 pub struct Launcher<'a> {
     pub directory: &'a Path,
     pub continues_session: bool,
+    /// The runner's secrets, and those in the saved files.
+    pub lasting_secrets: Vec<String>,
     program: &'a Program,
     checkout: Option<&'a Checkout>,
     variables: Variables,
@@ -55,16 +59,18 @@ pub struct Launcher<'a> {
 }
 
 impl<'a> Launcher<'a> {
-    /// `notes` are those of a saved session that will be restored.
     pub async fn new(
         api: &Api,
         program: &'a Program,
         lease: Lease,
         task: &Value,
         directory: &'a Path,
-        notes: Option<&Notes>,
+        saved: Option<&Saved>,
         checkout: Option<&'a Checkout>,
     ) -> Result<Self> {
+        let notes = saved.and_then(Saved::session);
+        let earlier = saved.iter().flat_map(|it| &it.secrets);
+        let secrets = secrets::longest_first(program.secrets.iter().chain(earlier).cloned());
         fs::write(directory.join("task.json"), task_json(task, notes))?;
         fs::write(directory.join("task.txt"), task_text(task, checkout))?;
         let continues_session =
@@ -75,7 +81,7 @@ impl<'a> Launcher<'a> {
         };
         let mut variables = api_access(api, lease).await?;
         if !checkout.is_some_and(|it| it.is_turn) {
-            variables.extend(gateway_access(api, program, lease).await?);
+            variables.extend(gateway_access(api, program, lease, &secrets).await?);
         }
         let goal = checkout.and_then(|it| it.goal.as_ref());
         variables.extend(goal.map(Goal::variables).unwrap_or_default());
@@ -94,6 +100,7 @@ impl<'a> Launcher<'a> {
             continues_session,
             program,
             checkout,
+            lasting_secrets: secrets,
             variables,
             servers,
             prompt_prefix,
@@ -104,7 +111,7 @@ impl<'a> Launcher<'a> {
     pub async fn connect_gateway(&mut self, api: &Api, lease: Lease) -> Result<()> {
         if !self.variables.contains_key("DEVART_GATEWAY_KEY") {
             self.variables
-                .extend(gateway_access(api, self.program, lease).await?);
+                .extend(gateway_access(api, self.program, lease, &self.lasting_secrets).await?);
             self.list_servers();
         }
         Ok(())
@@ -124,6 +131,10 @@ impl<'a> Launcher<'a> {
         self.variables.get(name).map_or("", String::as_str)
     }
 
+    pub fn has_checkout(&self) -> bool {
+        self.checkout.is_some()
+    }
+
     /// Where `inputs/` and `outputs/` are within the working directory. A repository may have its own.
     pub fn own_folder(&self) -> &'static Path {
         Path::new(self.checkout.map_or("", |_| OWN_FOLDER))
@@ -131,7 +142,7 @@ impl<'a> Launcher<'a> {
 
     pub fn secrets(&self) -> Vec<String> {
         let values = TOKENS.iter().filter_map(|it| self.variables.get(*it));
-        values.chain(&self.program.secrets).cloned().collect()
+        values.chain(&self.lasting_secrets).cloned().collect()
     }
 
     pub fn access(&self) -> Access {
@@ -218,6 +229,13 @@ impl<'a> Launcher<'a> {
         let inputs = files::download_inputs(api, lease, &work, folder).await?;
         if !inputs.is_empty() {
             prompt += &format!("\nAttached files:\n{}\n", inputs.join("\n"));
+        }
+        // A turn delivers its change.
+        if program.has_preset && !self.checkout.is_some_and(|it| it.is_turn) {
+            prompt += &format!(
+                "\nIf you deliver a new file, such as a report, write it to {}/.\n",
+                folder.join("outputs").display()
+            );
         }
         let review = match self.checkout {
             Some(checkout) if checkout.is_turn => None,
@@ -321,19 +339,26 @@ pub async fn api_access(api: &Api, lease: Lease) -> Result<Variables> {
     ]))
 }
 
-/// The same for the gateway.
-async fn gateway_access(api: &Api, program: &Program, lease: Lease) -> Result<Variables> {
+/// The same for the gateway, whose token tells it to mask the secrets.
+async fn gateway_access(
+    api: &Api,
+    program: &Program,
+    lease: Lease,
+    secrets: &[String],
+) -> Result<Variables> {
     let limits = json!({"provider_fetch": !program.no_provider_fetch});
     match lease.change(api, Method::POST, "gateway", limits).await {
         Ok(access) => {
             let root = gateway_root(&text(&access["base_url"]));
+            let masked = Fingerprints::of(secrets, lease.task_id.into_bytes());
+            let key = format!("{}_{masked}", text(&access["api_key"]));
             Ok(named([
                 ("DEVART_GATEWAY_URL", root.clone()),
-                ("DEVART_GATEWAY_KEY", text(&access["api_key"])),
+                ("DEVART_GATEWAY_KEY", key.clone()),
                 ("OPENAI_BASE_URL", format!("{root}/v1")),
-                ("OPENAI_API_KEY", text(&access["api_key"])),
+                ("OPENAI_API_KEY", key.clone()),
                 ("ANTHROPIC_BASE_URL", root),
-                ("ANTHROPIC_AUTH_TOKEN", text(&access["api_key"])),
+                ("ANTHROPIC_AUTH_TOKEN", key),
             ]))
         }
         Err(failure) if failure.code == "no_gateway" && !program.needs_gateway() => {

@@ -111,11 +111,11 @@ pub struct SandboxOptions {
 /// The arguments that pass variables.
 #[derive(Args)]
 pub struct VariableOptions {
-    /// Pass a variable, as NAME or NAME=VALUE; may be repeated. One with a name such as NPM_TOKEN
-    /// is a secret
+    /// Pass a variable, as NAME or NAME=VALUE; may be repeated. It is a secret if its value looks
+    /// random, or if it has a name such as NPM_TOKEN
     #[arg(long, value_name = "NAME")]
     pub env: Vec<String>,
-    /// Like --env, but the value is always masked in output and refused in a change
+    /// Like --env, but the value is always masked, and refused in a change
     #[arg(long, value_name = "NAME")]
     pub secret: Vec<String>,
     /// Like --env, but the value is never a secret

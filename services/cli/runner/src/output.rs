@@ -1,6 +1,8 @@
 //! A command's output: sent to the task's log, and kept for its result or error.
 
-use std::sync::{Arc, Mutex, PoisonError};
+mod tail;
+
+use std::fs::File;
 use std::time::Duration;
 
 use devart_common::colors::without_colors;
@@ -15,6 +17,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::api::Api;
 use crate::leases::Lease;
 use crate::secrets;
+use tail::Tail;
 
 /// A longer line is logged in parts.
 const LINE_BYTES: u64 = 4096;
@@ -27,8 +30,8 @@ const LOG_INTERVAL: Duration = Duration::from_millis(100);
 const QUEUED_BYTES: usize = 16 * 1024 * 1024;
 const BYTES_PER_QUEUED_LINE: usize = 64;
 pub const CUT_MARK: &str = "[earlier output was cut]\n";
-/// How much of a command's standard output is kept. It fits into one of the task's files.
-const COMMAND_BYTES: usize = 16 * 1024 * 1024;
+/// How much of a command's standard output is kept in memory. It fits into one of the task's files.
+pub const COMMAND_BYTES: usize = 16 * 1024 * 1024;
 /// A turn runs its scripts up to five times, and its log must still have room for the verdict.
 const LOGGED_SCRIPT_BYTES: usize = 768 * 1024;
 const LOG_CUT_MARK: &str = "[the rest of this output is not logged]";
@@ -76,6 +79,8 @@ pub fn without_tabs(text: &str) -> String {
 pub struct Printed {
     pub result: String,
     pub errors: String,
+    /// A command's unmasked standard output, if `result` lacks its beginning.
+    pub whole: Option<std::io::Result<File>>,
 }
 
 impl Printed {
@@ -100,7 +105,8 @@ impl Capture {
         log: Log,
         secrets: Vec<String>,
     ) -> Self {
-        Self::start([COMMAND_BYTES, QUEUED_BYTES], stdout, stderr, log, secrets)
+        let tail = Tail::spooling(COMMAND_BYTES);
+        Self::start(tail, QUEUED_BYTES, stdout, stderr, log, secrets)
     }
 
     pub fn of_script(
@@ -113,7 +119,8 @@ impl Capture {
             Log::Terminal => QUEUED_BYTES,
         };
         Self::start(
-            [COMMAND_BYTES, logged],
+            Tail::new(COMMAND_BYTES),
+            logged,
             output,
             tokio::io::empty(),
             log,
@@ -121,15 +128,16 @@ impl Capture {
         )
     }
 
-    /// Keeps the last `kept` bytes of standard output, and logs the first `logged` of each stream.
+    /// Keeps standard output in `tail`, and logs the first `logged` bytes of each stream.
     fn start(
-        [kept, logged]: [usize; 2],
+        tail: Tail,
+        logged: usize,
         stdout: impl AsyncRead + Send + Unpin + 'static,
         stderr: impl AsyncRead + Send + Unpin + 'static,
         log: Log,
         secrets: Vec<String>,
     ) -> Self {
-        let tails = [kept, ERROR_BYTES].map(Tail::new);
+        let tails = [tail, Tail::new(ERROR_BYTES)];
         let (sender, lines) = mpsc::unbounded_channel();
         let mut copying = JoinSet::new();
         copying.spawn(read(
@@ -167,39 +175,12 @@ impl Capture {
         let copied = async { while self.copying.join_next().await.is_some() {} };
         let _drained = tokio::time::timeout(limit, copied).await;
         let [result, errors] = self.tails.each_ref().map(|it| it.text(&self.secrets));
-        Printed { result, errors }
-    }
-}
-
-/// The last bytes of a stream.
-#[derive(Clone)]
-struct Tail {
-    bytes: Arc<Mutex<Vec<u8>>>,
-    limit: usize,
-}
-
-impl Tail {
-    fn new(limit: usize) -> Self {
-        let bytes = Arc::default();
-        Self { bytes, limit }
-    }
-
-    fn push(&self, part: &[u8]) {
-        let mut bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
-        bytes.extend(part);
-        // Keep one byte more than the limit, so that the truncation can be detected later.
-        if bytes.len() > 2 * self.limit {
-            let excess = bytes.len() - self.limit - 1;
-            bytes.drain(..excess);
+        let whole = self.tails[0].take_whole();
+        Printed {
+            result,
+            errors,
+            whole,
         }
-    }
-
-    /// The text without its final line break, marked if its beginning is missing.
-    fn text(&self, secrets: &[String]) -> String {
-        let bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
-        let start = bytes.len().saturating_sub(self.limit);
-        let mark = if start > 0 { CUT_MARK } else { "" };
-        format!("{mark}{}", readable(&bytes[start..], secrets))
     }
 }
 
@@ -219,18 +200,38 @@ pub fn end_of(text: &str, limit: usize) -> String {
     text.to_owned()
 }
 
-/// Text that Postgres can store, without the task's tokens and other secrets.
+/// As [`storable`], without the final line breaks.
 pub fn readable(bytes: &[u8], secrets: &[String]) -> String {
-    let text = String::from_utf8_lossy(bytes);
-    let text = text
-        .trim_end_matches(['\r', '\n'])
-        .replace('\0', "\u{2400}");
+    let last = bytes.iter().rposition(|it| !matches!(it, b'\r' | b'\n'));
+    storable(&bytes[..last.map_or(0, |it| it + 1)], secrets)
+}
+
+/// Text that Postgres can store, without the task's tokens and other secrets.
+pub fn storable(bytes: &[u8], secrets: &[String]) -> String {
+    let text = String::from_utf8_lossy(bytes).replace('\0', "\u{2400}");
     let text = secrets::masked(&text, secrets);
     // A color within a secret hides it only until the text is shown.
-    let plain = without_colors(&text);
-    match secrets.iter().any(|it| plain.contains(it)) {
-        true => secrets::masked(&plain, secrets),
-        false => text,
+    match uncolored(&text) {
+        Some(plain) if secrets.iter().any(|it| plain.contains(it)) => {
+            secrets::masked(&plain, secrets)
+        }
+        _ => text,
+    }
+}
+
+/// `None` if the text has nothing to remove, which is much faster to find out.
+fn uncolored(text: &str) -> Option<String> {
+    (text.contains('\x1b') || text.contains('\x07')).then(|| without_colors(text))
+}
+
+/// Removes a secret or a character that a size limit has split, so that it can begin the next part.
+pub fn split_off_unfinished(part: &mut Vec<u8>, secrets: &[String]) -> Vec<u8> {
+    match std::str::from_utf8(part) {
+        _ if let length @ 1.. = secrets::unfinished(part, secrets) => {
+            part.split_off(part.len() - length)
+        }
+        Err(error) if error.error_len().is_none() => part.split_off(error.valid_up_to()),
+        _ => Vec::new(),
     }
 }
 
@@ -253,18 +254,17 @@ async fn read(
             return;
         }
         tail.push(&line[start..]);
-        // A secret or a character that the size limit split begins the next part.
-        let rest = match std::str::from_utf8(&line) {
-            _ if (size as u64) < LINE_BYTES => Vec::new(),
-            _ if let length @ 1.. = secrets::unfinished(&line, &secrets) => {
-                line.split_off(line.len() - length)
-            }
-            Err(error) if error.error_len().is_none() => line.split_off(error.valid_up_to()),
+        let rest = match size as u64 {
+            LINE_BYTES => split_off_unfinished(&mut line, &secrets),
             _ => Vec::new(),
         };
         let mut text = readable(&std::mem::replace(&mut line, rest), &secrets);
         // Otherwise an agent could show "the verification passed" in its activity.
-        if without_colors(&text).starts_with(NOTE_PREFIX) {
+        if uncolored(&text)
+            .as_ref()
+            .unwrap_or(&text)
+            .starts_with(NOTE_PREFIX)
+        {
             text.insert(0, ' ');
         }
         if queued < logged {

@@ -1,86 +1,70 @@
-//! Secrets: the values of variables that must not appear in a log, a text or a change.
+//! Secrets: the values of variables that must not reach a model, a log, a text or a change.
+
+mod recognition;
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
+use devart_masking::{MAX_FINGERPRINTS, MIN_BYTES};
+use serde_json::Value;
 
 use crate::environment::{Variables, passed};
 use crate::options::VariableOptions;
-
-/// A shorter value could occur in any text.
-const MIN_BYTES: usize = 8;
-/// A word of a credential's name ends with one of these, as in `PGPASSWORD`.
-const SIGNS: [&str; 12] = [
-    "AUTH",
-    "AUTHORIZATION",
-    "CREDENTIAL",
-    "CREDENTIALS",
-    "KEY",
-    "KEYS",
-    "PASS",
-    "PASSPHRASE",
-    "PASSWD",
-    "PASSWORD",
-    "SECRET",
-    "TOKEN",
-];
-/// The same for words that end too many others.
-const WHOLE_SIGNS: [&str; 4] = ["PAT", "PWD", "SECRETS", "TOKENS"];
-/// A name that ends with one of these words says where a credential is.
-const PLACES: [&str; 4] = ["DIR", "FILE", "PATH", "SOCK"];
-const SWITCHES: [&str; 7] = ["false", "no", "none", "off", "on", "true", "yes"];
+use recognition::{is_credential, secrets_in};
 
 /// Returns the variables to pass, and the texts to mask with the longest first.
 pub fn read(options: &VariableOptions) -> Result<(Variables, Vec<String>)> {
     let (mut variables, mut values) = (passed("--plain-env", &options.plain_env)?, Vec::new());
     for (name, value) in passed("--env", &options.env)? {
-        if is_credential(&name, &value) {
-            values.extend(lines("--env", &name, &value)?);
+        match is_credential(&name, &value) {
+            true => values.extend(lines("--env", &name, &value)?),
+            false => values.extend(secrets_in(&value).into_iter().map(str::to_owned)),
         }
-        values.extend(logins(&value).map(str::to_owned));
         variables.insert(name, value);
     }
     for (name, value) in passed("--secret", &options.secret)? {
         values.extend(lines("--secret", &name, &value)?);
         variables.insert(name, value);
     }
-    values.sort_by_key(|it| Reverse(it.len()));
+    let values = longest_first(values.into_iter().flat_map(spellings));
+    ensure!(
+        values.len() <= MAX_FINGERPRINTS,
+        "the secrets of --env and --secret have {} lines and parts, and at most \
+         {MAX_FINGERPRINTS} can be masked. Pass a value that is no secret with --plain-env",
+        values.len()
+    );
     Ok((variables, values))
 }
 
-/// Logs are masked line by line, so each line of a key is a text to mask.
+/// The order in which to mask them, since one can contain another.
+pub fn longest_first(secrets: impl Iterator<Item = String>) -> Vec<String> {
+    let mut secrets = Vec::from_iter(BTreeSet::from_iter(secrets));
+    secrets.sort_by_key(|it| Reverse(it.len()));
+    secrets
+}
+
+/// Sessions and events are JSON, and the results of tools in them are often JSON too.
+fn spellings(secret: String) -> impl Iterator<Item = String> {
+    let escaped = |text: &String| {
+        let quoted = Value::from(text.as_str()).to_string();
+        Some(quoted[1..quoted.len() - 1].to_owned())
+    };
+    std::iter::successors(Some(secret), escaped).take(3)
+}
+
+/// Logs are masked line by line, so each line of a key is a text to mask. A program can also print
+/// a part alone, such as the path of a URL.
 fn lines(flag: &str, name: &str, value: &str) -> Result<Vec<String>> {
     let lines = value.lines().map(str::trim);
     let lines = lines.filter(|it| it.len() >= MIN_BYTES && !it.starts_with("-----"));
-    let lines = Vec::from_iter(lines.map(str::to_owned));
+    let lines = Vec::from_iter(lines.chain(secrets_in(value)).map(str::to_owned));
     ensure!(
         !lines.is_empty(),
         "{flag} {name}: a secret of fewer than {MIN_BYTES} characters cannot be masked, because it \
          could occur in any text. Use a longer one, or --plain-env {name} if it is no secret"
     );
     Ok(lines)
-}
-
-/// Whether the name suggests a credential, and the value is neither a switch nor a small number.
-fn is_credential(name: &str, value: &str) -> bool {
-    let name = name.to_uppercase();
-    let words = Vec::from_iter(name.split(|it: char| !it.is_ascii_alphabetic()));
-    let is_sign =
-        |word: &&str| WHOLE_SIGNS.contains(word) || SIGNS.iter().any(|it| word.ends_with(it));
-    let is_setting = SWITCHES.iter().any(|it| value.eq_ignore_ascii_case(it))
-        || value.len() < MIN_BYTES && value.bytes().all(|it| it.is_ascii_digit());
-    words.iter().any(is_sign) && !words.last().is_some_and(|it| PLACES.contains(it)) && !is_setting
-}
-
-/// The `user:password` or the token of each URL in a value.
-fn logins(value: &str) -> impl Iterator<Item = &str> {
-    value.split("://").skip(1).filter_map(|rest| {
-        let authority = rest.split(['/', '?', '#', ' ', '\n']).next()?;
-        let login = authority.rsplit_once('@')?.0;
-        // A user's name alone, such as `postgres`, is no secret.
-        let shortest = if login.contains(':') { MIN_BYTES } else { 20 };
-        (login.len() >= shortest).then_some(login)
-    })
 }
 
 /// The values of the variables whose names suggest a credential.
@@ -153,6 +137,54 @@ mod tests {
         assert_eq!(masks(&settings, &["PGPASSWORD=postgres"])?, [""; 0]);
         let error = masks(&["PGPASSWORD=hunter2"], &[]).err();
         assert!(error.is_some_and(|it| it.to_string().contains("--plain-env PGPASSWORD")));
+        Ok(())
+    }
+
+    #[test]
+    fn a_value_of_any_name_is_a_secret_unless_it_reads_as_words() -> Result<()> {
+        for (value, shown) in [
+            (
+                "https://hooks.example/T04AB/B05CD/q8Zk3LmX0vTn7RwYp2Hs9Dfa",
+                "[token]",
+            ),
+            (
+                "https://0123456789abcdef0123@o1.example/42",
+                "https://[token]@o1.example/42",
+            ),
+            (
+                "https://hc.example/550e8400-e29b-41d4-a716-446655440000",
+                "[token]",
+            ),
+            ("AKIAIOSFODNNXEXAMPLE", "[token]"),
+            ("/k9Xw2+Lq0Zr7Tb4Vn1mA==", "[token]"),
+            ("-Xmx2g -Dlicense=7f3a9c1e5b2d", "-Xmx2g [token]"),
+            (
+                r#"{"id": "shop", "k": "9fX2kQ7pLm"}"#,
+                r#"{"id": "shop", "k": "[token]"}"#,
+            ),
+        ] {
+            assert_eq!(masked(value, &masks(&[&format!("A={value}")], &[])?), shown);
+        }
+        let hook = masks(&["SLACK_WEBHOOK_URL=https://a.example/b/c"], &[])?;
+        assert_eq!(hook, ["https://a.example/b/c"]);
+        let hook = masks(&["A=https://a.example/q8Zk3LmX0vTn7RwY"], &[])?;
+        assert_eq!(masked("POST /q8Zk3LmX0vTn7RwY", &hook), "POST /[token]");
+        let quoted = masks(&[r#"PASSWORD=a "long" one"#], &[])?;
+        assert_eq!(masked(r#""a \"long\" one""#, &quoted), r#""[token]""#);
+        let settings = [
+            "NODE_ENV=production",
+            "CI=true",
+            "PATH=/usr/lib/x86_64-linux-gnu:/nix/store/9b2kq7x0d4m1zr8w5c3f-go/bin",
+            "GOOGLE_APPLICATION_CREDENTIALS=/etc/devart/account.json",
+            "GOFLAGS=-modfile=/tmp/a8Xk29dLq/go.mod",
+            "MODEL=claude-sonnet-5-5-20260801",
+            "JAVA_OPTS=-XX:+HeapDumpOnOutOfMemoryError -XX:MaxRAMPercentage=75 -XX:+UseSerialGC",
+            "PIP_INDEX_URL=https://raw.githubusercontent.com/acme/manylinux2014/simple",
+            "REGISTRY=123456789012.dkr.ecr.eu-central-1.amazonaws.com",
+            "WEBHOOK_URL=http://localhost:3000/hook",
+            "TZ=America/Los_Angeles",
+        ];
+        assert_eq!(masks(&settings, &[])?, [""; 0]);
         Ok(())
     }
 }

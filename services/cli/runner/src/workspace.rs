@@ -1,5 +1,6 @@
 //! `--workspace`: the command's changed files and its session are saved with the task.
 
+mod leftovers;
 mod notes;
 mod options;
 mod saved;
@@ -7,6 +8,7 @@ mod saver;
 mod store;
 mod tracker;
 
+pub use leftovers::Leftovers;
 pub use notes::Notes;
 pub use options::Options;
 pub use saved::Saved;

@@ -14,6 +14,7 @@ use crate::changes::{Change, Changes, State};
 use crate::content::Hashing;
 use crate::manifest;
 use crate::scan::Scanner;
+use crate::secrets::{Masked, Secrets};
 
 /// The changes do not fit into the size limit.
 #[derive(Debug)]
@@ -33,33 +34,73 @@ pub fn write_archive(
     scanners: &[&Scanner],
     notes: Value,
     max_bytes: u64,
+    secrets: &Secrets,
 ) -> Result<File> {
+    let blobs = blobs(changes, scanners);
+    let mut masked = Masked::default();
+    for blob in blobs.iter().filter(|_| !secrets.values.is_empty()) {
+        let searched = masked.search(blob.sha256, blob.open()?, &secrets.values);
+        searched.with_context(|| blob.archiving())?;
+    }
+    if let Some(key) = &secrets.key {
+        masked.seal(key)?;
+    }
     let file = tempfile::tempfile().context("creating a temporary file")?;
     let mut tar = tar::Builder::new(GzEncoder::new(file.try_clone()?, Compression::new(2)));
-    let manifest = manifest::write(changes, notes)?;
+    let manifest = manifest::write(changes, notes, &masked)?;
     append(&mut tar, "manifest.json", manifest.len() as u64, &*manifest)?;
-    let mut written = HashSet::new();
-    for scanner in scanners {
-        for (path, change) in oldest_first(changes, scanner) {
-            if let Some(State::File { size, sha256, .. }) = &change.after
-                && written.insert(sha256)
-            {
-                let archiving = || format!("archiving {path:?}");
-                let content = scanner.root.read(path).with_context(archiving)?;
-                let mut content = Hashing::new(content.take(*size));
-                append(&mut tar, &format!("blobs/{sha256}"), *size, &mut content)
-                    .with_context(archiving)?;
-                ensure!(
-                    content.finish() == *sha256,
-                    "{path:?} changed while it was saved"
-                );
-                ensure!(file.metadata()?.len() <= max_bytes, TooLarge);
-            }
-        }
+    for blob in &blobs {
+        let (name, mut content) = (format!("blobs/{}", blob.sha256), Hashing::new(blob.open()?));
+        let hidden = masked.hiding(blob.sha256, &mut content);
+        append(&mut tar, &name, blob.size, hidden).with_context(|| blob.archiving())?;
+        ensure!(
+            content.finish() == blob.sha256,
+            "{:?} changed while it was saved",
+            blob.path
+        );
+        ensure!(file.metadata()?.len() <= max_bytes, TooLarge);
     }
     tar.into_inner()?.finish()?.rewind()?;
     ensure!(file.metadata()?.len() <= max_bytes, TooLarge);
     Ok(file)
+}
+
+/// A new content, and one of the files that have it.
+struct Blob<'a> {
+    scanner: &'a Scanner,
+    path: &'a Path,
+    size: u64,
+    sha256: &'a str,
+}
+
+impl Blob<'_> {
+    fn open(&self) -> Result<io::Take<File>> {
+        let file = self.scanner.root.read(self.path);
+        Ok(file.with_context(|| self.archiving())?.take(self.size))
+    }
+
+    fn archiving(&self) -> String {
+        format!("archiving {:?}", self.path)
+    }
+}
+
+fn blobs<'a>(changes: &'a Changes, scanners: &[&'a Scanner]) -> Vec<Blob<'a>> {
+    let (mut blobs, mut seen) = (Vec::new(), HashSet::new());
+    for scanner in scanners {
+        for (path, change) in oldest_first(changes, scanner) {
+            if let Some(State::File { size, sha256, .. }) = &change.after
+                && seen.insert(sha256)
+            {
+                blobs.push(Blob {
+                    scanner,
+                    path,
+                    size: *size,
+                    sha256,
+                });
+            }
+        }
+    }
+    blobs
 }
 
 /// A restore writes the files in this order, which tells `make` what is out of date.
@@ -85,7 +126,8 @@ fn append(
 /// A workspace's archives, one after another in a temporary file.
 pub struct Archives {
     file: File,
-    starts: Vec<u64>,
+    /// Where each starts, and what it has masked.
+    starts: Vec<(u64, Masked)>,
     /// Their combined effect.
     pub changes: Changes,
     /// Those of the last archive.
@@ -118,25 +160,43 @@ impl Archives {
                     .context("it is empty")??,
             )
         };
-        let (changes, notes) = read().context("reading an archive of the workspace")?;
-        self.starts.push(start);
+        let (changes, notes, masked) = read().context("reading an archive of the workspace")?;
+        self.starts.push((start, masked));
         self.changes.append(&changes);
         self.weight = self.weight.saturating_add(changes.weight());
         self.notes = notes;
         Ok(())
     }
 
-    /// Calls `take` with the name and the content of each blob.
+    /// Decrypts the masked secrets, so that a restore writes them. Returns them.
+    pub fn unseal(&mut self, key: &str) -> Result<Vec<String>> {
+        let mut values = Vec::new();
+        for (_, masked) in self.starts.iter_mut().filter(|it| !it.1.is_empty()) {
+            let unsealed = masked.unseal(key);
+            unsealed.context("reading the secrets of a workspace's archive")?;
+            values.extend_from_slice(&masked.values);
+        }
+        Ok(values)
+    }
+
+    /// Whether the archives have this file with asterisks in place of a secret.
+    pub fn masks(&self, change: &Change) -> bool {
+        matches!(&change.after, Some(State::File { sha256, .. })
+            if self.starts.iter().any(|it| it.1.has(sha256)))
+    }
+
+    /// Calls `take` with the name and the content of each blob, and whether it was masked.
     pub(crate) fn blobs(
         &self,
-        mut take: impl FnMut(&str, &mut dyn Read) -> Result<()>,
+        mut take: impl FnMut(&str, &mut dyn Read, bool) -> Result<()>,
     ) -> Result<()> {
-        for start in &self.starts {
+        for (start, masked) in &self.starts {
             for member in self.open(*start)?.entries()? {
                 let mut member = member?;
                 let name = String::from_utf8_lossy(&member.path_bytes()).into_owned();
                 if let Some(sha256) = name.strip_prefix("blobs/") {
-                    take(sha256, &mut member)?;
+                    let mut content = masked.showing(sha256, &mut member);
+                    take(sha256, &mut content, masked.has(sha256))?;
                 }
             }
         }

@@ -14,7 +14,7 @@ use crate::restore;
 /// Takes the place of `.git`, and has only objects and refs.
 pub const SAVED_GIT: &str = ".git-saved";
 
-/// Writes the added and modified files to an empty folder.
+/// Writes the added and modified files to an empty folder. Their secrets stay masked.
 pub fn export(archives: &Archives, folder: &Folder) -> Result<()> {
     let mut changes = Changes::default();
     for (path, change) in archives.changes.of(Area::Work) {
@@ -30,7 +30,7 @@ pub fn export(archives: &Archives, folder: &Folder) -> Result<()> {
             );
         }
     }
-    restore::apply(archives, &changes, Area::Work, folder)
+    restore::apply(archives, &changes, Area::Work, folder, true)
 }
 
 /// The path to write an entry to, if any.

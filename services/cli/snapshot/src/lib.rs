@@ -12,6 +12,7 @@ mod manifest;
 mod prune;
 mod restore;
 mod scan;
+mod secrets;
 
 pub use archive::{Archives, TooLarge, write_archive};
 pub use changes::{Area, Change, Changes, State};
@@ -19,3 +20,4 @@ pub use export::{SAVED_GIT, export};
 pub use folder::Folder;
 pub use restore::restore;
 pub use scan::{DEFAULT_EXCLUDED, Scanner, Selection};
+pub use secrets::Secrets;

@@ -10,17 +10,20 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::changes::{Area, Change, Changes, State};
+use crate::secrets::Masked;
 
 const VERSION: u32 = 1;
 const MAX_BYTES: u64 = 256 << 20;
 
 #[derive(Serialize, Deserialize)]
-struct Manifest {
+struct Manifest<M> {
     version: u32,
     entries: Vec<Entry>,
     /// What the runner tells its next attempt.
     #[serde(default)]
     notes: Value,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    masked: Option<M>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -34,7 +37,7 @@ struct Entry {
     after: Option<State>,
 }
 
-pub fn write(changes: &Changes, notes: Value) -> Result<Vec<u8>> {
+pub fn write(changes: &Changes, notes: Value, masked: &Masked) -> Result<Vec<u8>> {
     let mut entries = Vec::new();
     for area in [None, Some(Area::Session)] {
         for (path, change) in changes.of(area.unwrap_or_default()) {
@@ -53,6 +56,7 @@ pub fn write(changes: &Changes, notes: Value) -> Result<Vec<u8>> {
         version: VERSION,
         entries,
         notes,
+        masked: Some(masked).filter(|it| !it.is_empty()),
     })?;
     ensure!(
         bytes.len() as u64 <= MAX_BYTES,
@@ -61,9 +65,10 @@ pub fn write(changes: &Changes, notes: Value) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Returns the changes and the notes.
-pub fn read(reader: impl Read) -> Result<(Changes, Value)> {
-    let manifest: Manifest = serde_json::from_reader(BufReader::new(reader.take(MAX_BYTES)))?;
+/// Returns the changes, the notes, and what is masked.
+pub fn read(reader: impl Read) -> Result<(Changes, Value, Masked)> {
+    let manifest: Manifest<Masked> =
+        serde_json::from_reader(BufReader::new(reader.take(MAX_BYTES)))?;
     ensure!(
         manifest.version == VERSION,
         "it has a newer format; upgrade devart"
@@ -83,7 +88,7 @@ pub fn read(reader: impl Read) -> Result<(Changes, Value)> {
             Change { before, after },
         );
     }
-    Ok((changes, manifest.notes))
+    Ok((changes, manifest.notes, manifest.masked.unwrap_or_default()))
 }
 
 /// A name as text, and in hexadecimal too if it is not UTF-8.

@@ -16,10 +16,23 @@ use crate::{git, manifest};
 
 /// Applies the changes of the scanner's area to its folder.
 pub fn restore(archives: &Archives, scanner: &Scanner) -> Result<()> {
-    apply(archives, &archives.changes, scanner.area, &scanner.root)
+    apply(
+        archives,
+        &archives.changes,
+        scanner.area,
+        &scanner.root,
+        false,
+    )
 }
 
-pub fn apply(archives: &Archives, changes: &Changes, area: Area, root: &Folder) -> Result<()> {
+/// With `accepts_masks`, a file may have asterisks in place of its secrets.
+pub fn apply(
+    archives: &Archives,
+    changes: &Changes,
+    area: Area,
+    root: &Folder,
+    accepts_masks: bool,
+) -> Result<()> {
     let mut wanted = HashMap::<&str, Vec<_>>::new();
     for (path, change) in changes.of(area) {
         prepare(root, path, change.after.as_ref())
@@ -28,9 +41,10 @@ pub fn apply(archives: &Archives, changes: &Changes, area: Area, root: &Folder) 
             wanted.entry(sha256).or_default().push((path, *mode));
         }
     }
-    archives.blobs(|sha256, content| {
+    archives.blobs(|sha256, content, is_masked| {
         let files = wanted.remove(sha256).unwrap_or_default();
-        write(root, &files, sha256, content)
+        let expected = Some(sha256).filter(|_| !(is_masked && accepts_masks));
+        write(root, &files, expected, content)
     })?;
     if let Some((path, _)) = wanted.values().flatten().next() {
         bail!("the archives lack the content of {path:?}");
@@ -64,7 +78,12 @@ fn prepare(root: &Folder, path: &Path, after: Option<&State>) -> Result<()> {
 }
 
 /// Writes one content to these paths, with their modes.
-fn write(root: &Folder, files: &[(&Path, u32)], sha256: &str, content: impl Read) -> Result<()> {
+fn write(
+    root: &Folder,
+    files: &[(&Path, u32)],
+    sha256: Option<&str>,
+    content: impl Read,
+) -> Result<()> {
     let Some(((path, mode), copies)) = files.split_first() else {
         return Ok(());
     };
@@ -85,7 +104,7 @@ fn write(root: &Folder, files: &[(&Path, u32)], sha256: &str, content: impl Read
     let mut content = Hashing::new(content);
     let mut first = create(path, *mode, &mut content)?;
     ensure!(
-        content.finish() == sha256,
+        sha256.is_none_or(|it| content.finish() == it),
         "the archived content of {path:?} is damaged"
     );
     for (path, mode) in copies {

@@ -32,6 +32,8 @@ pub struct OpenWorkspace {
     /// Nothing was opened, because the previous runner may still save. Repeat the request soon.
     pub pending: bool,
     pub later_calls: Vec<UnsavedCall>,
+    /// For `runner`: the key with which it encrypts the secrets that it masks in archives.
+    pub secrets_key: Option<String>,
 }
 
 /// A `once` call that the runner's last save may lack.

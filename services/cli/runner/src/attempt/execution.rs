@@ -58,14 +58,13 @@ impl Attempt<'_> {
         // A checkout needs an empty directory.
         let resumes = self.options.resume && checkout.is_none();
         let directory = self.directory(saved.as_ref(), resumes).await?;
-        let notes = saved.as_ref().and_then(Saved::session);
         let launcher = Launcher::new(
             api,
             program,
             lease,
             &self.task,
             &directory.path,
-            notes,
+            saved.as_ref(),
             checkout,
         )
         .await?;
@@ -168,9 +167,14 @@ impl Attempt<'_> {
             .prepare(self.api, self.lease, &self.task, &prompt, ready.variables)
             .await?;
         if let Some(saved) = workspace.saved.take() {
-            let saver = saved.restore(&self.options.workspace).await?;
+            let saver = saved
+                .restore(&self.options.workspace, launcher.secrets())
+                .await?;
             workspace.saver.insert(saver).may_run_again = workspace.may_run_again;
         }
+        let leftovers = (workspace.saver.is_none() && !self.options.keep)
+            .then(|| self.watch_leftovers(launcher))
+            .transpose()?;
         let ended = shell
             .run_last(
                 ready.group,
@@ -190,6 +194,7 @@ impl Attempt<'_> {
             && (status.success() || !message.is_empty())
         {
             printed.result = output::readable(message.as_bytes(), &shell.secrets);
+            printed.whole = None;
         }
         let outcome = self.conclude(
             status,
@@ -199,7 +204,12 @@ impl Attempt<'_> {
             shell.interrupted,
         );
         match outcome.await? {
-            Outcome::Completed(result) => Ok(result),
+            Outcome::Completed(result) => {
+                if let Some(leftovers) = leftovers {
+                    self.store_leftovers(launcher, leftovers).await?;
+                }
+                Ok(result)
+            }
             Outcome::Failed(error) => Err(failed(error)),
             outcome => Err(outcome),
         }

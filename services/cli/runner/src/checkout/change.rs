@@ -1,5 +1,6 @@
 //! The change that git has found in a checkout, and whether it can be proposed.
 
+use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +21,8 @@ pub struct ChangedFile {
     mode: Option<String>,
     blob: Option<String>,
     #[serde(skip)]
+    old_blob: Option<String>,
+    #[serde(skip)]
     is_utf8: bool,
 }
 
@@ -29,7 +32,9 @@ pub struct Change {
     /// This and `blobs` are `None` if they are too large to upload.
     pub patch: Option<Vec<u8>>,
     pub blobs: Option<Vec<u8>>,
-    /// By blob, in the order of `blobs`.
+    /// The earlier contents of the files, as far as they fit into the size of an upload.
+    replaced: Vec<u8>,
+    /// By blob.
     sizes: BTreeMap<String, usize>,
 }
 
@@ -55,6 +60,7 @@ impl Change {
                 .context("git's list of changes is invalid")?,
             patch: repository.read(PATCH_FILE)?,
             blobs: repository.read(BLOBS_FILE)?,
+            replaced: repository.read("replaced")?.unwrap_or_default(),
             sizes: sizes.context("git lacks the content of a changed file")?,
         })
     }
@@ -103,28 +109,39 @@ impl Change {
             .collect()
     }
 
-    /// The path of a file whose name or new content has one of these texts.
-    pub fn find_secret(&self, secrets: &[String]) -> Option<&str> {
-        let has_secret = |text: &str| secrets.iter().any(|it| text.contains(it));
-        let mut paths = self.files.iter().map(|it| it.path.as_str());
-        paths
-            .find(|it| has_secret(it))
-            .or_else(|| self.find(has_secret))
+    /// The path of a file in which the change adds one of these texts. A text that the changed files
+    /// already had can stay or move.
+    pub fn find_added(&self, texts: &[String]) -> Option<&str> {
+        let old = contents(&self.replaced);
+        let new = contents(self.blobs.as_deref().unwrap_or_default());
+        texts.iter().find_map(|text| {
+            let count = |blob: &Option<String>, all: &Contents<'_>, path: &str| {
+                blob.as_deref().map_or(0, |blob| {
+                    let content = all.get(blob).map_or("", |it| it);
+                    content.matches(text).count() + path.matches(text).count()
+                })
+            };
+            let counts = Vec::from_iter(self.files.iter().map(|it| {
+                let path = it.path.as_str();
+                (
+                    path,
+                    count(&it.old_blob, &old, path),
+                    count(&it.blob, &new, path),
+                )
+            }));
+            let adds = counts.iter().map(|it| it.2).sum::<usize>()
+                > counts.iter().map(|it| it.1).sum::<usize>();
+            Some(counts.iter().find(|it| adds && it.2 > it.1)?.0)
+        })
     }
 
     /// The path of a file whose new content matches.
     fn find(&self, matches: impl Fn(&str) -> bool) -> Option<&str> {
-        let mut rest = self.blobs.as_deref()?;
-        for (blob, size) in &self.sizes {
-            let header = format!("{blob} blob {size}\n").len();
-            let (content, next) = rest.get(header..)?.split_at_checked(size + 1)?;
-            if matches(&String::from_utf8_lossy(content)) {
-                let file = self.files.iter().find(|it| it.blob.as_ref() == Some(blob));
-                return file.map(|it| it.path.as_str());
-            }
-            rest = next;
-        }
-        None
+        let new = contents(self.blobs.as_deref()?);
+        let content = |file: &ChangedFile| new.get(file.blob.as_deref()?);
+        let mut files = self.files.iter();
+        let file = files.find(|it| content(it).is_some_and(|it| matches(it)));
+        file.map(|it| it.path.as_str())
     }
 
     /// Names the folders that weigh most, up to two levels deep.
@@ -145,9 +162,24 @@ impl Change {
     }
 }
 
+type Contents<'a> = BTreeMap<&'a str, Cow<'a, str>>;
+
+/// Reads the output of `git cat-file --batch`: for each blob a line `BLOB blob SIZE`, and its content.
+fn contents(mut batch: &[u8]) -> Contents<'_> {
+    let next = || {
+        let (header, rest) = batch.split_at(batch.iter().position(|it| *it == b'\n')? + 1);
+        let (blob, size) = str::from_utf8(header).ok()?.split_once(" blob ")?;
+        let (content, rest) = rest.split_at_checked(size.trim_end().parse::<usize>().ok()? + 1)?;
+        batch = rest;
+        Some((blob, String::from_utf8_lossy(content)))
+    };
+    std::iter::from_fn(next).collect()
+}
+
 /// Reads an entry of `git diff-tree -z`: `:OLD_MODE MODE OLD_BLOB BLOB STATUS`, and a path.
 fn file(entry: &[u8], path: &[u8]) -> Option<ChangedFile> {
-    let [_, mode, _, blob, status] = Vec::from_iter(str::from_utf8(entry).ok()?.split(' '))[..]
+    let [_, mode, old_blob, blob, status] =
+        Vec::from_iter(str::from_utf8(entry).ok()?.split(' '))[..]
     else {
         return None;
     };
@@ -156,6 +188,7 @@ fn file(entry: &[u8], path: &[u8]) -> Option<ChangedFile> {
         path: String::from_utf8_lossy(path).into_owned(),
         mode,
         blob,
+        old_blob: (status != "A").then(|| old_blob.to_owned()),
         is_utf8: str::from_utf8(path).is_ok(),
     })
 }

@@ -123,6 +123,10 @@ describe() {
         sed -nE 's/^:[0-7]+ 1[02][0-7]+ [0-9a-f]+ ([0-9a-f]+) .*/\1/p' | sort -u >"$GIT_DIR/raw"
     git cat-file --batch-check='%(objectname) %(objectsize)' <"$GIT_DIR/raw" >"$GIT_DIR/sizes"
     git cat-file --batch <"$GIT_DIR/raw" >"$GIT_DIR/proposal.blobs"
+    # The earlier contents, with those of deleted files last, since only 25 MiB are read.
+    for statuses in MT D; do changes --diff-filter=$statuses "${MERGE:-$COMMIT}" "$1"; done |
+        sed -nE 's/^:1[02][0-7]+ [0-7]+ ([0-9a-f]+) .*/\1/p' | git cat-file --batch 2>/dev/null |
+        head -c $((25 << 20)) >"$GIT_DIR/replaced"
 }
 
 # Describes the change that an earlier attempt has stored.

@@ -26,8 +26,8 @@ pub struct Options {
 }
 
 impl Options {
-    pub fn selection(&self, is_turn: bool) -> Selection {
-        if is_turn {
+    pub fn selection(&self, is_checkout: bool) -> Selection {
+        if is_checkout {
             return Selection::Checkout {
                 excluded: self.exclude.clone(),
                 kept: [&self.include[..], &[OWN_FOLDER.to_owned()]].concat(),

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use devart_snapshot::{Archives, Area, Changes, Scanner, Selection, restore};
+use devart_snapshot::{Archives, Area, Changes, Scanner, Secrets, Selection, restore};
 use serde::Deserialize;
 use tokio::task::block_in_place;
 
@@ -25,6 +25,9 @@ const OWN_FILES: [&str; 2] = ["inputs", DIFF_FILE];
 pub struct Saved {
     store: Store,
     opened: Opened,
+    path: PathBuf,
+    /// The secrets in the saved files. An earlier attempt may have had others than this one.
+    pub secrets: Vec<String>,
     archives: Archives,
     bytes: u64,
     notes: Notes,
@@ -40,11 +43,13 @@ impl Saved {
         let store = Store {
             api: api.clone(),
             lease,
+            name: "runner",
         };
-        let opened = store
-            .open(&std::path::absolute(directory::path_of(lease.task_id))?)
-            .await?;
-        let (archives, bytes) = store.download(&opened.changes).await?;
+        let usual = std::path::absolute(directory::path_of(lease.task_id))?;
+        let opened = store.open(Some(&usual)).await?;
+        let (mut archives, bytes) = store.download(&opened.changes).await?;
+        let key = opened.secrets_key.as_deref();
+        let secrets = archives.unseal(key.context("the workspace has no key")?)?;
         let mut notes = Option::<Notes>::deserialize(&archives.notes)?.unwrap_or_default();
         notes
             .later_calls
@@ -57,6 +62,8 @@ impl Saved {
         let session_paths = preset.session_paths();
         Ok(Self {
             store,
+            path: opened.path.clone().unwrap_or(usual),
+            secrets,
             opened,
             archives,
             bytes,
@@ -69,7 +76,7 @@ impl Saved {
 
     /// The task's directory on every runner.
     pub fn path(&self) -> &Path {
-        &self.opened.path
+        &self.path
     }
 
     /// `None` if the command starts from the top.
@@ -78,8 +85,9 @@ impl Saved {
     }
 
     /// Takes the directory as the baseline, and then applies the saved changes if there is a session.
-    pub async fn restore(mut self, options: &Options) -> Result<Saver> {
-        let mut tracker = block_in_place(|| self.baseline(options))?;
+    /// Later saves mask `secrets`.
+    pub async fn restore(mut self, options: &Options, secrets: Vec<String>) -> Result<Saver> {
+        let mut tracker = block_in_place(|| self.baseline(options, secrets))?;
         let checkout = block_in_place(|| tracker.work.checkout(&OWN_FILES, !self.is_turn));
         if self.has_session {
             block_in_place(|| {
@@ -102,7 +110,7 @@ impl Saved {
         ))
     }
 
-    fn baseline(&self, options: &Options) -> Result<Tracker> {
+    fn baseline(&self, options: &Options, secrets: Vec<String>) -> Result<Tracker> {
         let mut work = Scanner::new(
             Area::Work,
             &self.path().join("work"),
@@ -122,6 +130,10 @@ impl Saved {
             },
             is_in_sync: self.has_session || count == 0,
             room_bytes: self.opened.room_bytes,
+            secrets: Secrets {
+                values: secrets,
+                key: self.opened.secrets_key.clone(),
+            },
         })
     }
 

@@ -68,7 +68,7 @@ impl Saver {
             self.warn(&error).await;
             return Err(error);
         }
-        let Store { api, lease } = &self.store;
+        let Store { api, lease, .. } = &self.store;
         let elapsed = ended.elapsed().as_secs_f64() * 1000.0;
         say!(
             "task {}: saved its workspace in {elapsed:.1} ms",
@@ -143,7 +143,7 @@ impl Saver {
     }
 
     async fn warn(&mut self, error: &Error) {
-        let (Store { api, lease }, warning) = (&self.store, format!("{error:#}"));
+        let (Store { api, lease, .. }, warning) = (&self.store, format!("{error:#}"));
         if warning != self.last_warning {
             warn!("task {}: {}", lease.task_id, one_line(&warning));
             lease.log(api, &warning).await;

@@ -1,4 +1,4 @@
-//! The API's routes for the runner's workspace.
+//! The API's routes for the runner's workspaces.
 
 use std::fs::File;
 use std::io::{Seek, Write};
@@ -23,28 +23,29 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_secs(900);
 
 #[derive(Deserialize)]
 pub struct Opened {
-    pub path: PathBuf,
+    pub path: Option<PathBuf>,
     pub changes: Vec<String>,
     pub room_bytes: u64,
     pub later_calls: Vec<Value>,
+    pub secrets_key: Option<String>,
 }
 
 #[derive(Clone)]
 pub struct Store {
     pub api: Api,
     pub lease: Lease,
+    pub name: &'static str,
 }
 
 impl Store {
     /// Proposes `path`, which counts only in the first attempt.
-    pub async fn open(&self, path: &Path) -> Result<Opened> {
+    pub async fn open(&self, path: Option<&Path>) -> Result<Opened> {
         let started = Instant::now();
-        let path = path.to_str().context("TMPDIR is not UTF-8")?;
+        let path = path.map(|it| it.to_str().context("TMPDIR is not UTF-8"));
+        let (path, action) = (path.transpose()?, self.action("open"));
         loop {
             let body = json!({"path": path, "wait": started.elapsed() < LAST_SAVE_TIMEOUT});
-            let opening =
-                self.lease
-                    .change(&self.api, Method::POST, "workspaces/runner/open", body);
+            let opening = self.lease.change(&self.api, Method::POST, &action, body);
             let opened = opening.await.context("opening the workspace")?;
             if opened["pending"] != true {
                 return Ok(serde_json::from_value(opened)?);
@@ -111,7 +112,7 @@ impl Store {
         archive.rewind()?;
         let request = self
             .api
-            .request(Method::POST, &self.route("workspaces/runner/archives"))
+            .request(Method::POST, &self.route(&self.action("archives")))
             .header("X-Lease-Token", self.lease.lease_token.to_string())
             .header("Content-Length", archive.metadata()?.len())
             .timeout(TRANSFER_TIMEOUT)
@@ -121,8 +122,12 @@ impl Store {
 
     async fn commit(&self, mut body: Value, taken: Instant) -> Result<Value, Failure> {
         body["age_ms"] = json!(taken.elapsed().as_millis());
-        let path = self.route("workspaces/runner/changes");
+        let path = self.route(&self.action("changes"));
         self.api.send(Method::POST, &path, Some(&body), None).await
+    }
+
+    fn action(&self, name: &str) -> String {
+        format!("workspaces/{}/{name}", self.name)
     }
 
     fn route(&self, action: &str) -> String {

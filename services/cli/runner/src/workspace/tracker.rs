@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use anyhow::Result;
-use devart_snapshot::{Changes, Scanner, TooLarge, write_archive};
+use devart_snapshot::{Changes, Scanner, Secrets, TooLarge, write_archive};
 use serde_json::{Value, json};
 
 /// A restore makes one request for each archive.
@@ -17,6 +17,19 @@ pub struct Snapshot {
     /// It replaces all earlier archives.
     pub is_full: bool,
     pub files: Vec<Value>,
+}
+
+impl Snapshot {
+    pub fn new(archive: File, is_full: bool, changes: &Changes) -> Self {
+        let files = changes.files().take(MAX_LISTED).map(
+            |(path, status, size)| json!({"path": shortened(path), "status": status, "size": size}),
+        );
+        Self {
+            archive,
+            is_full,
+            files: files.collect(),
+        }
+    }
 }
 
 /// The archives that the server has.
@@ -36,6 +49,7 @@ pub struct Tracker {
     /// Whether the stored archives add up to `changes`. After an error that is unknown.
     pub is_in_sync: bool,
     pub room_bytes: u64,
+    pub secrets: Secrets,
 }
 
 impl Tracker {
@@ -68,7 +82,8 @@ impl Tracker {
     fn archive(&mut self, latest: Option<&Changes>, notes: &Value) -> Result<Snapshot> {
         let (changes, is_full) = (latest.unwrap_or(&self.changes), latest.is_none());
         let room = self.room_bytes + if is_full { self.stored.bytes } else { 0 };
-        let archive = write_archive(changes, &[&self.work, &self.session], notes.clone(), room)?;
+        let scanners = [&self.work, &self.session];
+        let archive = write_archive(changes, &scanners, notes.clone(), room, &self.secrets)?;
         if is_full {
             self.stored = Stored::default();
         }
@@ -77,14 +92,7 @@ impl Tracker {
         self.stored.count += 1;
         self.stored.weight += changes.weight();
         self.stored.bytes += bytes;
-        let files = changes.files().take(MAX_LISTED).map(
-            |(path, status, size)| json!({"path": shortened(path), "status": status, "size": size}),
-        );
-        Ok(Snapshot {
-            archive,
-            is_full,
-            files: files.collect(),
-        })
+        Ok(Snapshot::new(archive, is_full, changes))
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use devart_common::output::one_line;
-use devart_snapshot::{Archives, Folder, SAVED_GIT, export};
+use devart_snapshot::{Archives, Area, Folder, SAVED_GIT, export};
 use reqwest::Method;
 use serde::Deserialize;
 
@@ -35,6 +35,11 @@ pub async fn download(id: &GivenId, name: Option<&str>, output: Option<&Path>) -
         say!("{status:8}  {}", one_line(&file.to_string_lossy()));
     }
     warn!("Saved the added and modified files in {shown}.");
+    let changes = archives.changes.of(Area::Work);
+    for (file, _) in changes.filter(|it| archives.masks(it.1)) {
+        let file = one_line(&file.to_string_lossy());
+        warn!("{file} has asterisks in place of a secret of the runner.");
+    }
     if path.join(SAVED_GIT).join("objects").exists() {
         warn!(
             "To get the agent's commits, copy {shown}/{SAVED_GIT}/objects into the .git of a clone. \

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 
 use anyhow::Result;
+use devart_masking::MASK;
 use devart_snapshot::Folder;
 use serde::{Deserialize, Serialize};
 
@@ -150,13 +151,18 @@ impl Turn<'_, '_> {
             )));
         }
         let change = Change::read(self.repository)?;
-        match change.find_secret(&self.shell.secrets) {
-            Some(path) => Err(self.refuse(&format!(
+        if let Some(path) = change.find_added(&self.shell.secrets) {
+            return Err(self.refuse(&format!(
                 "{path:?} contains a token of the task or the value of a --secret or of an --env \
                  that looks like one (if it is none, use --plain-env)"
-            ))),
-            None => Ok(change),
+            )));
+        } else if let Some(path) = change.find_added(&[MASK.to_owned()]) {
+            return Err(self.refuse(&format!(
+                "{path:?} contains {MASK}, which the model has read in place of a secret (if the \
+                 model needs that value, pass it with --plain-env)"
+            )));
         }
+        Ok(change)
     }
 
     /// A merge counts only if it is the turn's purpose, or an agent has worked on it.
