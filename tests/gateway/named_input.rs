@@ -154,6 +154,42 @@ async fn input_whose_upper_bound_does_not_fit_is_counted_refused_or_asked_for() 
 }
 
 #[tokio::test]
+async fn an_inline_image_is_held_by_its_size() -> Result<()> {
+    let world = World::start().await?;
+    world.model("smart", json!({"budget_usd": 0.2})).await?;
+    // The headers of PNG files with 1 x 1 and with 4096 x 4096 pixels.
+    for (png, status) in [
+        ("iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJ", 200),
+        ("iVBORw0KGgoAAAANSUhEUgAAEAAAABAACAYAAAAfFcSJ", 402),
+    ] {
+        let url = format!("data:image/png;base64,{png}");
+        let image = json!({"type": "image_url", "image_url": {"url": url, "detail": "low"}});
+        let messages = json!([{"role": "user", "content": vec![image; 6]}]);
+        let body = json!({"model": "smart", "messages": messages, "max_tokens": 2000});
+        world.client.post(CHAT, body).await?.expect(status);
+    }
+    // The estimate is at most 1,600 tokens, and an image of unknown size has that estimate.
+    for (model, sizes, most) in [
+        ("gpt-6.1-terra", json!([100]), 1600 - 100),
+        ("gpt-6.1-terra", json!([9000]), 9000 - 1600),
+        ("gpt-6.1-terra", json!([90_000]), 48_200 - 1600),
+        ("gpt-6.1-terra", json!([]), 48_200 - 1600),
+        ("gpt-4o-mini", json!([100]), 48_200 - 100),
+        ("claude-sonnet-5-5", json!([9000]), 5000 - 1600),
+        ("gemini-3.8-flash", json!([100]), 5000 - 100),
+        ("llama-3.2-vision", json!([100]), 8000 - 100),
+    ] {
+        let margin = sqlx::query_scalar("select devart_private.image_margin($1, $2)");
+        let margin = margin
+            .bind(model)
+            .bind(json!({"images": 1, "sized_images": sizes}));
+        let margin: i64 = margin.fetch_one(&world.db.owner).await?;
+        assert_eq!(margin, most, "{model} {sizes}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn calls_wait_behind_a_margin_and_a_dead_gateway_is_charged_the_estimate() -> Result<()> {
     let mut world = World::start().await?;
     world.model("smart", json!({"budget_usd": 1.059})).await?;

@@ -9,6 +9,16 @@ const BYTES_PER_TOKEN: usize = 3;
 /// A usual image. `sql/idempotent/gateway/named_input.sql` has the most that one can cost.
 const TOKENS_PER_IMAGE: u64 = 1600;
 
+/// No provider takes fewer pixels for a token than a square of this side. Pixtral does, and adds a
+/// token for each row.
+const PIXELS_PER_PATCH: u64 = 16;
+
+/// Providers bill a base price even for one pixel.
+const LEAST_IMAGE_TOKENS: u64 = 100;
+
+/// The base64 in which an image's size is looked for. A JPEG's can follow a thumbnail.
+const LONGEST_IMAGE_HEADER: usize = 256 * 1024;
+
 /// A page of a PDF is billed as its text and as an image.
 const TOKENS_PER_PAGE: u64 = 3000;
 
@@ -35,11 +45,13 @@ pub fn tokens(bytes: usize) -> u64 {
 }
 
 /// The estimate of a request's input.
-#[derive(Debug, Default, Clone, Copy)]
+#[derive(Debug, Default)]
 pub struct Input {
     pub tokens: u64,
     /// The number of images, which may cost more than their estimate.
     pub images: u64,
+    /// For each of them whose size is known, the most tokens for that size.
+    pub sized_images: Vec<u64>,
     /// Whether it has inline audio or video, whose size in bytes says little about its length.
     pub has_audio: bool,
     pub has_video: bool,
@@ -54,12 +66,19 @@ pub fn input(body: &str) -> Input {
             let rest =
                 body[at + mark.len()..].trim_start_matches([' ', '\n', '\r', '\t', ':', '"']);
             let (base64, length) = read_base64(rest.as_bytes());
-            if length >= SHORTEST_ATTACHMENT || base64.starts_with(b"JVBER") || mark == ";base64," {
-                let before = String::from_utf8_lossy(&body.as_bytes()[at.saturating_sub(40)..at]);
+            let before = String::from_utf8_lossy(&body.as_bytes()[at.saturating_sub(40)..at]);
+            // A data URL within a text is billed as text, whatever its image's size.
+            let is_member = mark != ";base64," || before.contains("url\"");
+            let by_size = is_member.then(|| tokens_by_size(&base64)).flatten();
+            if length >= SHORTEST_ATTACHMENT
+                || base64.starts_with(b"JVBER")
+                || mark == ";base64,"
+                || by_size.is_some()
+            {
                 let after = rest[length..].chars().take_while(|it| *it != '}');
                 let around: String = before.chars().chain(after.take(40)).collect();
                 text_bytes = text_bytes.saturating_sub(length);
-                input.add_attachment(&base64, &around);
+                input.add_attachment(&base64, &around, by_size);
             }
         }
     }
@@ -111,9 +130,13 @@ fn read_base64(json: &[u8]) -> (Vec<u8>, usize) {
 
 impl Input {
     /// `around` is the surrounding text, which has the attachment's media type.
-    fn add_attachment(&mut self, base64: &[u8], around: &str) {
+    fn add_attachment(&mut self, base64: &[u8], around: &str, by_size: Option<u64>) {
         let bytes = base64.len() / 4 * 3;
-        self.tokens += if base64.starts_with(b"JVBER") {
+        self.tokens += if let Some(most) = by_size {
+            self.images += 1;
+            self.sized_images.push(most);
+            TOKENS_PER_IMAGE.min(most)
+        } else if base64.starts_with(b"JVBER") {
             let pdf = STANDARD_NO_PAD.decode(&base64[..base64.len() / 4 * 4]);
             pdf_pages(&pdf.unwrap_or_default()) as u64 * TOKENS_PER_PAGE
         } else if around.contains("audio") || around.contains("video") {
@@ -128,6 +151,17 @@ impl Input {
             TOKENS_PER_IMAGE.min(base64.len() as u64)
         };
     }
+}
+
+/// The most tokens of an image on a model that bills by its size. `None` if it is no image, or one
+/// of another format.
+fn tokens_by_size(base64: &[u8]) -> Option<u64> {
+    let header = &base64[..base64.len().min(LONGEST_IMAGE_HEADER) / 4 * 4];
+    let size = imagesize::blob_size(&STANDARD_NO_PAD.decode(header).ok()?).ok()?;
+    let [columns, rows] =
+        [size.width, size.height].map(|it| (it as u64).div_ceil(PIXELS_PER_PATCH));
+    // A JPEG with a height of 0 states it later.
+    (columns > 0 && rows > 0).then(|| LEAST_IMAGE_TOKENS.max((columns + 1) * rows))
 }
 
 fn pdf_pages(pdf: &[u8]) -> usize {
@@ -170,6 +204,24 @@ mod tests {
         let anthropic = r#"{"cache_control": {"type": "ephemeral"}, "enum": ["12h"]}"#;
         assert_eq!(input_unit(anthropic), "cache_write_token");
         assert_eq!(input_unit(r#"{"enum": ["12h"]}"#), "input_token");
+    }
+
+    #[test]
+    fn an_inline_image_is_measured_by_its_header() {
+        let png = |side: u32| {
+            let (start, side) = (b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", side.to_be_bytes());
+            STANDARD_NO_PAD.encode([&start[..], &side, &side, &[0; 9]].concat())
+        };
+        for (mark, side, expected) in [
+            (r#""image_url": "data:image/png;base64,"#, 1, &[100][..]),
+            (r#""url":"data:image/png;base64,"#, 4000, &[62_750]),
+            (r#""data": ""#, 512, &[1056]),
+            (r#""data": ""#, 0, &[]),
+            (r#""text": "<img src=\"data:image/png;base64,"#, 1, &[]),
+        ] {
+            let found = input(&format!("{{{mark}{}\"}}", png(side)));
+            assert_eq!(found.sized_images, expected, "{mark} {side}");
+        }
     }
 
     #[test]

@@ -37,6 +37,8 @@ pub struct NamedInput {
     /// Whether that input can be audio, which has a surcharge.
     may_be_audio: bool,
     images: u64,
+    /// For each of them whose size is known, the most tokens for that size.
+    sized_images: Vec<u64>,
     /// How many more tokens than their estimate the recordings of Chat Completions can have.
     audio_tokens: u64,
     /// Whether the provider can still be asked to count the input.
@@ -66,6 +68,7 @@ impl NamedInput {
             has_other,
             may_be_audio: has_other && RECORDINGS.iter().any(|it| request.contains(it)),
             images,
+            sized_images: request.input.sized_images.clone(),
             audio_tokens,
             can_count: counting_route(request).is_some(),
             counted: None,

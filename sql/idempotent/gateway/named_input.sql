@@ -112,6 +112,23 @@ set search_path = pg_catalog, pg_temp as $$
         and p_upstream !~ '4o-mini' then 5000 else 48200 end - 1600
 $$;
 
+-- The most tokens that the images of a call can have beyond their estimates. An image of known size
+-- costs no more than its patches, or than the model's price for a small one. That price is below
+-- 1,600 tokens on Claude and GPT, and below 8,000 on models that enlarge it to a grid of tiles.
+-- Gemini and GPT-4o mini can bill a small image like a large one.
+create or replace function devart_private.image_margin(p_upstream text, p_named jsonb)
+returns bigint language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select ((p_named -> 'images')::bigint - s.count) * m.further + s.further
+    from devart_private.further_image_tokens(p_upstream) m (further), lateral (
+        select count(*), coalesce(sum(
+            least(m.further + 1600, greatest(i.patches::bigint, case
+                when p_upstream ~ 'gemini|4o-mini' then m.further + 1600
+                when p_upstream ~ 'claude|gpt-[4-9]|^o[134]' then 1600 else 8000 end))
+            - least(i.patches::bigint, 1600)), 0)::bigint as further
+        from jsonb_array_elements(p_named -> 'sized_images') i (patches)) s
+$$;
+
 -- What an input token costs in addition if it is audio.
 create or replace function devart_private.audio_surcharge(p_model devart.models)
 returns numeric language plpgsql
@@ -137,8 +154,8 @@ declare
 begin
     tokens := greatest(0, least(
         devart_private.context_window(p_model, p_deployment_id) - p_known,
-        case when not p_is_unbounded then v_audio + (p_named -> 'images')::bigint
-            * devart_private.further_image_tokens(p_model.upstream) end));
+        case when not p_is_unbounded
+            then v_audio + devart_private.image_margin(p_model.upstream, p_named) end));
     audio_usd := devart_private.audio_surcharge(p_model)
         * case when p_named @> '{"may_be_audio": true}' then tokens else least(tokens, v_audio) end;
     usd := audio_usd + tokens * devart_private.token_price(
