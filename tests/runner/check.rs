@@ -134,6 +134,25 @@ fn the_error_names_the_script_and_the_cause() -> Result<()> {
 
 #[test]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+fn a_leading_condition_may_fail_only_in_setup() -> Result<()> {
+    let home = home_with("echo export A=1 >.env")?;
+    let optional = "[ -f .env ] && . ./.env\ncommand -v absent && absent";
+    let file = json!({"setup": optional, "verify": {"a": "test $A = 1"}});
+    assert_eq!(check(&home, &file, &[])?, "");
+    for file in [
+        json!({"setup": "false && echo built\necho later"}),
+        json!({"verify": {"a": "[ -f absent ] && false\necho later"}}),
+    ] {
+        assert!(
+            check(&home, &file, &[])?.contains("A command with &&"),
+            "{file}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 fn only_verify_has_ci_unless_the_runner_or_setup_sets_it() -> Result<()> {
     let home = home_with("true")?;
     let unset = "test -z $CI";

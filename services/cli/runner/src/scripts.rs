@@ -3,6 +3,7 @@
 mod cache_trial;
 mod codemod;
 mod goal;
+mod guards;
 mod record;
 mod strict;
 
@@ -413,7 +414,10 @@ impl<'a> Scripts<'a> {
         let mut command = Command::new(&bash);
         let is_check = name.starts_with("verify.");
         command.envs(CI.into_iter().filter(|_| is_check));
-        let code = block_in_place(|| strict::with_checks(&bash, script))?;
+        let code = block_in_place(|| match name {
+            "setup" => strict::with_checks_for_setup(&bash, script),
+            _ => strict::with_checks(&bash, script),
+        })?;
         command
             .args(["-eo", "pipefail", "-c", WRAPPER, name])
             .arg(shell.directory.join("state").join(EXPORTS))

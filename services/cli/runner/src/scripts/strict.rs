@@ -8,13 +8,14 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
+use super::guards::{may_have_guard, with_optional_guards};
 use crate::executable;
 
 /// Repeats the last status in a command that `-e` does not ignore. In a condition or after
 /// `set +e`, it leaves that status as it is.
-const CHECK: &str = "; (exit $?) ";
+pub const CHECK: &str = "; (exit $?) ";
 /// A syntax error in code, but not in a string, a comment or a here-document.
-const INVALID: &str = "; ; ";
+pub const INVALID: &str = "; ; ";
 pub const EXPLANATION: &str = concat!(
     r#"trap '[[ $- != *e* || $BASH_COMMAND != "( exit \$? )" ]] || echo "A command with && or ! "#,
     r#"failed. If it may fail, write it with \"if\" or end it with \"|| true\"." >&2' ERR; "#,
@@ -30,14 +31,20 @@ pub fn with_checks(bash: &Path, script: &str) -> io::Result<String> {
     insert_checks(bash, script, EXPLANATION)
 }
 
-/// The same for `--setup`, which `sh` runs. Only a script of several commands needs bash.
+/// The same for a repository's `setup`, in which a leading condition may fail.
+pub fn with_checks_for_setup(bash: &Path, script: &str) -> io::Result<String> {
+    with_optional_guards(bash, &with_checks(bash, script)?)
+}
+
+/// The same for `--setup`, which `sh` runs. A single command without a condition needs no bash.
 pub fn strict_setup(script: &str) -> Result<String> {
     let has_operator = script.contains("&&") || script.contains("! ");
-    if !has_operator || !script.trim_end().contains([';', '\n']) {
+    if !(has_operator && script.trim_end().contains([';', '\n']) || may_have_guard(script)) {
         return Ok(script.to_owned());
     }
     let bash = executable::find("bash").context("checking the commands of --setup")?;
-    Ok(insert_checks(&bash, script, SH_EXPLANATION)?)
+    let checked = insert_checks(&bash, script, SH_EXPLANATION)?;
+    Ok(with_optional_guards(&bash, &checked)?)
 }
 
 /// Bash's own parser decides where a command ends.
@@ -68,7 +75,7 @@ fn insert_checks(bash: &Path, script: &str, explanation: &str) -> io::Result<Str
 }
 
 /// Returns nothing for a last command, whose status is the script's anyway.
-fn first_command<'a>(bash: &Path, text: &'a str) -> io::Result<Option<&'a str>> {
+pub fn first_command<'a>(bash: &Path, text: &'a str) -> io::Result<Option<&'a str>> {
     for (end, separator) in text.match_indices([';', '\n', '#']) {
         let command = &text[..end];
         let is_in_word = separator == "#" && !command.ends_with([' ', '\t']);
@@ -102,7 +109,9 @@ fn handles_pipe_status(before: &str, after: &str) -> bool {
 pub fn parses(bash: &Path, script: &str) -> io::Result<bool> {
     let arguments = ["--norc", "-O", "extglob", "-nc", "--", script];
     let output = Command::new(bash).env_clear().args(arguments).output()?;
-    Ok(output.status.success())
+    // Bash 5.2 reports an error within `[[ ]]`, and still exits with 0.
+    let has_error = String::from_utf8_lossy(&output.stderr).contains("conditional");
+    Ok(output.status.success() && !has_error)
 }
 
 #[cfg(test)]
