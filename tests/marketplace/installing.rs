@@ -42,6 +42,23 @@ async fn workflow_installs_once_under_the_items_name() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_version_that_was_published_without_when_unmet_keeps_its_meaning() -> Result<()> {
+    let db = with_versions(&["1.0.0"]).await?;
+    let manifest = json!({"name": "flow", "templates": [
+        {"key": "publish", "title_template": "Publish", "condition": "false"},
+        {"key": "announce", "title_template": "Announce", "depends_on": ["publish"]},
+    ]});
+    let item = ("acme/flow", "2.0.0", "WORKFLOW");
+    let refused = refusal(publish(&db.owner, item, manifest.clone()).await);
+    assert!(refused.contains("when_unmet must be given"), "{refused}");
+    let stored = sqlx::query("update devart.marketplace_items set manifest = $1").bind(manifest);
+    stored.execute(&db.owner).await?;
+    install(&db.owner, "acme/flow", None).await?;
+    assert_eq!(run(&db).await?, "Announce");
+    Ok(())
+}
+
+#[tokio::test]
 async fn without_a_version_the_newest_release_is_installed() -> Result<()> {
     let db = with_versions(&["1.9.0", "1.10.0", "2.0.0-beta.1", "1.2.0"]).await?;
     let installed = async || -> Result<Value> {

@@ -92,6 +92,7 @@ async fn a_sum_of_many_lists_stays_within_the_work_budget() -> Result<()> {
 #[tokio::test]
 async fn skipped_template_reads_as_null() -> Result<()> {
     let world = World::create().await?;
+    let skipped = json!({"condition": "false", "when_unmet": "skip"});
     let after = |more: Value| {
         let mut more = more;
         more["depends_on"] = json!(["review"]);
@@ -99,7 +100,7 @@ async fn skipped_template_reads_as_null() -> Result<()> {
     };
     let run_id = world
         .run(json!([
-            template("review", json!({"condition": "false"})),
+            template("review", skipped.clone()),
             template(
                 "fix",
                 after(json!({"condition": "tasks.review.result.score > 3"}))
@@ -123,7 +124,7 @@ async fn skipped_template_reads_as_null() -> Result<()> {
 
     let run_id = world
         .run(json!([
-            template("review", json!({"condition": "false"})),
+            template("review", skipped.clone()),
             template(
                 "each",
                 after(json!({"for_each": "tasks.review.result.files"}))

@@ -486,7 +486,7 @@ pub async fn failed_while_compensating(db: Database) -> Result<()> {
             template("last", json!({"when_exhausted": "skip"})),
             template(
                 "skipped",
-                json!({"depends_on": ["left"], "condition": "1 == 2"})
+                json!({"depends_on": ["left"], "condition": "1 == 2", "when_unmet": "skip"})
             ),
             template("then", json!({"depends_on": ["begun"]})),
             template("next", json!({"depends_on": ["skipped", "last"]})),

@@ -52,6 +52,13 @@ async fn invalid_definition_is_refused_with_its_path() -> Result<()> {
             ]),
             "templates.b.condition might not evaluate to true or false",
         ),
+        (
+            json!([
+                template("a", json!({"condition": "false"})),
+                template("b", json!({"depends_on": ["a"]}))
+            ]),
+            "templates.a.when_unmet must be given, because b depends on it",
+        ),
     ] {
         let refused = refusal(world.apply(definition(templates)).await);
         assert!(refused.contains(told), "{refused}");

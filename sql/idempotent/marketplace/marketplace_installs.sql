@@ -38,7 +38,8 @@ create or replace function devart_private.install_workflow(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_definition jsonb := p_item.manifest - 'version' || jsonb_build_object('name', p_item.name);
+    v_definition jsonb := devart_private.with_when_unmet(p_item.manifest) - 'version'
+        || jsonb_build_object('name', p_item.name);
     v_workflow devart.workflows := devart.create_workflow(v_definition, p_overwrite, (
         select n.id from devart_private.newest_version_of(p_item.name) n
         where n.item_id is not null));

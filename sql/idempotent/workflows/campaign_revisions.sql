@@ -80,7 +80,8 @@ begin
     v_new := devart.create_workflow(jsonb_set(v_old.definition - 'version', '{templates}', (
         select jsonb_agg(case when t.value ->> 'assign' is null then t.value
             else devart_private.revised_template(t.value, changes) end order by t.ordinality)
-        from jsonb_array_elements(v_old.definition -> 'templates') with ordinality t
+        from jsonb_array_elements(devart_private.with_when_unmet(v_old.definition) -> 'templates')
+            with ordinality t
     )), false, v_old.id);
     -- The stored template has the environment in its normal form.
     insert into devart_private.campaign_revisions

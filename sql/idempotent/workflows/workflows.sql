@@ -110,11 +110,11 @@ begin
     select
         p_workflow_id, t.key, t.title_template, t.description_template, t.payload_template,
         t.priority, t.required_capabilities, devart_private.service_of_template(e.template),
-        ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition, t.when_unmet,
-        t.for_each, t.max_items, t.max_parallel, t.min_success, t.needs_approval, t.max_retries,
-        t.timeout_seconds, t.when_exhausted, t.compensate_with, t.position, t.level,
-        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key,
-        t.concurrency_limit, t.assign
+        ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition,
+        coalesce(t.when_unmet, 'skip'), t.for_each, t.max_items, t.max_parallel, t.min_success,
+        t.needs_approval, t.max_retries, t.timeout_seconds, t.when_exhausted, t.compensate_with,
+        t.position, t.level, t.predecessors, t.successors, t.reads, t.compensates,
+        t.concurrency_key, t.concurrency_limit, t.assign
     from jsonb_array_elements(p_templates) as e (template)
     cross join lateral jsonb_to_record(e.template) as t (
         key text, title_template text, description_template text, payload_template jsonb,
@@ -125,6 +125,19 @@ begin
         predecessors int, successors int[], reads int[], compensates boolean,
         concurrency_key text, concurrency_limit int, assign jsonb);
 end
+$$;
+
+-- Prepares a stored definition for create_workflow. One that was stored before 0.13.0 may omit a
+-- when_unmet that check_workflow requires, and means skip by that.
+create or replace function devart_private.with_when_unmet(p_definition jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_set(p_definition, '{templates}', jsonb_agg(
+        case when t.value ->> 'condition' is not null and p_definition -> 'templates' @>
+                jsonb_build_array(jsonb_build_object('depends_on', array[t.value -> 'key']))
+            then '{"when_unmet": "skip"}' || t.value else t.value end
+        order by t.ordinality))
+    from jsonb_array_elements(p_definition -> 'templates') with ordinality t
 $$;
 
 -- The newest version with this name in the current project, active or not.

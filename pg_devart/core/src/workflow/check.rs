@@ -68,6 +68,7 @@ pub fn check(definition: Definition) -> Result<Checked, ArgumentError> {
         mistake(keys[0], "depends_on", problem)
     })?;
     let reads = reads(&definition, &before, &places)?;
+    check_dependents(&definition.templates, &numbers)?;
     Ok(assemble(definition, &before, &places, &reads, &numbers))
 }
 
@@ -154,7 +155,9 @@ fn check_values(template: &Template) -> Result<(), ArgumentError> {
     {
         return refuse("priority", "must be CRITICAL, HIGH, MEDIUM or LOW");
     }
-    if !["skip", "skip_cascade", "fail"].contains(&template.when_unmet.as_str()) {
+    if let Some(rule) = &template.when_unmet
+        && !["skip", "skip_cascade", "fail"].contains(&rule.as_str())
+    {
         return refuse("when_unmet", "must be skip, skip_cascade or fail");
     }
     if !["fail_run", "skip", "skip_cascade", "compensate"]
@@ -278,6 +281,28 @@ fn before(
         }
     }
     Ok(before)
+}
+
+/// Requires `when_unmet` where it decides whether a dependent runs. No default is right for both
+/// an optional step and a gate.
+fn check_dependents(
+    templates: &[Template],
+    numbers: &BTreeMap<String, usize>,
+) -> Result<(), ArgumentError> {
+    for dependent in templates {
+        for key in &dependent.depends_on {
+            let template = &templates[numbers[key]];
+            if template.condition.is_some() && template.when_unmet.is_none() {
+                let problem = format!(
+                    "must be given, because {0} depends on it. Add when_unmet: skip_cascade to \
+                     skip {0} too if the condition is false, or when_unmet: skip to run it anyway",
+                    dependent.key
+                );
+                return Err(mistake(key, "when_unmet", problem));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Validates each template's expressions and placeholders, and returns the keys of the templates
@@ -649,6 +674,24 @@ mod tests {
         }
         let twice = json!([template("a", json!({})), template("a", json!({}))]);
         assert_eq!(told(twice), "templates.a.key is used twice");
+    }
+
+    #[test]
+    fn condition_with_a_dependent_needs_when_unmet() {
+        let announce = template("announce", json!({"depends_on": ["publish"]}));
+        let publish = template("publish", json!({"condition": "variables.n == 1"}));
+        assert_eq!(
+            told(json!([announce, publish])),
+            "templates.publish.when_unmet must be given, because announce depends on it. Add \
+             when_unmet: skip_cascade to skip announce too if the condition is false, or \
+             when_unmet: skip to run it anyway"
+        );
+        checked(json!([publish])).expect("nothing depends on it");
+        for rule in ["skip", "skip_cascade", "fail"] {
+            let mut publish = publish.clone();
+            publish["when_unmet"] = json!(rule);
+            checked(json!([announce, publish])).expect(rule);
+        }
     }
 
     #[test]

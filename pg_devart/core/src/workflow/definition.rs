@@ -41,8 +41,8 @@ pub struct Template {
     #[serde(default)]
     pub depends_on: Vec<String>,
     pub condition: Option<String>,
-    #[serde(default = "skip")]
-    pub when_unmet: String,
+    /// Optional unless the template has a condition and dependents.
+    pub when_unmet: Option<String>,
     pub for_each: Option<String>,
     pub max_items: Option<i64>,
     pub max_parallel: Option<i64>,
@@ -64,10 +64,6 @@ pub struct Template {
 
 fn no_payload() -> Value {
     Value::Object(serde_json::Map::new())
-}
-
-fn skip() -> String {
-    "skip".to_owned()
 }
 
 fn fail_run() -> String {
