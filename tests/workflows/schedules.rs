@@ -704,3 +704,49 @@ async fn the_first_of_several_failed_starts_sends_an_alert() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_skipped_start_sends_one_alert_a_day_and_is_the_schedules_reason() -> Result<()> {
+    let world = World::create().await?;
+    schedule(&world, "@yearly", json!({})).await?;
+    let state = async || -> Result<(Option<String>, i64)> {
+        let sql =
+            "select reason, (select count(*) from devart.alerts where kind = 'schedule_skipped')
+            from devart.schedules";
+        Ok(sqlx::query_as(sql).fetch_one(&world.db.owner).await?)
+    };
+    let start = async |late: &str| {
+        let due = format!(
+            "update devart.schedules set next_at = now(), due_at = now() - interval '{late}'"
+        );
+        run_sql(
+            &mut world.db.session().await?,
+            format!("{due}; {START_DUE}"),
+        )
+        .await?;
+        state().await
+    };
+    assert_eq!(start("0").await?, (None, 0));
+    for _ in 0..2 {
+        let (reason, alerts) = start("0").await?;
+        let is_open = reason
+            .as_ref()
+            .is_some_and(|it| it.ends_with("is still open"));
+        assert!(is_open && alerts == 1, "{reason:?}, {alerts}");
+    }
+    world.finish("a", json!(1)).await?;
+    assert_eq!(start("0").await?, (None, 1));
+
+    let next_day =
+        "update devart.alerts set id = devart_private.first_id_at(now() - interval '1 day')
+        where kind = 'schedule_skipped'";
+    sqlx::query(next_day).execute(&world.db.owner).await?;
+    let missed = "its last start was skipped: it could not be started in time, and is older than \
+        catch_up_seconds";
+    assert_eq!(start("2 hours").await?, (Some(missed.to_owned()), 2));
+    let pause =
+        r#"select devart.update_schedule(id, '{"is_active": false}') from devart.schedules"#;
+    sqlx::query(pause).execute(&world.db.owner).await?;
+    assert_eq!(state().await?, (None, 2), "it has not paused itself");
+    Ok(())
+}

@@ -117,6 +117,8 @@ comment on column devart.run_nodes.tasks_of is
     'The run that owns its tasks, which differs when a fork reuses results.';
 comment on column devart.schedule_starts.has_failed is
     'Whether the start failed, as opposed to being skipped.';
+comment on column devart.schedules.reason is
+    'Why it has paused itself or, while it is active, why its last start created no run.';
 comment on column devart.schedules.due_at is
     'next_at plus jitter.';
 comment on column devart.schedules.workflow is

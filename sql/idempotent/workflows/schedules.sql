@@ -187,6 +187,9 @@ begin
             new.active_since := now();
             new.reason := null;
         end if;
+    elsif old.is_active and new.reason = old.reason then
+        -- The reason of a paused schedule says why it has paused itself.
+        new.reason := null;
     end if;
     if tg_op = 'INSERT' or not devart_private.keeps_start(old, new) then
         new.next_at := devart_private.next_start(new.cron, new.time_zone, now());
@@ -509,6 +512,45 @@ begin
 end
 $$;
 
+-- Sends an alert if the due start or a later one was skipped, unless that is intended because the
+-- project is archived. A schedule sends one in 23 hours, which is the shortest day.
+create or replace function devart_private.alert_skipped_start(p_schedule devart.schedules)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := 'schedule ' || p_schedule.id;
+    v_reason constant text := (
+        select s.reason from devart.schedule_starts s
+        where s.schedule_id = p_schedule.id and s.planned_at >= p_schedule.next_at
+          and s.reason is not null and not s.has_failed
+        order by s.planned_at desc limit 1);
+begin
+    if v_reason is null or devart_private.is_archived(p_schedule.project_id) or exists (
+        select from devart.alerts a
+        where a.id >= devart_private.first_id_at(now() - interval '23 hours')
+          and a.project_id = p_schedule.project_id and a.kind = 'schedule_skipped' and a.key = v_key
+    ) then
+        return;
+    end if;
+    perform devart_private.alert('schedule_skipped', v_key,
+        jsonb_build_object(
+            'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', v_reason,
+            'message', format('The schedule %s skipped a start of %s: %s',
+                p_schedule.name, p_schedule.workflow, v_reason)),
+        p_schedule.project_id);
+end
+$$;
+
+-- Why a schedule's last start created no run. Null if it created one.
+create or replace function devart_private.why_no_run(p_schedule_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select 'its last start ' || case when s.has_failed then 'failed: ' else 'was skipped: ' end
+        || left(s.reason, 1000)
+    from devart.schedule_starts s where s.schedule_id = p_schedule_id
+    order by s.planned_at desc limit 1
+$$;
+
 -- Performs the due starts of these schedules for up to two seconds. The rest stay due.
 create or replace function devart_private.start_schedules(p_ids uuid[])
 returns int language plpgsql
@@ -518,6 +560,7 @@ declare
     v_schedule devart.schedules;
     v_start record;
     v_why_paused text;
+    v_next_at timestamptz;
     v_count int := 0;
 begin
     for v_schedule in
@@ -543,11 +586,14 @@ begin
                     exit when devart_private.pause_if_failing(v_schedule) is not null;
                 end if;
             end if;
-            v_schedule.next_at := devart_private.pass_over_starts(v_schedule);
+            v_next_at := devart_private.pass_over_starts(v_schedule);
+            perform devart_private.alert_skipped_start(v_schedule);
+            v_schedule.next_at := v_next_at;
             v_schedule.due_at :=
                 v_schedule.next_at + v_schedule.jitter_seconds * random() * interval '1 second';
             update devart.schedules s
-            set next_at = v_schedule.next_at, due_at = v_schedule.due_at
+            set next_at = v_schedule.next_at, due_at = v_schedule.due_at,
+                reason = devart_private.why_no_run(s.id)
             where s.id = v_schedule.id;
         end loop;
     end loop;

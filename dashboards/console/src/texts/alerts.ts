@@ -92,6 +92,11 @@ const words: Record<string, (it: Payload) => Told> = {
     title: `The schedule ${text(it.schedule)} could not start a run`,
     more: text(it.reason),
   }),
+  schedule_skipped: (it) => ({
+    state: "failed",
+    title: `The schedule ${text(it.schedule)} skipped a run`,
+    more: text(it.reason),
+  }),
   schedule_paused: (it) => ({
     state: "person",
     title: `The schedule ${text(it.schedule)} was paused automatically`,

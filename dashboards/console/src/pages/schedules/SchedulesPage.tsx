@@ -30,7 +30,7 @@ export default function SchedulesPage() {
         columns={columns}
         opens="schedule"
         label={texts.title}
-        rowTone={(schedule) => (hasPausedItself(schedule) ? "failed" : undefined)}
+        rowTone={(schedule) => (schedule.reason ? "failed" : undefined)}
         empty={<Nothing create={create} />}
       />
       {isCreating && (
@@ -56,10 +56,6 @@ function Nothing({ create }: { create: ReactNode }) {
   );
 }
 
-function hasPausedItself({ is_active, reason }: Schedule): boolean {
-  return !is_active && !!reason;
-}
-
 const columns: Column<Schedule>[] = [
   {
     id: "name",
@@ -68,11 +64,18 @@ const columns: Column<Schedule>[] = [
     phone: "title",
     sort: (schedule) => schedule.name,
     cell: (schedule) => (
-      <Mark
-        state={schedule.is_active ? "waiting" : hasPausedItself(schedule) ? "failed" : "off"}
-        title={schedule.is_active ? texts.active : texts.isPaused}
-        label={schedule.name}
-      />
+      <>
+        <Mark
+          state={schedule.reason ? "failed" : schedule.is_active ? "waiting" : "off"}
+          title={schedule.is_active ? texts.active : texts.isPaused}
+          label={schedule.name}
+        />
+        {schedule.reason && (
+          <span className="ml-2 flex-1 truncate text-muted" title={schedule.reason}>
+            {schedule.reason}
+          </span>
+        )}
+      </>
     ),
   },
   {

@@ -39,7 +39,7 @@ pub struct Schedule {
     /// The budget of each run. Null for that of the workflow.
     pub budget_usd: Option<Usd>,
     pub is_active: bool,
-    /// Why it has paused itself.
+    /// Why it has paused itself or, while it is active, why its last start created no run.
     pub reason: Option<String>,
     /// Why it cannot start the newest active version, such as a missing variable. Null in the
     /// response to a change.
