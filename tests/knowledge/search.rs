@@ -271,6 +271,63 @@ async fn words_are_found_in_scripts_without_spaces() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn words_are_found_in_their_plain_spelling() -> Result<()> {
+    let db = Database::create().await?;
+    for (title, content) in [
+        ("d1", "Offices in Spring\u{fb01}eld."),
+        ("d2", "A reim\u{ad}bursement takes a week."),
+        ("d3", "We ship to Malmo\u{308}."),
+        ("d4", "Two cafés in Łódź sell Acme™ and Nestlé™."),
+        ("d5", "A plain facade."),
+        ("d6", "Un año."),
+        ("d7", "Un ano."),
+        ("d8", "कुल"),
+        ("d9", "कल"),
+        ("e1", "か\u{3099}き"),
+        ("e2", "かき"),
+        ("e3", "ข้าว"),
+        ("e4", "\u{1112}\u{1161}\u{11ab}\u{1100}\u{1173}\u{11af}"),
+        ("e5", "мой"),
+    ] {
+        add(&db, title, content).await?;
+    }
+    for (query, titles, highlight) in [
+        ("Springfield", &["d1"][..], "**Spring\u{fb01}eld**"),
+        ("reimbursements", &["d2"], "**bursement**"),
+        ("Malmö", &["d3"], "**Malmö**"),
+        ("malmo", &["d3"], "**Malmö**"),
+        ("cafe", &["d4"], "**cafés**"),
+        ("lodz", &["d4"], "**Łódź**"),
+        ("acme", &["d4"], "**Acme**"),
+        ("nestle", &["d4"], "**Nestlé**"),
+        ("façades", &["d5"], "**facade**"),
+        ("año", &["d6", "d7"], "**año**"),
+        ("कुल", &["d8"], "**कुल**"),
+        ("कल", &["d9"], "**कल**"),
+        ("がき", &["e1"], "**がき**"),
+        ("かき", &["e2"], "**かき**"),
+        ("ข้", &["e3"], "**ข้**"),
+        ("ข่", &[], ""),
+        ("한글", &["e4"], "**한글**"),
+        ("하", &[], ""),
+        ("мои", &[], ""),
+    ] {
+        let found: Vec<(String, String)> =
+            sqlx::query_as("select title, highlights from devart.search_knowledge($1)")
+                .bind(query)
+                .fetch_all(&db.owner)
+                .await?;
+        let is_found = found
+            .iter()
+            .map(|it| it.0.as_str())
+            .eq(titles.iter().copied());
+        let is_marked = found.first().is_none_or(|it| it.1.contains(highlight));
+        assert!(is_found && is_marked, "{query}: {found:?}");
+    }
+    Ok(())
+}
+
 async fn ranks(db: &Database, query: &str) -> Result<Vec<(String, Option<i32>)>> {
     let found = "select title, vector_rank from devart.search_knowledge($1, 3)";
     let mut viewer = db.session_as(db.person("viewer").await?).await?;

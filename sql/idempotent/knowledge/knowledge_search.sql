@@ -299,6 +299,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 #variable_conflict use_column
 declare
     v_depth int := greatest(50, max_results);
+    v_terms text[];
     v_words tsquery;
     v_unspaced text;
     v_identifiers text;
@@ -312,14 +313,15 @@ begin
             using errcode = '22023', detail = '{"field": "filter"}';
     end if;
     perform devart.prepare_search(search_knowledge.query);
+    v_terms := devart.search_terms(search_knowledge.query);
     -- Use a limited number of distinct terms: ts_headline is slow if a word is repeated many times.
     select coalesce(string_agg(
         '''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''', ' | '), '')::tsquery
     into v_words
-    from unnest(devart.search_terms(search_knowledge.query)) l (lexeme);
+    from unnest(v_terms) l (lexeme);
     -- ts_headline cannot find the terms of scripts without spaces: one or two characters each.
     select string_agg(l.lexeme, '|') into v_unspaced
-    from unnest(devart.search_terms(search_knowledge.query)) l (lexeme)
+    from unnest(v_terms) l (lexeme)
     where l.lexeme ~ '^[\u0E00-\U0003FFFF]{1,2}$';
     -- Identifiers are words such as ADR-142, max_rows, cart.py and 40001. Mixed case counts only in
     -- a query of one word, since the names of products have it too.
@@ -362,17 +364,26 @@ begin
         limit max_results
     )
     select k.id, coalesce(k.chunk_of, k.id), k.title, k.headings, k.content,
-        case when k.content ~ v_unspaced then regexp_replace(
-            substr(k.content, greatest(1, regexp_instr(k.content, v_unspaced) - 40), 160),
+        case when n.content ~ v_unspaced then regexp_replace(
+            substr(n.content, greatest(1, regexp_instr(n.content, v_unspaced) - 40), 160),
             '(' || v_unspaced || ')+', '**\&**', 'g')
         else ts_headline(
-            'english', k.content, v_words,
+            'english', n.content,
+            -- A passage that matches only in its plain spelling is marked by its own words.
+            case when b.text_rank is null or to_tsvector('english', n.content) @@ v_words
+                then v_words
+                else coalesce((
+                    select websearch_to_tsquery('english', string_agg(w.word, ' or '))
+                    from (select distinct regexp_split_to_table(n.content, '[\s"-]+')) w (word)
+                    where case when octet_length(w.word) > char_length(w.word)
+                        then devart.search_terms(w.word) && v_terms end), v_words) end,
             'StartSel=**, StopSel=**, MaxFragments=2, MaxWords=30, MinWords=10') end,
         k.metadata::jsonb, coalesce(k.source, d.source), k.trust, b.score::float8, b.text_rank,
         b.vector_rank, b.similarity, b.model
     from best b
     join devart.knowledge_base k on k.id = b.id
     left join devart.knowledge_base d on d.id = k.chunk_of
+    cross join lateral (select normalize(k.content) offset 0) n (content)
     order by b.score desc, least(b.text_rank, b.vector_rank), b.id;
 end
 $$;
