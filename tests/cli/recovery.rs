@@ -195,7 +195,10 @@ async fn a_restore_pauses_work_revokes_again_and_waits_for_erasures() -> Result<
     let before = "
         select devart.register_agent('gone', '{}'), devart.register_agent('stays', '{}');
         select devart_private.put_user('ada@example.org', null, 'supervisor');
-        select devart.create_task('refund')";
+        select devart.create_task('refund');
+        insert into devart.model_calls (model_asked, model_used, route, streamed, outcome, customer, tags)
+        select 'm', 'm', 'chat', false, 'refused', c, jsonb_build_object('devart:customer', c)
+        from unnest('{c_1,c_2}'::text[]) c";
     run_sql(&mut connect(&url).await?, before.to_owned()).await?;
     let backup = folder.path("backup");
     devart(&url, &["backup", &backup])?.ok();
@@ -235,7 +238,23 @@ async fn a_restore_pauses_work_revokes_again_and_waits_for_erasures() -> Result<
     run_sql(&mut connect(&url).await?, erase.to_owned()).await?;
     devart(&url, &["recovery", "resume"])?.ok();
 
+    let erase = async |subject: &str| -> Result<Value> {
+        let erase = format!(
+            "select devart.erase({subject});
+             select devart_private.continue_erasures() from generate_series(1, 50)"
+        );
+        let mut session = connect(&url).await?;
+        run_sql(&mut session, erase).await?;
+        let undone = "select jsonb_agg(kind order by kind) from devart_private.undone_erasures";
+        value(&mut session, undone).await
+    };
+    erase("customer => 'c_1'").await?;
     devart(&url, &["restore", "--replace", &backup])?.ok();
+    assert_eq!(
+        erase("customer => 'c_2'").await?,
+        json!(["customer", "task"])
+    );
+    assert_eq!(erase("customer => 'c_1'").await?, json!(["task"]));
     devart(&url, &["recovery", "resume"])?.refused("erased data");
     let said = devart(&url, &["recovery", "waive-erasures"])?.ok().stdout;
     assert!(said.contains("1 task(s)"), "{said}");

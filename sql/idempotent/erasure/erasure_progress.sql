@@ -124,6 +124,10 @@ begin
         return 0;
     end if;
     if devart_private.run_erasure(v_id, '300 milliseconds', false) then
+        -- It repeats the earlier erasures of its subject that a restore has undone.
+        delete from devart_private.undone_erasures u using devart_private.erasures e
+        where e.id = v_id and (u.project_id, u.kind) = (e.project_id, e.kind) and u.id < e.id
+          and u.subject_id = coalesce(devart_private.erased_tag_digest(u.id, e.tag), e.subject_id);
         delete from devart_private.erased_tags t where t.erasure_id = v_id;
         delete from devart_private.erasures e where e.id = v_id and e.kind = 'retention';
         update devart_private.erasures e
@@ -134,13 +138,6 @@ begin
         from devart_private.erasures e
         where e.id = v_id and e.counts - 'budgets' = '{}'
           and l.table_name = 'erasures' and l.row_id = v_id::text;
-        -- It repeats one that a restore has undone. Which customer or tag that had is not stored.
-        delete from devart_private.undone_erasures d where d.id = (
-            select u.id from devart_private.undone_erasures u
-            join devart_private.erasures e on (e.project_id, e.kind) = (u.project_id, u.kind)
-            where e.id = v_id
-              and coalesce(e.subject_id = u.subject_id, e.counts - 'budgets' <> '{}')
-            order by u.id limit 1);
     end if;
     return 1;
 end

@@ -70,6 +70,14 @@ begin
 end
 $$;
 
+-- What remains of an erasure's customer or tag. The erasure's id is the salt.
+create or replace function devart_private.erased_tag_digest(p_erasure_id uuid, p_tag jsonb)
+returns uuid language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select left(encode(
+        sha256(uuid_send(p_erasure_id) || convert_to(p_tag::text, 'UTF8')), 'hex'), 32)::uuid
+$$;
+
 -- Records an erasure and its first ids. Errors: 22023, 42501, P0002.
 create or replace function devart_private.begin_erasure(
     p_customer text, p_task text, p_call text, p_user text, p_tag text, p_keep_tags boolean
@@ -89,6 +97,7 @@ begin
     end if;
     perform devart_private.check_length('customer', p_customer, 200);
     perform devart_private.check_length('tag', p_tag, 500);
+    v_new.id := devart.uuid_v7();
     v_new.project_id := devart.current_project();
     if p_customer is not null then
         v_new.kind := 'customer';
@@ -104,9 +113,10 @@ begin
         v_new.subject_id := devart_private.id_to_erase(v_new.kind, coalesce(p_task, p_call));
     end if;
     insert into devart_private.erasures as e (
-        project_id, kind, subject_id, tag, quotes, keep_tags, requested_by)
+        id, project_id, kind, subject_id, tag, tag_digest, quotes, keep_tags, requested_by)
     values (
-        v_new.project_id, v_new.kind, v_new.subject_id, jsonb_object(v_pair),
+        v_new.id, v_new.project_id, v_new.kind, v_new.subject_id, jsonb_object(v_pair),
+        devart_private.erased_tag_digest(v_new.id, jsonb_object(v_pair)),
         case when v_new.kind = 'call' then devart_private.quotes_of_call(v_new.subject_id) end,
         p_keep_tags is true, devart_private.actor())
     returning e.* into v_new;

@@ -130,6 +130,7 @@ end
 $$;
 
 -- Records an erasure of the replaced database, unless this one has it too or lacks its subject.
+-- For a customer or a tag, p_subject_id is the erasure's tag_digest, or null if it has none.
 create or replace function devart_private.note_undone_erasure(
     p_id uuid, p_project_id uuid, p_kind text, p_subject_id uuid, p_description text
 )

@@ -3,6 +3,8 @@
 //! That database may belong to another installation, so a missing row proves nothing. It may also
 //! be damaged, which must not prevent the restore.
 
+use std::collections::HashMap;
+
 use anyhow::Result;
 use sqlx::{AssertSqlSafe, PgConnection};
 use uuid::Uuid;
@@ -74,6 +76,11 @@ const ERASURES: &str = "
     from devart.audit_log l join devart.projects p on p.id = l.project_id
     where l.table_name = 'erasures' and not l.after ? 'matched'";
 
+/// What identifies the customer or tag of an erasure. It is kept out of the audit log, whose readers
+/// could test guesses against it.
+const TAG_DIGESTS: &str =
+    "select id, tag_digest from devart_private.erasures where tag_digest is not null";
+
 /// Those that an earlier restore has undone, and that have not been repeated.
 const UNDONE: &str =
     "select id, project_id, kind, subject_id, description from devart_private.undone_erasures";
@@ -101,7 +108,7 @@ pub(super) async fn carry_over(
         }
     }
     let mut erasures: Vec<Erasure> = Vec::new();
-    match sqlx::query_as(ERASURES).fetch_all(&mut *old).await {
+    match erasures_of(old).await {
         Ok(found) => erasures.extend(found),
         Err(error) => lines.push(format!("Check the erasures by hand: {error}")),
     }
@@ -122,6 +129,23 @@ pub(super) async fn carry_over(
             .await?;
     }
     Ok(lines)
+}
+
+async fn erasures_of(old: &mut PgConnection) -> sqlx::Result<Vec<Erasure>> {
+    let mut erasures: Vec<Erasure> = sqlx::query_as(ERASURES).fetch_all(&mut *old).await?;
+    // A database from before 0.13.0 lacks the column.
+    let digests = sqlx::query_as(TAG_DIGESTS).fetch_all(old).await;
+    let digests: HashMap<Uuid, Uuid> = digests.unwrap_or_default().into_iter().collect();
+    for (id, _, _, subject, description) in &mut erasures {
+        *subject = subject.or(digests.get(id).copied());
+        if subject.is_none() {
+            description.push_str(
+                ". Its subject was not recorded, so repeat it and then run: devart recovery \
+                 waive-erasures",
+            );
+        }
+    }
+    Ok(erasures)
 }
 
 async fn revoke(db: &mut PgConnection, kind: &str, revocations: Vec<Revocation>) -> Vec<String> {
