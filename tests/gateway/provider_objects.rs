@@ -3,6 +3,7 @@
 use super::*;
 use crate::support::gateway::create_key;
 use crate::support::projects::Project;
+use crate::support::run_sql;
 
 #[tokio::test]
 async fn a_stored_object_is_refused_to_other_projects_and_users() -> Result<()> {
@@ -155,6 +156,39 @@ async fn a_file_or_store_belongs_to_the_first_project_that_uses_it() -> Result<(
     for client in [&world.client, &stranger] {
         let builtin = with(request(MESSAGES, "Hi"), skills("pptx"));
         client.post(MESSAGES, builtin).await?.expect(200);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn of_two_projects_whose_first_calls_end_at_once_one_owns_the_file() -> Result<()> {
+    let db = Database::create().await?;
+    let (file, first, second) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
+    let own = |project: Uuid| {
+        format!(
+            "select devart_private.own_uploads(jsonb_populate_record(null::devart.model_calls,
+                 jsonb_build_object('id', devart.uuid_v7(), 'project_id', '{project}')),
+                 jsonb_build_array('{file}'))"
+        )
+    };
+    let (mut early, mut late) = (db.session().await?, db.session().await?);
+    run_sql(&mut early, format!("begin; {}", own(first))).await?;
+    let commit = async {
+        let waits = async || (db.waiting_sessions().await.ok()? > 0).then_some(());
+        eventually("the second waits for the first", waits).await;
+        run_sql(&mut early, "commit".to_owned()).await
+    };
+    tokio::try_join!(run_sql(&mut late, own(second)), commit)?;
+
+    // Only its owner's use keeps it from being forgotten.
+    let age = "update devart_private.provider_objects set created_at = now() - interval '1 year'";
+    run_sql(&mut early, age.to_owned()).await?;
+    for (project, is_renewed) in [(second, false), (first, true)] {
+        run_sql(&mut early, own(project)).await?;
+        let owners = "select owner_id, created_at > now() - interval '1 day'
+            from devart_private.provider_objects";
+        let owners: Vec<(Uuid, bool)> = sqlx::query_as(owners).fetch_all(&db.owner).await?;
+        assert_eq!(owners, [(first, is_renewed)]);
     }
     Ok(())
 }

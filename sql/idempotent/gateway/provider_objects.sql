@@ -21,16 +21,21 @@ create or replace function devart_private.own_uploads(p_call devart.model_calls,
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    insert into devart_private.provider_objects as o (digest, call_id, owner_id)
-    select d.digest::uuid, p_call.id, p_call.project_id
+    -- Of two concurrent transactions, provider_objects_first_use_idx lets only one insert.
+    insert into devart_private.provider_objects (digest, call_id, owner_id, is_first_use)
+    select d.digest::uuid, p_call.id, p_call.project_id, true
     from jsonb_array_elements_text(p_digests) as d (digest)
     where not exists (
-        select from devart_private.provider_objects k
-        where k.digest = d.digest::uuid
-          and (k.owner_id <> p_call.project_id or k.created_at > now() - interval '30 days'))
+        select from devart_private.provider_objects k where k.digest = d.digest::uuid)
     order by 1
+    on conflict do nothing;
     -- One that is in use is never forgotten.
-    on conflict (digest, owner_id) do update set created_at = now();
+    update devart_private.provider_objects o set created_at = now()
+    where o.owner_id = p_call.project_id and o.digest = any (array(
+        select k.digest from devart_private.provider_objects k
+        where k.digest = any (array(select jsonb_array_elements_text(p_digests)::uuid))
+          and k.owner_id = p_call.project_id and k.created_at <= now() - interval '30 days'
+        for update skip locked));
 end
 $$;
 
