@@ -3,11 +3,14 @@
 use anyhow::Result;
 use futures::future::try_join_all;
 use serde_json::json;
+use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::Alerting;
 use crate::support::budget::service;
 use crate::support::queue::create;
+use crate::support::statements::sql;
+use crate::support::wait::eventually;
 
 /// The scopes that are stopped.
 async fn stops(it: &Alerting) -> Result<Vec<String>> {
@@ -53,6 +56,46 @@ async fn a_supervisor_stops_and_resumes_and_history_says_who_and_how() -> Result
         "devart_bridge_telegram".to_owned(),
     );
     assert_eq!(by, [person_by_telegram]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_late_command_runs_unless_it_would_undo_a_later_decision() -> Result<()> {
+    let it = Alerting::start().await?;
+    let _bridge = it.bridge().await?;
+    let (person, _) = it.linked("supervisor").await?;
+    let is_refused = async |text: &str, hours_ago: i64| {
+        let before = it.chat(person.number).len();
+        it.telegram.tell(json!({"message": {
+            "date": OffsetDateTime::now_utc().unix_timestamp() - hours_ago * 3600, "text": text,
+            "from": {"id": person.number}, "chat": {"id": person.number, "type": "private"},
+        }}));
+        let reply = eventually(text, async || {
+            it.chat(person.number).into_iter().nth(before)
+        });
+        reply.await.text.contains("this was not run")
+    };
+    assert!(is_refused("/stop too old to judge", 100).await);
+    // A backlog runs in its order.
+    for (text, hours_ago, left) in [("/stop r", 23, 1), ("/resume", 22, 0), ("/stop r", 21, 1)] {
+        assert!(!is_refused(text, hours_ago).await, "{text}");
+        assert_eq!(stops(&it).await?.len(), left, "{text}");
+    }
+    // The stop is repeated as it is, which changes no row.
+    sql(&it.db, "select devart.emergency_stop('r')").await?;
+    assert!(is_refused("/resume", 20).await);
+    assert_eq!(stops(&it).await?, ["all"]);
+    sql(&it.db, "select devart.resume_work()").await?;
+    assert!(is_refused("/stop r", 19).await);
+    assert!(stops(&it).await?.is_empty());
+
+    let (paused, other) = (it.db.agent(&[]).await?.id, it.db.agent(&[]).await?.id);
+    sql(&it.db, &format!("select devart.pause('agent', '{paused}')")).await?;
+    assert!(is_refused(&format!("/resume agent {paused}"), 1).await);
+    assert!(!is_refused(&format!("/pause agent {other}"), 1).await);
+    assert_eq!(stops(&it).await?, ["agent", "agent"]);
+    assert!(!is_refused("/project default", 1).await);
+    assert!(is_refused("/project default", 2).await);
     Ok(())
 }
 

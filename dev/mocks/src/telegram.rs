@@ -19,6 +19,7 @@ use hyper::body::{Bytes, Incoming};
 use hyper::{Method, Request, Response};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use time::OffsetDateTime;
 
 use self::people::{People, Question, Webhook};
 use super::markdown_v2;
@@ -364,7 +365,7 @@ impl Book {
 
     fn say(&self, person: i64, text: &str) {
         self.people.tell(json!({"message": {
-            "message_id": 1, "date": 0, "text": text,
+            "message_id": 1, "date": OffsetDateTime::now_utc().unix_timestamp(), "text": text,
             "from": {"id": person, "is_bot": false, "first_name": "somebody"},
             "chat": {"id": person, "type": "private"},
         }}));
@@ -375,7 +376,7 @@ impl Book {
         let message = messages.iter().find(|it| it.number == message);
         let message = message.context("there is no such message")?;
         self.people.tell(json!({"message": {
-            "message_id": 1, "date": 0, "text": text,
+            "message_id": 1, "date": OffsetDateTime::now_utc().unix_timestamp(), "text": text,
             "from": {"id": person, "is_bot": false, "first_name": "somebody"},
             "chat": chat(&message.chat),
             "reply_to_message": {"message_id": message.number, "chat": chat(&message.chat)},

@@ -18,6 +18,8 @@ pub struct Intent {
     pub addressee: Option<String>,
     /// The ID of the button press, which must be acknowledged.
     pub press: Option<String>,
+    /// When the message was sent, in Unix time. Telegram does not tell when a button was pressed.
+    pub sent_at: Option<i64>,
     pub command: &'static str,
     pub arguments: Value,
 }
@@ -46,6 +48,7 @@ impl Intent {
                     .filter(|_| message["is_topic_message"] == true),
                 addressee: command::addressee(&text).filter(|_| !is_private),
                 press: None,
+                sent_at: number(message, "/date"),
                 command,
                 arguments,
             });
@@ -62,6 +65,7 @@ impl Intent {
             topic: None,
             addressee: None,
             press: Some(press.get("id")?.as_str()?.to_owned()),
+            sent_at: None,
             command,
             arguments,
         })
@@ -106,6 +110,7 @@ mod tests {
     fn message(chat: Value, text: &str) -> Value {
         json!({"update_id": 7, "message": {
             "message_id": 1, "from": {"id": 42, "is_bot": false}, "chat": chat, "text": text,
+            "date": 1_800_000_000,
         }})
     }
 
@@ -117,6 +122,7 @@ mod tests {
             (wish.sender, wish.chat, wish.command),
             (42, Some(42), "status")
         );
+        assert_eq!(wish.sent_at, Some(1_800_000_000));
         for kind in ["group", "supergroup", "channel"] {
             let group = json!({"id": -42, "type": kind});
             let wish = Intent::of(&message(group.clone(), "/stop now")).expect("a wish");

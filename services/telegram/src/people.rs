@@ -37,6 +37,9 @@ impl People {
         if let Some(topic) = wish.topic {
             arguments["topic"] = topic.into();
         }
+        if let Some(sent_at) = wish.sent_at {
+            arguments["sent_at"] = sent_at.into();
+        }
         let answer: Option<String> = sqlx::query_scalar(
             "select devart_private.take_telegram_update($1, $2, $3, $4, $5, $6)::text",
         )

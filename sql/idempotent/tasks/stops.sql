@@ -215,6 +215,8 @@ declare
 begin
     perform devart_private.check_length('reason', p_reason, 1000);
     lock table devart.stops in exclusive mode;
+    -- Repeating a stop is a decision too, although it may change no row.
+    perform devart_private.record_stop_decision(p_scope, coalesce(p_id, p_project_id));
     update devart.stops s
     set reason = p_reason, stopped_by = devart_private.actor()
     where s.scope = p_scope

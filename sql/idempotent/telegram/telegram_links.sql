@@ -153,6 +153,7 @@ begin
     if not found then
         return false;
     end if;
+    perform devart_private.record_decision('telegram link ' || v_user_id);
     delete from devart_private.telegram_links l where l.user_id = v_user_id;
     insert into devart_private.telegram_links (telegram_user_id, user_id)
     values (p_telegram_user_id, v_user_id);

@@ -153,6 +153,8 @@ begin
     where l.user_id = p_person and l.chosen_project is not null;
     case p_command
     when 'project' then
+        perform devart_private.record_decision('telegram project ' || p_person)
+        where p_arguments ->> 'name' <> '';
         return devart_private.choose_telegram_project(p_person, p_arguments ->> 'name');
     when 'stop' then
         return devart_private.as_person(p_person, $sql$
@@ -174,6 +176,7 @@ begin
     when 'decide' then
         return devart_private.decide_by_telegram(p_person, p_arguments);
     when 'unlink' then
+        perform devart_private.record_decision('telegram link ' || p_person);
         delete from devart_private.telegram_links l
         where l.telegram_user_id = p_telegram_user_id;
         return '{}';
@@ -243,7 +246,8 @@ end
 $$;
 
 -- Processes a Telegram update, unless it was processed before. Returns the reply, and queues it for
--- the chat if there is one, in the topic that p_arguments names.
+-- the chat if there is one, in the topic that p_arguments names. Its sent_at is the Unix time of a
+-- message. Telegram gives none for a button press.
 -- Errors: 42501 the caller is not the bridge; transient errors, after which the bridge should
 -- retry.
 create or replace function devart_private.take_telegram_update(
@@ -262,8 +266,10 @@ begin
     if not found then
         return null;
     end if;
+    perform set_config('devart.sent_at', coalesce(p_arguments ->> 'sent_at', ''), true);
     v_answer := devart_private.answer_by_telegram(
-        p_telegram_user_id, p_chat_id, p_command, p_arguments);
+        p_telegram_user_id, p_chat_id, p_command, p_arguments - 'sent_at');
+    perform set_config('devart.sent_at', '', true);
     if v_answer is not null and p_chat_id is not null then
         perform devart_private.write_to_telegram('chat ' || p_chat_id, jsonb_build_object(
             'kind', 'answer', 'chat', concat_ws(':', p_chat_id, p_arguments ->> 'topic')
@@ -292,7 +298,7 @@ end
 $$;
 
 -- Deletes update ids after three days, when Telegram no longer resends them, the records of
--- unlinked users after a day, and expired link codes.
+-- unlinked users after a day, expired link codes, and old decisions.
 create or replace function devart_private.forget_old_telegram()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -311,6 +317,6 @@ begin
         where o.guessing_since < now() - interval '1 day' limit 1000);
     get diagnostics v_strangers = row_count;
     delete from devart_private.telegram_link_codes c where c.expires_at < now();
-    return v_updates + v_strangers;
+    return v_updates + v_strangers + devart_private.forget_old_decisions(1000);
 end
 $$;
