@@ -25,6 +25,7 @@ const ACTS: &[&str] = &[
     "select devart.complete_tasks(array['{own}']::uuid[], array['{token}']::uuid[])",
     "select devart.report_task_failure('{own}', '{token}', 'e')",
     "select devart.decline_task('{own}', '{token}', 'e')",
+    "select devart.free_slot('{own}', '{token}')",
     "select devart.ask_question('{own}', '{token}', 'Which?')",
     "select devart.conversation_history('{own}', '{token}')",
     "select devart.earlier_transcripts('{own}', '{token}')",

@@ -66,6 +66,7 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.extend_lease('{own}', '{token}')",
     "select devart.release_task('{own}', '{token}')",
     "select devart.decline_task('{own}', '{token}', 'e')",
+    "select devart.free_slot('{own}', '{token}')",
     "select devart.ask_question('{own}', '{token}', 'Which?')",
     "select devart.conversation_history('{own}', '{token}')",
     "select devart.earlier_transcripts('{own}', '{token}')",

@@ -51,6 +51,7 @@ async fn a_turn_has_the_reads_of_its_last_attempt_and_every_effect() -> Result<(
         .post(&task.path("/cancel"), json!({}))
         .await?
         .expect(200);
+    task.stop().await?;
 
     let next = begin(&world, "Thanks").await?;
     let turn = next.ok("/model-history", json!({})).await?["turns"][0].take();

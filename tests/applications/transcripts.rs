@@ -94,7 +94,10 @@ async fn stopped_turn_gives_results_to_the_agent_and_outcomes_to_the_customer() 
     assert_eq!(end["tool_outcomes"], json!({"c1": "succeeded"}));
     assert!(!shown(&world).await?.to_string().contains("secret"));
 
-    let next = begin(&world, "Again", json!({})).await?;
+    world.create(turn("Again", json!({}))).await?;
+    assert!(Attempt::claim(&world.agent).await?.is_none());
+    task.stop().await?;
+    let next = world.claim().await?;
     let earlier = next.ok("/transcripts", json!({})).await?["items"][0].take();
     let calls = json!({"items": earlier["tool_calls"]});
     assert_eq!(column(&calls, "outcome"), json!(["succeeded", "unknown"]));
@@ -277,6 +280,7 @@ async fn cancelled(world: &World) -> Result<Attempt> {
         .post(&task.path("/cancel"), json!({}))
         .await?
         .expect(200);
+    task.stop().await?;
     Ok(task)
 }
 

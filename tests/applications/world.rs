@@ -97,6 +97,12 @@ impl Attempt {
         Ok(self.post(rest, body).await?.expect(200))
     }
 
+    /// Reports that the agent has stopped, after a cancellation.
+    pub async fn stop(&self) -> Result<()> {
+        self.post("/free-slot", json!({})).await?.expect(204);
+        Ok(())
+    }
+
     /// Ends this attempt and begins the next.
     pub async fn again(&self) -> Result<Self> {
         self.ok("/release", json!({})).await?;

@@ -53,6 +53,23 @@ async fn a_cancelled_paused_or_timed_out_task_ends_its_process_group() -> Result
 }
 
 #[tokio::test]
+async fn the_next_task_of_a_key_starts_once_a_cancelled_command_has_ended() -> Result<()> {
+    let world = World::start().await?;
+    world.db.set("lease_seconds", json!(3600)).await?;
+    let _runner = world.run(&["--concurrency", "2"], LINGERS)?;
+    let create = "select id from devart.create_task('t', concurrency_key => 'k')";
+    let create = || sqlx::query_scalar::<_, Uuid>(create).fetch_one(&world.db.owner);
+    let first = create().await?;
+    let process = grandchild(&world, first).await;
+    let next = create().await?;
+    let cancel = sqlx::query("select devart.cancel_task($1)").bind(first);
+    cancel.execute(&world.db.owner).await?;
+    world.reaches(next, "IN_PROGRESS").await;
+    ends(&process).await;
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_runners_own_timeout_fails_the_attempt() -> Result<()> {
     let world = World::start().await?;
     let _runner = world.run(&["--timeout", "1"], LINGERS)?;

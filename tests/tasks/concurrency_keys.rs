@@ -112,7 +112,7 @@ async fn every_end_of_an_attempt_frees_the_slot() -> Result<()> {
         "select devart.sleep_until(TASK, LEASE, now() + '1 hour')",
         "select devart.request_approval(TASK, LEASE, 'ls')",
         "select devart.release_task(TASK, LEASE)",
-        "select devart.cancel_task(TASK)",
+        "select devart.cancel_task(TASK); select devart.free_slot(TASK, LEASE)",
         "delete from devart.tasks where id = TASK",
     ] {
         for title in ["a", "b", "c"] {
@@ -127,6 +127,73 @@ async fn every_end_of_an_attempt_frees_the_slot() -> Result<()> {
         .await?;
         gets(&db, &agent, &["b"]).await?;
     }
+    Ok(())
+}
+
+async fn free_slot(db: &Database, agent: &Agent, task_id: Uuid, token: Uuid) -> Result<bool> {
+    let freed = sqlx::query_scalar("select devart.free_slot($1, $2)");
+    let mut session = db.session_as(agent.caller()).await?;
+    Ok(freed
+        .bind(task_id)
+        .bind(token)
+        .fetch_one(&mut session)
+        .await?)
+}
+
+#[tokio::test]
+async fn an_attempt_that_others_end_keeps_its_slot_until_its_agent_has_stopped() -> Result<()> {
+    let db = Database::create().await?;
+    let agent = db.agent(&[]).await?;
+    for end in [
+        "select devart.cancel_task(TASK)",
+        "select devart.cancel_task(TASK); select devart.retry_task(TASK)",
+        "select devart.cancel_task(TASK); select devart.delete_task(TASK)",
+        "update devart.tasks set claimed_at = now() - interval '2 hours' where id = TASK",
+        "update devart.tasks set status = 'FAILED', finished_at = now() where id = TASK",
+        "select devart_private.take_tasks_back(array[TASK::uuid])",
+    ] {
+        let terms = json!({"concurrency_key": end, "timeout_seconds": 3600, "max_retries": 0});
+        keyed(&db.owner, "a", terms.clone()).await?;
+        let next = keyed(&db.owner, "b", terms).await?;
+        let held = gets(&db, &agent, &["a"]).await?.remove(0);
+        let (id, token) = (held.task_id, held.lease_token);
+        assert!(!free_slot(&db, &agent, id, token).await?, "it still runs");
+        sql(&db, &end.replace("TASK", &format!("'{id}'"))).await?;
+        db.maintain().await?;
+        gets(&db, &agent, &[]).await?;
+        let reason = why(&db.owner, next).await?["why"].to_string();
+        assert!(reason.contains("for an agent to stop"), "{end}: {reason}");
+
+        assert!(free_slot(&db, &agent, id, Uuid::now_v7()).await.is_err());
+        gets(&db, &agent, &[]).await?;
+        assert!(free_slot(&db, &agent, id, token).await?, "{end}");
+        gets(&db, &agent, &["b"]).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_slot_of_an_agent_that_never_reports_is_kept_until_its_lease_expires() -> Result<()> {
+    let db = Database::create().await?;
+    db.set("lease_seconds", json!(3600)).await?;
+    let agent = db.agent(&[]).await?;
+    let id = keyed(&db.owner, "a", json!({})).await?;
+    let next = keyed(&db.owner, "b", json!({})).await?;
+    gets(&db, &agent, &["a"]).await?;
+    let lease = "select to_jsonb(lease_expires_at) from devart.tasks where id = $1";
+    let lease: Value = sqlx::query_scalar(lease)
+        .bind(id)
+        .fetch_one(&db.owner)
+        .await?;
+    sql(&db, &format!("select devart.cancel_task('{id}')")).await?;
+    let reason = why(&db.owner, next).await?;
+    assert_eq!(reason["until"], lease);
+    assert_eq!(reason["concurrency"]["holders"][0]["status"], "CANCELLED");
+
+    let later = "update devart_private.key_queue set kept_until = kept_until - interval '2 hours'";
+    sql(&db, later).await?;
+    db.maintain().await?;
+    gets(&db, &agent, &["b"]).await?;
     Ok(())
 }
 

@@ -76,6 +76,14 @@ export class Lease {
     this.#ended.abort(reason);
   }
 
+  /** Reports that the handler has returned, so that the next task of its key or conversation can start. */
+  async freeSlot(): Promise<void> {
+    const { task_id, lease_token } = this.task;
+    const options = { timeoutSeconds: 5, retrySeconds: 0 };
+    // A task without a key has no slot, and a slot is also freed when the lease expires.
+    await this.api.request("POST", `/api/tasks/${task_id}/free-slot`, { lease_token }, options).catch(() => undefined);
+  }
+
   /** Makes an error end the attempt even if it is caught, and returns it. */
   interrupt(error: Error): Error {
     this.interruption ??= error;

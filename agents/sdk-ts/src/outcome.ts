@@ -61,20 +61,23 @@ function failure(error: unknown, retryable: boolean, delay?: number): Outcome {
   return { action: "report-failure", body };
 }
 
-/** Reports an outcome. A result that cannot be stored fails the task permanently. */
+/**
+ * Reports an outcome, and returns whether the API took it. A result that cannot be stored fails the task
+ * permanently.
+ */
 export async function report(
   lease: Lease,
   outcome: Outcome,
   completions: Completions,
   logger: Logger,
-): Promise<void> {
+): Promise<boolean> {
   try {
-    await deliver(lease, outcome, completions, logger);
+    return await deliver(lease, outcome, completions, logger);
   } catch (error) {
     if (outcome.action !== "status" || hasStatus(error, 401)) throw error;
     const message = `the handler's result was not accepted: ${String(error)}`;
     logger.warn(`task ${lease.task.task_id} failed: ${message}`);
-    await deliver(lease, failure(message, false), completions, logger);
+    return deliver(lease, failure(message, false), completions, logger);
   }
 }
 
@@ -84,23 +87,24 @@ async function deliver(
   { action, body }: Outcome,
   completions: Completions,
   logger: Logger,
-): Promise<void> {
+): Promise<boolean> {
   const { task_id, lease_token } = lease.task;
   while (!lease.signal.aborted) {
     try {
       // Completing twice is accepted. The other outcomes need a key to find their first response.
       if (action === "status") await completions.complete(lease, body.result);
       else await lease.send(action, body, { idempotencyKey: `${action}-${lease_token}` });
-      return;
+      return true;
     } catch (error) {
       if (isLeaseGone(error)) {
-        if (isSuspension(error) || (await lease.isSuspended())) return;
+        if (isSuspension(error) || (await lease.isSuspended())) return false;
         logger.warn(`dropped the outcome of task ${task_id}: ${error.message}`);
-        return;
+        return false;
       }
       if (!(error instanceof ApiError && error.transient)) throw error;
       logger.warn(`could not report the outcome of task ${task_id}, retrying: ${error.message}`);
       await sleep(backoff(4), lease.signal);
     }
   }
+  return false;
 }

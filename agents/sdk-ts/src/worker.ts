@@ -178,6 +178,7 @@ export class Worker<Payload> {
     this.#running.add(lease);
     this.#heartbeat.add(lease);
     lease.signal.addEventListener("abort", () => this.#abandonLater(lease));
+    let isReported = false;
     try {
       const outcome = await this.#handle(lease);
       const wouldWarn = lease.signal.reason instanceof ApiError || outcome?.action === "report-failure";
@@ -192,11 +193,12 @@ export class Worker<Payload> {
       // A stop does not always keep the task from being claimed again at once.
       if (outcome.action === "release") await sleep(backoff(4), this.#stopping.signal);
       await lease.flush();
-      await report(lease, outcome, this.#completions, this.logger);
+      isReported = await report(lease, outcome, this.#completions, this.logger);
     } catch (error) {
       this.logger.warn(`could not report task ${id}, its lease will expire: ${String(error)}`);
     } finally {
       lease.end(new Error(`the attempt at task ${id} has ended`));
+      if (!isReported && !(lease.signal.reason instanceof TaskWaits)) await lease.freeSlot();
       this.#forget(lease);
     }
   }

@@ -248,6 +248,21 @@ test("heartbeats extend the lease, and cancelling the task aborts its signal", a
   await assertTask(id, { status: "CANCELLED" });
 });
 
+test("a cancelled task keeps its key's slot until its handler has returned", async () => {
+  const { run, create, capability } = await register();
+  const [first, next] = [await create({ concurrency_key: capability }), await create({ concurrency_key: capability })];
+  let meanwhile;
+  async function handle(task) {
+    await Promise.all([once(task.signal, "abort"), admin("POST", `/tasks/${first}/cancel`, {})]);
+    meanwhile = await admin("GET", `/tasks/${next}/why`);
+  }
+  await run(handle, { heartbeatSeconds: 1 });
+  assert.match(meanwhile.why, /for an agent to stop/);
+  assert.equal((await admin("GET", `/tasks/${next}/why`)).concurrency.running, 0);
+  await run(() => "done");
+  await assertTask(next, { status: "DONE" });
+});
+
 test("log lines arrive in order before the task ends", async () => {
   const { run, create } = await register();
   const id = await create();

@@ -55,6 +55,22 @@ def test_a_plain_handler_sees_it(api: StandIn, client: Client) -> None:
     assert api.asked("status") == []
 
 
+def test_the_slot_is_freed_when_the_handler_has_returned(api: StandIn, client: Client) -> None:
+    lost, _ = api.offer(), api.offer()
+    freed_meanwhile: list[object] = []
+
+    def handle(task: Task) -> None:
+        if task.lease_token == lost:
+            api.lost.add(lost)
+            task.lease_lost.wait(15)
+            freed_meanwhile.extend(api.asked("free-slot"))
+
+    client.run(handle, max_tasks=2, heartbeat_seconds=0.1)
+    assert freed_meanwhile == []
+    assert api.asked("free-slot") == [{"lease_token": lost}]
+    assert len(api.asked("status")) == 1
+
+
 class _Clock:
     """The machine's clock, which can be put forward.
 

@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 
 use devart_core::status::TaskStatus;
-use pgrx::datum::Uuid;
+use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::prelude::*;
 
 use crate::error::Error;
@@ -38,6 +38,11 @@ statement!(
     "delete from devart_private.key_queue q where q.task_id operator(pg_catalog.=) $1
      returning q.key_id",
     [UUIDOID]
+);
+statement!(
+    KEEP,
+    "select devart_private.keep_slot($1, $2, $3)",
+    [UUIDOID, UUIDOID, TIMESTAMPTZOID]
 );
 statement!(OFFER, "select devart_private.offer_slots($1)", [UUIDOID]);
 statement!(
@@ -143,13 +148,16 @@ pub fn follow(
     change: (TaskStatus, TaskStatus),
     is_direct: bool,
 ) {
-    use TaskStatus::{Done, InProgress, Todo};
+    use TaskStatus::{Cancelled, Done, InProgress, Todo};
 
     let place = |row: &NewRow| {
         let lane = row.required::<i32>(c"lane_id").unsigned_abs();
         (lane, row.get::<pg_sys::Oid>(c"priority"))
     };
     let task_id: Uuid = new.required(c"id");
+    if change.0 == InProgress && (change.1 == Cancelled || is_direct && change.1 != InProgress) {
+        keep_slot(session, old);
+    }
     match change {
         (Todo, Todo) if !is_direct && place(old) == place(new) => (),
         (_, Todo | InProgress) => enter(session, vec![task_id]),
@@ -160,6 +168,17 @@ pub fn follow(
             enter(session, vec![task_id]);
         }
         _ => (),
+    }
+}
+
+/// Keeps the slot of an attempt whose agent does not know yet that it has ended.
+fn keep_slot(session: &Session, running: &NewRow) {
+    let task_id: Uuid = running.required(c"id");
+    let token: Option<Uuid> = running.get(c"lease_token");
+    let until: Option<TimestampWithTimeZone> = running.get(c"lease_expires_at");
+    if let Some((token, until)) = token.zip(until) {
+        let arguments = [task_id.into(), token.into(), until.into()];
+        KEEP.with(|statement| statement.rows(session, &arguments).len());
     }
 }
 

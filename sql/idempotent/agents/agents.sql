@@ -148,6 +148,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_count int;
 begin
+    perform devart_private.keep_slots(p_ids);
     update devart.tasks t
     set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null,
         last_error = 'agent was deactivated'

@@ -61,10 +61,12 @@ begin
             'why', concat_ws(' ', v_why ->> 'why', devart_private.why_held_back(v_task)));
     end if;
     if v_task.conversation is not null then
-        v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
+        v_why := v_why || coalesce(
+            devart_private.why_later_turn(v_task), devart_private.why_kept_slot(v_task), '{}');
     elsif v_task.concurrency_key is not null
        and v_task.status <> all (devart_private.finished_statuses()) then
-        v_why := v_why || devart_private.why_concurrency(v_task);
+        v_why := v_why || devart_private.why_concurrency(v_task)
+            || coalesce(devart_private.why_kept_slot(v_task), '{}');
     end if;
     if v_task.status = any (devart_private.finished_statuses()) then
         v_why := v_why || jsonb_build_object(

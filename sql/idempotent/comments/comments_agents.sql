@@ -42,6 +42,9 @@ comment on function devart.report_task_failure is
     'not retryable or has no retries left.';
 comment on function devart.release_task is
     'Requeues a claimed task at once without using a retry.';
+comment on function devart.free_slot is
+    'Reports that the agent has stopped working under a lease that it has lost, as after a '
+    'cancellation. This frees the slot of the task''s concurrency key or conversation.';
 comment on function devart.decline_task is
     'Offers a claimed task to other agents without using a retry. A task with required '
     'capabilities fails instead, unless for_now is true.';

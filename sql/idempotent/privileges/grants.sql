@@ -211,7 +211,7 @@ grant execute on function
     devart.claim_next_task(uuid), devart.claim_tasks(uuid, int, uuid),
     devart.start_task(uuid, uuid, uuid),
     devart.extend_lease(uuid, uuid, int), devart.release_task(uuid, uuid),
-    devart.decline_task,
+    devart.decline_task, devart.free_slot,
     devart.complete_task(uuid, uuid, jsonb),
     devart.complete_tasks(uuid[], uuid[], jsonb[]),
     devart.report_task_failure,

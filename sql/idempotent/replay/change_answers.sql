@@ -72,6 +72,7 @@ begin
     perform devart_private.match_exactly(t.id, t.attempt)
     from devart.tasks t where t.id = p_approval.subject_id;
     -- An attempt that waits in place has built on responses that belong to other work.
+    perform devart_private.keep_slots(array[p_approval.subject_id]);
     update devart.tasks t
     set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null
     where t.id = p_approval.subject_id and t.status = 'IN_PROGRESS';

@@ -8,9 +8,10 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status) order by t.id), '[]')
     from devart.tasks t
     where t.id = any (array(
-        select q.task_id from devart_private.key_queue q
+        select coalesce(q.stopping_task_id, q.task_id) from devart_private.key_queue q
         where not q.is_parked and q.key_id = p_key_id and not q.is_passed
-          and (q.lane_id = 0) = p_are_running and devart_private.may_see_task(q.task_id)
+          and (q.lane_id = 0) = p_are_running
+          and devart_private.may_see_task(coalesce(q.stopping_task_id, q.task_id))
         limit 10))
 $$;
 
@@ -45,5 +46,26 @@ begin
             'Waiting for a slot of the concurrency key %s: %s running, limit %s.%s',
             to_json(p_task.concurrency_key), v_running, v_limit,
             case when v_running < v_limit then ' Other tasks are ahead of it.' end));
+end
+$$;
+
+-- Returns the explanation of devart.why for a queued task if all slots of its key that are taken
+-- are kept for agents that have yet to stop. Otherwise null.
+create or replace function devart_private.why_kept_slot(p_task devart.tasks)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key_id uuid := devart_private.concurrency_key_id(p_task.project_id, p_task.concurrency_key);
+begin
+    return (
+        select jsonb_build_object(
+            'why', 'Waiting for an agent to stop an attempt that was cancelled or taken from it.',
+            'until', min(q.kept_until), 'starved_since', null,
+            'movers', devart_private.movers('task', devart_private.tasks_of_key(v_key_id, true)))
+        from devart_private.key_queue q
+        where p_task.status = 'TODO'
+          and not q.is_parked and q.key_id = v_key_id and q.lane_id = 0 and not q.is_passed
+        having bool_and(q.kept_until is not null)
+           and count(*) >= coalesce(p_task.concurrency_limit, 1));
 end
 $$;

@@ -121,6 +121,7 @@ declare
     v_key_id uuid := coalesce(v_start, '00000000-0000-0000-0000-000000000000');
     v_any_pause boolean := exists (
         select from devart.stops s where s.scope in ('service', 'run', 'task'));
+    v_freed int := devart_private.free_expired_slots(p_limit);
     v_restored int := devart_private.restore_resumed_tasks(p_limit);
     v_count int := 0;
 begin
@@ -135,6 +136,6 @@ begin
     if v_key_id is distinct from v_start then
         update devart_private.maintenance m set keys_checked_to = v_key_id where m.only_row;
     end if;
-    return v_restored + v_count;
+    return v_freed + v_restored + v_count;
 end
 $$;

@@ -192,7 +192,8 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart.claim_tasks(max_tasks => 1) c"),
     ("authenticated", "select devart.acknowledge_failure(t.id) from devart.tasks t where t.status = 'FAILED'"),
     ("authenticated", "select devart.create_task('unknown')"),
-    ("devart_agent", "select devart.decline_task(c.task_id, c.lease_token, 'unknown')
+    ("devart_agent", "select devart.free_slot(c.task_id, c.lease_token),
+            devart.decline_task(c.task_id, c.lease_token, 'unknown')
         from devart.claim_tasks(max_tasks => 1) c"),
     ("authenticated", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'unknown'"),
     ("authenticated", "select devart.create_task('by message')"),

@@ -604,6 +604,7 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.decline_task('{own}', '{token}', 'e')",
         "----+--+---",
     ),
+    ("select devart.free_slot('{own}', '{token}')", "----+--+---"),
     (
         "select devart.complete_task('{own}', '{token}')",
         "----+--+---",

@@ -581,6 +581,12 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"lease_token": "{token}", "error": "e"}"#,
         "----+--+---",
     ),
+    (
+        "POST",
+        "/api/tasks/{own}/free-slot",
+        r#"{"lease_token": "{token}"}"#,
+        "----+--+---",
+    ),
     ("GET", "/api/rate-limits", "", "-+++----++-"),
     (
         "PUT",

@@ -86,8 +86,9 @@ impl Issues {
     }
 
     async fn fail(&mut self, id: Uuid) -> Result<Uuid> {
-        self.end_turn(id, "devart_private.fail_turn($1, 'It broke.') is null")
-            .await
+        let call = "select devart.free_slot($1, TOKEN)
+            from devart_private.fail_turn($1, 'It broke.')";
+        self.end_turn(id, call).await
     }
 
     async fn change(&mut self, id: Uuid) -> Result<Uuid> {

@@ -166,8 +166,10 @@ async fn failed_checks_start_one_turn_for_a_head_and_three_in_a_row() -> Result<
         .send("check_suite", failed_checks(&branch, "old"))
         .await?
         .context("no turn")?;
-    it.begin(old).await?;
+    let token = it.begin(old).await?.lease_token;
     assert_eq!(it.status(old).await?, "CANCELLED");
+    it.run(&format!("select devart.free_slot('{old}', '{token}')"))
+        .await?;
 
     let current = it
         .send("check_suite", failed_checks(&branch, "head"))

@@ -224,6 +224,7 @@ class AsyncAgentSDK(Tools):
 
     extend_lease = _in_thread(AgentSDK.extend_lease)
     give_back = _in_thread(AgentSDK.give_back)
+    free_slot = _in_thread(AgentSDK.free_slot)
     decline = _in_thread(AgentSDK.decline)
     complete = _in_thread(AgentSDK.complete)
     update_task_status = _in_thread(AgentSDK.update_task_status)

@@ -9,7 +9,7 @@ import math
 import os
 import uuid
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, suppress
 from datetime import datetime
 from decimal import Decimal
 from types import TracebackType
@@ -17,7 +17,7 @@ from typing import Any, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
 from devart._core import arguments
-from devart._core.errors import Conflict, DevartError, ServerError
+from devart._core.errors import Conflict, DevartError, Forbidden, NotFound, ServerError
 from devart._core.events import refuse_in_event_loop
 from devart._core.json_form import Hook, json_form, marked
 from devart._core.logs import get_logger
@@ -63,6 +63,8 @@ _ClientT = TypeVar("_ClientT", bound="Client")
 _HEARTBEAT_PATIENCE = Patience(answer_seconds=10.0, retry_seconds=0.0)
 # Whoever gives a task back is about to leave, and the lease ends by itself.
 _LEAVING_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=5.0)
+# A slot is also freed when its lease expires.
+_SLOT_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
 # Whoever connects to a broker tries again by itself.
 _LOGIN_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
 # The detail of a heartbeat may have 256 KiB.
@@ -288,6 +290,17 @@ class Client(
         headers = {"Idempotency-Key": f"release-{lease_token}"}
         body = {"lease_token": lease_token}
         self._report(task_id, "POST", "release", body, headers, _LEAVING_PATIENCE)
+
+    def free_slot(self, task: Task) -> None:
+        """Report that the work on a task has stopped after its lease was lost.
+
+        The next task of its concurrency key or conversation then starts without waiting for the
+        lease to expire. `run` calls this when a handler returns.
+        """
+        path, body = f"/api/tasks/{task.id}/free-slot", {"lease_token": _token(task)}
+        # These mean that no slot is kept.
+        with suppress(Conflict, Forbidden, NotFound):
+            self._call("POST", path, body, _SLOT_PATIENCE)
 
     def decline(self, task: Task, error: str, *, for_now: bool = False) -> TaskState:
         """Decline a task that this agent cannot handle; see `TaskDeclined`.

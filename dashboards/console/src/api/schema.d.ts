@@ -8067,6 +8067,45 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/free-slot": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Report that work has stopped */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["LostLease"];
+                };
+            };
+            responses: {
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/gateway": {
         parameters: {
             query?: never;
@@ -15437,6 +15476,11 @@ export interface components {
              */
             seq: number;
         };
+        /** @description A lease under which its agent has stopped working. */
+        LostLease: {
+            /** Format: uuid */
+            lease_token: string;
+        };
         /** @description The attempt that lacks the files of the previous one. */
         LostState: {
             /** Format: uuid */
@@ -16698,7 +16742,7 @@ export interface components {
                  */
                 when_exhausted?: "fail_run" | "skip" | "skip_cascade" | "compensate";
                 /**
-                 * @description When the condition is not true: skip it, skip it and all after it, or fail.
+                 * @description When the condition is not true: skip it, skip it and all after it, or fail. Required if another template depends on this one; otherwise the default is skip.
                  * @enum {string}
                  */
                 when_unmet?: "skip" | "skip_cascade" | "fail";
@@ -17877,7 +17921,7 @@ export interface components {
                  *     response to a change.
                  */
                 problem: string | null;
-                /** @description Why it has paused itself. */
+                /** @description Why it has paused itself or, while it is active, why its last start created no run. */
                 reason: string | null;
                 /** @example Europe/Berlin */
                 time_zone: string;
@@ -19680,7 +19724,7 @@ export interface components {
              *     response to a change.
              */
             problem: string | null;
-            /** @description Why it has paused itself. */
+            /** @description Why it has paused itself or, while it is active, why its last start created no run. */
             reason: string | null;
             /** @example Europe/Berlin */
             time_zone: string;

@@ -135,7 +135,14 @@ impl Attempt<'_> {
                 | Outcome::FailedPermanently(_)
                 | Outcome::Unsaved(_)
         );
+        let is_lost = matches!(
+            outcome,
+            Outcome::Interrupted(Interruption::LeaseLost) | Outcome::Ended(_)
+        );
         let reported = self.report(outcome, cause).await;
+        if is_lost || reported.as_ref().is_err_and(Failure::is_lease_lost) {
+            self.lease.free_slot(self.api).await;
+        }
         let has_ended = is_final && reported.is_ok();
         if has_ended {
             self.crashes.forget(id);

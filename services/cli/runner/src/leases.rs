@@ -49,6 +49,15 @@ impl Lease {
         let _logged = self.change(api, Method::POST, "logs", body).await;
     }
 
+    /// Reports that the attempt has stopped after losing its lease, so that the next task of its
+    /// concurrency key or conversation can start.
+    pub async fn free_slot(self, api: &Api) {
+        let path = format!("/api/tasks/{}/free-slot", self.task_id);
+        let body = json!({"lease_token": self.lease_token});
+        // A task without a key has no slot, and a slot is also freed when the lease expires.
+        let _freed = api.send(Method::POST, &path, Some(&body), None).await;
+    }
+
     /// Reports that this attempt lacks the files for which the task's approvals were given.
     pub async fn void_approvals(self, api: &Api) -> Result<(), Failure> {
         match self

@@ -41,6 +41,9 @@ class TaskApi(Protocol):
     def give_back(self, task: Task) -> None:
         """Give a task back; another attempt follows, and costs no retry."""
 
+    def free_slot(self, task: Task) -> None:
+        """Report that the work under a lost lease has stopped."""
+
     def decline(self, task: Task, error: str, *, for_now: bool = False) -> TaskState:
         """Hand back a task that the agent does not know, or cannot do at the moment."""
 

@@ -389,8 +389,16 @@ class Worker:
                 "could not report the outcome of task %s, its lease will expire", task.id
             )
         finally:
+            if not (task.reported or self._leaving.is_set()):
+                self._report_stopped(task)
             if self._running.remove(task):
                 self._free_slot(task)
+
+    def _report_stopped(self, task: Task) -> None:
+        try:
+            self._client.free_slot(task)
+        except Exception as error:  # the slot is also freed when the lease expires
+            _log.info("could not report that task %s has stopped: %s", task.id, error)
 
     def _free_slot(self, task: Task) -> None:
         try:

@@ -183,6 +183,20 @@ pub async fn release(
         .await
 }
 
+/// Frees the slot that is kept for a lost lease.
+pub async fn free_slot(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    lease_token: Uuid,
+) -> sqlx::Result<()> {
+    sqlx::query("select devart.free_slot($1, $2)")
+        .bind(task_id)
+        .bind(lease_token)
+        .execute(db)
+        .await?;
+    Ok(())
+}
+
 /// Declines a task that the calling agent does not recognize or cannot run at the moment.
 pub async fn decline(
     db: &mut PgConnection,

@@ -123,6 +123,13 @@ pub struct TaskRelease {
     pub lease_token: Uuid,
 }
 
+/// A lease under which its agent has stopped working.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LostLease {
+    pub lease_token: Uuid,
+}
+
 /// A task that its agent has no handler for, or cannot run right now.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -211,6 +218,7 @@ impl Validate for FailureReport {
 impl Validate for LeaseExtension {}
 
 impl Validate for TaskRelease {}
+impl Validate for LostLease {}
 impl Validate for TaskRefusal {}
 
 fn one() -> i32 {

@@ -21,8 +21,8 @@ use super::claim::Claim;
 use super::data;
 use super::key::ClaimKey;
 use super::model::{
-    ClaimRequest, ClaimedTask, ClaimedTasks, FailureReport, Lease, LeaseExtension, StatusChange,
-    TaskRefusal, TaskRelease, TaskStanding,
+    ClaimRequest, ClaimedTask, ClaimedTasks, FailureReport, Lease, LeaseExtension, LostLease,
+    StatusChange, TaskRefusal, TaskRelease, TaskStanding,
 };
 use crate::completions;
 use crate::completions::model::{CompletionOutcomes, TaskCompletions};
@@ -36,7 +36,8 @@ pub fn router() -> OpenApiRouter<AppState> {
         report_failure,
         extend_lease,
         release,
-        decline
+        decline,
+        free_slot
     ]
 }
 
@@ -216,6 +217,24 @@ async fn release(Id(id): Id, change: Change<TaskRelease>) -> ApiResult<Response>
 async fn decline(Id(id): Id, change: Change<TaskRefusal>) -> ApiResult<Response> {
     change
         .run(async |db, body| Reply::ok(&data::decline(db, id, &body).await?))
+        .await
+}
+
+/// Report that work has stopped
+///
+/// A task that is cancelled or times out while it runs keeps the slot of its concurrency key or
+/// conversation until its agent calls this, or the lease expires. The response is 409 if the lease
+/// has ended and no slot is kept for it. A current lease is not affected.
+#[utoipa::path(
+    post, path = "/api/tasks/{id}/free-slot", tag = "agent work", params(("id" = Uuid, Path)),
+    request_body = LostLease, responses((status = 204), Problems),
+)]
+async fn free_slot(Id(id): Id, change: Change<LostLease>) -> ApiResult<Response> {
+    change
+        .run(async |db, body| {
+            data::free_slot(db, id, body.lease_token).await?;
+            Ok(Reply::no_content())
+        })
         .await
 }
 
