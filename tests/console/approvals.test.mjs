@@ -30,7 +30,7 @@ test("people decide what waits for them without a mouse", async () => {
   await page.getByRole("article", { name: "Send the invoices" }).getByText(order).waitFor();
   // Nothing can be approved before it was shown.
   await page.locator("button:not([aria-disabled])", { hasText: "Approve" }).waitFor();
-  await page.keyboard.press("a");
+  await page.keyboard.press("Control+Enter");
 
   await page.getByRole("article", { name: "Delete the archive" }).waitFor();
   await page.keyboard.press("r");

@@ -16,9 +16,10 @@ export function allowAssignments(project = "default", repositories = "acme/shop"
   run(`select devart.set_github_rule('${repositories}', event => 'work', required_capabilities => '{coding}', assignable => true)`);
   const agent = JSON.parse(run(`select devart.register_agent('coder of ${repositories}', '{coding}')`)).id;
 
-  /** Claims the next turn, in a repository without a devart.yml. */
+  /** Claims the next turn, in a repository without a devart.yml. Null if none can be claimed yet. */
   function claim() {
     const [task, lease] = run(`select task_id, lease_token from devart.claim_next_task('${agent}')`).split("|");
+    if (!task) return null;
     const [repository, id] = sql(`select i.name, coalesce(r.id, 1) from devart_private.coding_turns u
       join devart_private.coding_conversations i on i.id = u.issue_id
       left join devart_private.github_repositories r on r.name = i.name where u.task_id = '${task}'`).split("|");

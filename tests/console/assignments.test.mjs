@@ -80,7 +80,7 @@ test("its diff appears and is approved, and a message starts the next turn", asy
   await main.getByText("return round(sum(items), 2)").waitFor();
   await main.getByRole("button", { name: /Verification passed.*Requester's commands/ }).waitFor();
   await look("waiting");
-  await page.keyboard.press("a");
+  await page.keyboard.press("Control+Enter");
   await button("Review the diff").click();
   await look("diff");
   const state = () => sql("select state from devart_private.proposals");

@@ -94,7 +94,7 @@ test("every diff is decided by keyboard, and equal changes at once", async () =>
   // The same change arrives while the group is open, and must not get its vote.
   campaign.propose(turns.late);
   await main.getByText(`${waiting + 1} diffs wait for you`).waitFor();
-  await press("a");
+  await press("Control+Enter");
   await isShown("b-unmet");
   assert.deepEqual([...EQUAL, "late"].map(stateOf), [...EQUAL.map(() => "publishing"), "pending"]);
   await decide("e", "Change report.py too.");
@@ -102,7 +102,7 @@ test("every diff is decided by keyboard, and equal changes at once", async () =>
   await decide("r", "This shop has no cents.");
   for (const name of [...SINGLE, "late"]) {
     await isShown(name);
-    await press("a");
+    await press("Control+Enter");
   }
   await main.getByText("No more diffs wait for you").waitFor();
   assert.deepEqual(["b-unmet", "c-unwanted"].map(stateOf), ["returned", "rejected"]);
@@ -118,7 +118,7 @@ test("a vote that is refused names its repository, and the others count", NIGHTL
   await isShown("p1");
   await page.route("**/campaign", (route) => route.abort());
   sql(`select devart.cancel_task('${turns.p1.task}')`);
-  await press("a");
+  await press("Control+Enter");
   await main
     .getByRole("alert")
     .getByText(/^shops\/p1: /)
@@ -157,7 +157,7 @@ test("a spent budget is raised once", NIGHTLY, async () => {
   await look("spent");
   await press("b");
   await page.getByLabel("New limit", { exact: true }).fill("250");
-  await press("Enter");
+  await press("Control+Enter");
   await until("the turn is queued again", () => status() === "TODO");
   await main.getByText("The run's budget is spent").waitFor({ state: "detached" });
 });

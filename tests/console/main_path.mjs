@@ -110,7 +110,7 @@ export async function mainPath(project, email, password) {
     }
     const article = other.getByRole("article", { name: title });
     await article.locator("button:not([aria-disabled])", { hasText: "Approve" }).waitFor();
-    await other.keyboard.press("a");
+    await other.keyboard.press("Control+Enter");
     await isDone(title);
   });
 

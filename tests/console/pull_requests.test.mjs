@@ -115,7 +115,7 @@ test("a proposal can be approved once its diff is shown", async () => {
   await page.goto(`/inbox?item=${task}`, { waitUntil: "commit" });
   const approve = page.getByRole("button", { name: "Approve and publish" });
   await approve.and(page.locator("[aria-disabled]")).waitFor();
-  await page.keyboard.press("a");
+  await page.keyboard.press("Control+Enter");
   await (await viewer).continue();
   await isOnScreen(page.getByText("helloU+202E()"));
   await page.getByRole("button", { name: /Not verified.*has no verify/ }).waitFor();

@@ -286,11 +286,19 @@ async function reworded(task = sql("select id from devart.create_task('Notify th
   return task;
 }
 
+/** A letter only asks whether to give its answer. */
+async function answerByKey(key) {
+  await page.keyboard.press(key);
+  await page.getByRole("dialog").waitFor();
+  await page.keyboard.press("Control+Enter");
+}
+
 test("a possible repeat shows both calls, and the earlier result is used", async () => {
   const task = await reworded();
   assert.equal(await page.getByRole("article").getByRole("button", { name: /standing|Approve|Reject|Request changes/ }).count(), 0);
   await inspect(page, "inbox-repeat");
-  for (const key of ["a", "Shift+U"]) await page.keyboard.press(key);
+  await page.keyboard.press("Control+Enter");
+  await answerByKey("Shift+U");
   await page.getByText("Not run again:").waitFor();
   await isQueued(task);
   const last = claim();
@@ -307,7 +315,7 @@ test("a possible repeat shows both calls, and the earlier result is used", async
 
 test("the earlier result is not used for another recipient", async () => {
   const task = await reworded();
-  await page.keyboard.press("Shift+U");
+  await answerByKey("Shift+U");
   await isQueued(task);
   const last = claim();
   await last.model("It is 10:10");
@@ -342,7 +350,7 @@ test("an attempt with another context asks whether it is the same work", NIGHTLY
   assert.equal(await page.getByRole("dialog").getByLabel("Action pattern").inputValue(), "context field invoice");
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  for (const key of ["a", "Shift+A", "r", "u"]) await page.keyboard.press(key);
+  for (const key of ["Control+Enter", "Shift+A", "r", "u"]) await page.keyboard.press(key);
   await decide("It is other work");
   await isQueued(task);
 
@@ -422,8 +430,8 @@ test("an answer that would approve the user's own call is disabled, and says why
   assert.equal(await again.getAttribute("aria-disabled"), "true");
   await page.getByText(`You cannot answer “Run this one too”. ${await again.getAttribute("aria-description")}`).waitFor();
   await inspect(page, "inbox-own-repeat");
-  // A letter that is no shortcut here pauses the others until Escape.
-  for (const key of ["Shift+A", "Escape", "u", "Escape", "Shift+C"]) await page.keyboard.press(key);
+  for (const key of ["Shift+A", "u"]) await page.keyboard.press(key);
+  await answerByKey("Shift+C");
   await page.getByText("Task stopped:").waitFor();
 });
 

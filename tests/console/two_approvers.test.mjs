@@ -6,9 +6,9 @@ import { startCampaign } from "./campaign.mjs";
 import { inspect } from "./inspection.mjs";
 import { ask, isLive, NIGHTLY, signedIn, sql, startRealtime, until } from "./surroundings.mjs";
 
-const NAMES = ["a", "b", "c", "d"];
+const NAMES = ["a", "b", "c", "d", "e"];
 await startRealtime();
-const campaign = await startCampaign([...NAMES, "late", "broken", "spender"]);
+const campaign = await startCampaign([...NAMES, "twin", "late", "broken", "spender"]);
 const turns = campaign.claimAll();
 for (const name of NAMES) campaign.propose(turns[name], { line: `return cents("${name}")` });
 
@@ -21,11 +21,23 @@ const of = (name, column) => sql(`select ${column} from devart_private.proposals
 const pathOf = (name) => `/assignments/${sql(`select parent_task_id from devart.tasks where id = '${turns[name].task}'`)}`;
 const votes = () => Number(sql("select count(*) from devart.approval_votes"));
 const changed = main.getByRole("status").filter({ hasText: "This has changed since you opened it" });
-const paused = main.getByText("Shortcuts are paused");
+const question = page.getByRole("dialog", { name: "Discard your changes?" });
+const unsent = main.getByRole("region", { name: "Not sent" });
+
+async function answer(name) {
+  await question.getByRole("button", { name }).click();
+  await question.waitFor({ state: "detached" });
+}
 
 async function isShown(name) {
   await main.getByRole("article").getByText(`cents("${name}")`).waitFor();
   await button("Approve and publish", { disabled: false }).waitFor();
+}
+
+async function nextTurn() {
+  let turn;
+  await until("a turn can be claimed", () => (turn = campaign.work.claim()));
+  return turn;
 }
 
 async function edit(name, changes) {
@@ -77,7 +89,7 @@ test("a note that is typed while a diff loads is kept, and decides nothing", asy
   const before = votes();
   await press("j");
   await main.getByRole("article").waitFor({ state: "detached" });
-  await page.keyboard.type("arneeds ");
+  await page.keyboard.type("rneeds ");
   await press("Control+Enter");
   await look("early-note");
   await edit("c", { body: "Edited while the other one loads." });
@@ -87,17 +99,66 @@ test("a note that is typed while a diff loads is kept, and decides nothing", asy
   assert.equal(await main.locator("textarea:focus").inputValue(), "needs a\nkeep a spare");
   await press("Escape");
   await isShown("d");
-  await page.keyboard.type("not a\nreal box");
-  await paused.waitFor();
-  await look("paused");
+  await unsent.getByText("keep a spare").waitFor();
+  await look("unsent");
   await press("Control+Enter");
-  assert.equal(await main.locator("textarea").count(), 0);
-  await press("q");
-  await paused.waitFor();
-  await press("Escape");
+  await answer("Keep editing");
   assert.equal(votes(), before);
-  await press("a");
-  await until("the key approves again", () => of("d", "state") === "publishing");
+  await press("Control+Enter");
+  await answer("Discard changes");
+  await until("it is approved", () => of("d", "state") === "publishing");
+});
+
+test("under a standing order every Approve button says that it merges", async () => {
+  const order = (body) => ask(other, "POST", "/api/campaigns/round-totals/merge-order", body);
+  sql("select devart.set_github_rule('shops/*', event => 'work', required_capabilities => '{coding}', assignable => true, mergeable => true)");
+  const given = await order({});
+  assert.equal(given.status, 200, given.body.detail);
+  for (const path of [`/inbox?item=${of("e", "approval_id")}`, `${campaign.path}?item=${of("e", "approval_id")}`, pathOf("e")]) {
+    await page.goto(path);
+    await button("Approve, publish and merge").waitFor();
+  }
+  await isLive(page);
+  await order({ stop: true });
+  await isShown("e");
+});
+
+test("typed text stays when the user moves, regroups or goes back, and when a second user requests changes", async () => {
+  await page.goto(campaign.path);
+  await isLive(page);
+  await button(/^Review \d diffs/).click();
+  await isShown("c");
+  await press("j");
+  await isShown("e");
+  await button("Comment on line 8").first().click();
+  await page.keyboard.type("Use Decimal.");
+  await button("Reject").click();
+  await page.keyboard.type("Not like this.");
+  for (const leave of [() => button("Next diff").click(), () => page.evaluate(() => history.back())]) {
+    await leave();
+    await answer("Keep editing");
+    assert.equal(await page.getByLabel("Reason for rejecting").inputValue(), "Not like this.");
+  }
+  await main.getByRole("button", { name: "Back", exact: true }).click();
+  await ask(other, "POST", `/api/approvals/${of("e", "approval_id")}/decision`, { decision: "revise", comment: "Again." });
+  await main.getByText("This no longer waits for you").waitFor();
+  assert.match(await unsent.innerText(), /Not like this\.[^]*Use Decimal\./);
+  await look("stranded");
+
+  const equal = [turns.twin, await nextTurn()];
+  for (const turn of equal) campaign.propose(turn, { line: 'return cents("twin")' });
+  await button("Open the new version").click();
+  await main.getByText("The same change in 2 repositories").waitFor();
+  assert.match(await main.locator("textarea:focus").inputValue(), /Use Decimal\./);
+  await button("Review separately").click();
+  await answer("Keep editing");
+  await main.getByRole("button", { name: "Back", exact: true }).click();
+  assert.match(await unsent.innerText(), /Not like this\.[^]*Use Decimal\./);
+  await button("Discard text").click();
+  await button("Reject (2)").click();
+  await page.keyboard.type("No.");
+  await press("Control+Enter");
+  await isShown("c");
 });
 
 test("an assignment's page approves only the version that the user has opened", async () => {
@@ -114,7 +175,7 @@ test("an assignment's page approves only the version that the user has opened", 
 
   const message = await ask(other, "POST", `/api${pathOf("c")}/messages`, { message: "Deploy it too." });
   assert.ok(message.status < 300, message.body.detail);
-  turns.c = campaign.work.claim();
+  turns.c = await nextTurn();
   campaign.work.propose(turns.c, { line: 'return cents("c")', paths: ["cart.py", "deploy.py"] });
   await changed.getByText("deploy.py").waitFor();
   await button("Approve and publish", { disabled: true }).click({ force: true });
@@ -135,6 +196,25 @@ test("a message takes the user's line comments with it", async () => {
   await main.getByText("It includes your").waitFor({ state: "detached" });
 });
 
+test("a message does not send back a diff that arrived while it was typed", async () => {
+  await page.getByLabel("Message to the agent").fill("And the tax.");
+  turns.c = await nextTurn();
+  campaign.work.propose(turns.c, { line: 'return cents("tax")' });
+  await button("Send message").click();
+  await main.getByText("A diff is waiting that you have not seen").waitFor();
+  assert.equal(of("c", "state"), "pending");
+  await look("unseen");
+  await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Agents" }).click();
+  await answer("Keep editing");
+
+  await button("Open the new version").click();
+  await isShown("tax");
+  await button("Show the diff").click();
+  await main.getByText('cents("tax")').click();
+  await button("Send message").click();
+  await until("it is sent back", () => of("c", "state") === "returned");
+});
+
 test("a note stays when a second user decides first", NIGHTLY, async () => {
   const task = sql("select id from devart.create_task('Send the invoices', needs_approval => true)");
   await page.goto(`/inbox?item=${task}`);
@@ -147,24 +227,21 @@ test("a note stays when a second user decides first", NIGHTLY, async () => {
   await page.keyboard.type("at all");
   assert.equal(await main.locator("textarea:focus").inputValue(), "Not at all");
   await press("Escape");
+  await unsent.getByText("Not at all").waitFor();
+  await button("Discard text").click();
   await main.getByText("Your inbox is empty").waitFor();
 });
 
-test("a diff that opens by itself is not approved by a key", NIGHTLY, async () => {
+test("a diff that opens by itself is approved by Ctrl+Enter, and by no letter", NIGHTLY, async () => {
   await page.goto("/inbox");
   await main.getByText("Your inbox is empty").waitFor();
   sql(`select devart.set_policy('two', '{"tools": ["publish_change"], "require": "false", "else": "ask", "quorum": 2}')`);
   campaign.propose(turns.late, { line: 'return cents("late")' });
   await isShown("late");
   const before = votes();
-  await press("a");
-  await press("q");
-  await paused.waitFor();
-  await press("Escape");
+  await page.keyboard.type("a");
   assert.equal(votes(), before);
-  await press("j");
-  await button("Approve and publish").locator("kbd").waitFor();
-  await press("a");
+  await press("Control+Enter");
   await until("the vote counts", () => votes() === before + 1);
 });
 

@@ -1,6 +1,7 @@
 import { useEffect, useId, useMemo, useSyncExternalStore } from "react";
 import { type Need, useCan } from "@/api/roles";
 import { useKeys } from "@/lib/keys";
+import { withName } from "@/ui/deliberate";
 
 export interface Command {
   title: string;
@@ -31,13 +32,14 @@ function watch(watcher: () => void): () => void {
 export function useCommands(commands: readonly (Command | false | null | undefined)[]): void {
   const id = useId();
   const can = useCan();
-  const allowed = commands.filter((it): it is Command => !!it && (!it.needs || can(it.needs)));
+  const allowed = commands
+    .filter((it): it is Command => !!it && (!it.needs || can(it.needs)))
+    .map((it) => ({ ...it, run: () => withName(it.title, it.run) }));
   useEffect(() => {
     update(id, allowed);
   });
   useEffect(() => () => update(id, null), [id]);
-  const bound = allowed.flatMap((it) => (it.keys === undefined ? [] : [[it.keys, it.run] as const]));
-  useKeys(Object.fromEntries(bound.map(([keys, run]) => [keys, () => run()])));
+  useKeys(Object.fromEntries(allowed.flatMap(({ keys, run }) => (keys === undefined ? [] : [[keys, run]]))));
 }
 
 export function useAllCommands(): readonly Command[] {

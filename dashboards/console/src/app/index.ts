@@ -12,8 +12,7 @@ export {
   useFilters,
   value,
 } from "./filters";
-export { useFallbackKeys, useKeys } from "@/lib/keys";
-export { useTypingGuard } from "@/lib/stray-text";
+export { isSendKey, useKeys } from "@/lib/keys";
 export { EntityLink, PageLink } from "@/routing/links";
 export { Account, Actor } from "@/routing/actor";
 export { EntityName, findNamed, useNames } from "@/routing/names";

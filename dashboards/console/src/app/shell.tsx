@@ -16,6 +16,7 @@ import { Keys } from "@/ui/keys";
 import { Menu } from "@/ui/menu";
 import { ToastHost } from "@/ui/toast";
 import { Tooltip, TooltipHost } from "@/ui/tooltip";
+import { mayLose, useUnsavedGuard } from "@/ui/unsaved";
 import { useCommands } from "./commands";
 import { ConnectionBanner, ConnectionDot } from "./connection";
 import { Drawer } from "./drawer";
@@ -46,6 +47,7 @@ function Frame() {
   const [areShortcutsOpen, setShortcutsOpen] = useState(false);
   const [isHelpOpen, setHelpOpen] = useState(false);
   useEffect(listenToKeys, []);
+  useUnsavedGuard();
   useEffect(() => localStorage.setItem(COLLAPSED_KEY, isCollapsed ? "1" : "0"), [isCollapsed]);
   useKeys({
     "mod+k": () => setPaletteOpen(true),
@@ -178,11 +180,15 @@ function AccountMenu() {
           label: texts.signOut,
           icon: LogOut,
           apart: true,
-          run: () => void signOut(),
+          run: askToSignOut,
         },
       ]}
     />
   );
+}
+
+function askToSignOut(): void {
+  void mayLose().then((may) => (may ? signOut() : undefined));
 }
 
 function useGlobalCommands(showShortcuts: () => void, showHelp: () => void): void {
@@ -207,6 +213,6 @@ function useGlobalCommands(showShortcuts: () => void, showHelp: () => void): voi
       group: texts.account,
       run: () => void window.open(`${config().api_url}/api/docs`, "_blank", "noreferrer"),
     },
-    { title: texts.signOut, group: texts.account, run: () => void signOut() },
+    { title: texts.signOut, group: texts.account, run: askToSignOut },
   ]);
 }

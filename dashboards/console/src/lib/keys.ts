@@ -1,5 +1,4 @@
 import { useEffect, useRef } from "react";
-import { isStrayText, noteKey, noteUnbound, stopTyping } from "./stray-text";
 
 export type Bindings = Record<string, (event: KeyboardEvent) => void>;
 
@@ -7,6 +6,17 @@ const stack: { current: Bindings }[] = [];
 /** A first key, such as `g`, waits so long for its second. */
 const SEQUENCE_MS = 1_200;
 let first: { key: string; at: number } | null = null;
+
+/**
+ * Whether a shortcut without Ctrl or Cmd has run since the last click, Tab or shortcut with one. Typed
+ * text has none of those, so it may be all that has happened. See `ui/deliberate.ts`.
+ */
+export const bareShortcut = { isLatest: false };
+
+/** Whether it is Ctrl+Enter or Cmd+Enter. One that is held counts once. */
+export function isSendKey(event: Pick<KeyboardEvent, "key" | "ctrlKey" | "metaKey" | "repeat">): boolean {
+  return event.key === "Enter" && (event.ctrlKey || event.metaKey) && !event.repeat;
+}
 
 /** Binds keys while the component is shown: `j`, `shift+d`, `mod+k`, `g t`. The latest binding wins. */
 export function useKeys(bindings: Bindings, isOn = true): void {
@@ -34,36 +44,36 @@ export function useFallbackKeys(bindings: Bindings): void {
 export function listenToKeys(): () => void {
   const listener = (event: KeyboardEvent) => {
     if (event.defaultPrevented || event.isComposing) return;
-    // Alt is for the browser: Alt+A opens a menu, and approves nothing.
+    // Alt is for the browser: Alt+E opens a menu.
     if (event.altKey) return;
     const key = nameOf(event);
     // A key that is held moves on, and does nothing else again: one press decides one thing.
     if (event.repeat && !/^(j|k|arrow|page)/.test(key)) return;
-    const isBare = !key.startsWith("mod+") && key !== "escape";
-    if ((isBare && isTyping(event.target)) || isCovered()) return;
-    if (isStrayText(event)) {
-      event.preventDefault();
-      return;
-    }
-    if (isPressing(event)) return;
+    const hasModifier = key.startsWith("mod+");
+    // In a box, Ctrl+Enter belongs to its text.
+    const worksInBox = key === "escape" || (hasModifier && key !== "mod+enter");
+    if ((!worksInBox && isTyping(event.target)) || isCovered() || isPressing(event)) return;
     const isSecond = first !== null && event.timeStamp - first.at < SEQUENCE_MS;
     const sequence = isSecond ? `${first?.key ?? ""} ${key}` : null;
     first = null;
     const run = (sequence && find(sequence)) || find(key);
     if (run) {
       event.preventDefault();
+      bareShortcut.isLatest = !hasModifier;
       run(event);
     } else if (stack.some((it) => Object.keys(it.current).some((it) => it.startsWith(`${key} `)))) {
       first = { key, at: event.timeStamp };
-    } else {
-      noteUnbound(event);
     }
+  };
+  const onDeliberate = () => {
+    bareShortcut.isLatest = false;
   };
   const ending = new AbortController();
   const { signal } = ending;
   document.addEventListener("keydown", listener, { signal });
-  document.addEventListener("keydown", (event) => noteKey(event, isTyping(event.target)), { signal, capture: true });
-  document.addEventListener("pointerdown", stopTyping, { signal, capture: true });
+  // These see also what a box or a dialog takes.
+  document.addEventListener("keydown", (event) => (event.key === "Tab" || isSendKey(event)) && onDeliberate(), { signal, capture: true });
+  document.addEventListener("pointerdown", onDeliberate, { signal, capture: true });
   return () => ending.abort();
 }
 
@@ -85,8 +95,10 @@ function isTyping(target: EventTarget | null): boolean {
 }
 
 /** Enter and space press what has the focus. In a table, a focused row's link is the row itself. */
-function isPressing({ key, target }: KeyboardEvent): boolean {
+function isPressing({ key, target, ctrlKey, metaKey }: KeyboardEvent): boolean {
   if ((key !== "Enter" && key !== " ") || !(target instanceof Element)) return false;
+  // With Ctrl, a link of the page opens in a new tab.
+  if (ctrlKey || metaKey) return target.closest("main a") !== null;
   return target.closest("a, button, summary") !== null && target.closest("[data-row] a") === null;
 }
 

@@ -69,7 +69,7 @@ export function IdleGuard() {
       footer={
         <>
           <Button onClick={() => void signOut()}>{texts.signOut}</Button>
-          <Button kind="primary" autoFocus onClick={stay}>
+          <Button kind="primary" onClick={stay}>
             {texts.stay}
           </Button>
         </>

@@ -79,6 +79,8 @@ export const texts = {
   message: "Message to the agent",
   send: "Send message",
   messageMissing: "Enter a message.",
+  unseenDiff: "A diff is waiting that you have not seen, and a message would send it back. Review it, then send again.",
+  showDiff: "Show the diff",
   hints: {
     next: "It starts a new turn.",
     queued: "It starts a new turn after the current one.",

@@ -14,6 +14,7 @@ const lines = ({ side, start, end }: Lines) => (side === "old" ? "old " : "") + 
 export const texts = {
   title: "Proposal",
   approve: "Approve and publish",
+  approveAndMerge: "Approve, publish and merge",
   notLoaded: "The diff is not loaded yet",
   justOpened: "The diff has just opened",
   filesAdded: "New files",
@@ -131,6 +132,7 @@ export const texts = {
   discardTitle: (count: number) => `Discard ${comments(count)}?`,
   discardBody: "Only “Request changes” sends your line comments to the agent.",
   discardAndApprove: "Discard and approve",
+  discardAndMerge: "Discard, approve and merge",
   discardAndReject: "Discard and reject",
   keepReviewing: "Keep reviewing",
   noteTooLong: (length: number, most: number) =>

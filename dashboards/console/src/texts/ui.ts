@@ -26,6 +26,8 @@ export const texts = {
   add: (text: string) => `Add “${text}”`,
   remove: (label: string) => `Remove ${label}`,
   notNumber: "Enter only a number, such as 1250 or 12.50.",
+  unnamedChange: "Make this change",
+  confirmKey: "A key without Ctrl or Cmd changes nothing until you confirm.",
   discardTitle: "Discard your changes?",
   discard: "Discard changes",
   keepEditing: "Keep editing",

@@ -3,6 +3,7 @@ import { explain } from "@/api/problem";
 import { refetch, type Resource } from "@/api/queries";
 import { newKey } from "@/lib/key";
 import { patchRows } from "@/live/list";
+import { ifDeliberate } from "./deliberate";
 import { Declined } from "./overwrite";
 import { toast } from "./toast";
 
@@ -18,8 +19,6 @@ interface ActionOptions<I, A> {
 
 export interface Action<I> {
   start: (input: I) => void;
-  /** For who goes on afterwards. Says what went wrong, and throws it. */
-  startAsync: (input: I) => Promise<unknown>;
   isBusy: boolean;
 }
 
@@ -41,8 +40,7 @@ export function useAction<I = void, A = unknown>(options: ActionOptions<I, A>): 
     },
   });
   return {
-    start: (input) => mutation.mutate(input),
-    startAsync: (input) => mutation.mutateAsync(input),
+    start: (input) => void ifDeliberate(() => mutation.mutate(input)),
     isBusy: mutation.isPending,
   };
 }

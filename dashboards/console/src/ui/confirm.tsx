@@ -1,8 +1,10 @@
 import { type ReactNode, useState, useSyncExternalStore } from "react";
+import { isSendKey } from "@/lib/keys";
 import { texts } from "@/texts/ui";
 import { Button } from "./button";
 import { Dialog } from "./dialog";
 import { Input, Textarea } from "./input";
+import { KeysOnButton } from "./keys";
 
 export interface Question {
   /** Names the thing: "Delete “Nightly report”?" */
@@ -19,6 +21,8 @@ export interface Question {
   name?: string | undefined;
   /** It removes and ends nothing, so its button is not red. */
   isHarmless?: boolean;
+  /** Ctrl+Enter confirms it, as it does one with `ask`. */
+  hasShortcut?: boolean;
 }
 
 /** Null: no. `answer` is what was asked for, or empty. */
@@ -68,6 +72,7 @@ function ConfirmDialog({ question }: { question: Asked }) {
   const { ask, name } = question;
   const isUnnamed = name !== undefined && typed.trim() !== name;
   const isMissing = ask !== undefined && !ask.optional && answer.trim() === "";
+  const hasShortcut = question.hasShortcut ?? ask !== undefined;
   const end = (confirmed: Confirmed) => {
     show(null);
     question.resolve(confirmed);
@@ -79,6 +84,11 @@ function ConfirmDialog({ question }: { question: Asked }) {
       onOpenChange={(isOpen) => !isOpen && end(null)}
       title={question.title}
       description={question.body}
+      onKeyDown={(event) => {
+        if (!hasShortcut || !isSendKey(event)) return;
+        event.preventDefault();
+        if (!isMissing && !isUnnamed) end({ answer: answer.trim() });
+      }}
       footer={
         <>
           <Button data-first={ask ? undefined : ""} onClick={() => end(null)}>
@@ -90,6 +100,7 @@ function ConfirmDialog({ question }: { question: Asked }) {
             onClick={() => end({ answer: answer.trim() })}
           >
             {question.action}
+            {hasShortcut && <KeysOnButton keys="mod+enter" isFilled />}
           </Button>
         </>
       }
@@ -105,16 +116,7 @@ function ConfirmDialog({ question }: { question: Asked }) {
           <span>
             {ask.label} {ask.optional && <span className="text-faint">{texts.optional}</span>}
           </span>
-          <Textarea
-            autoFocus
-            value={answer}
-            onChange={setAnswer}
-            maxLength={1000}
-            onKeyDown={(event) => {
-              const isEnd = event.key === "Enter" && (event.metaKey || event.ctrlKey);
-              if (isEnd && !isMissing) end({ answer: answer.trim() });
-            }}
-          />
+          <Textarea autoFocus value={answer} onChange={setAnswer} maxLength={1000} />
         </label>
       )}
     </Dialog>

@@ -1,7 +1,7 @@
 import { useBlocker } from "@tanstack/react-router";
 import { X } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
-import type { ReactNode } from "react";
+import type { KeyboardEvent, ReactNode } from "react";
 import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
 import { IconButton } from "./button";
@@ -19,19 +19,21 @@ export interface DialogProps {
    * `none`: it shows something this once, so people say when they have it.
    */
   closedBy?: "any" | "closerequest" | "none";
+  onKeyDown?: (event: KeyboardEvent) => void;
   children?: ReactNode;
 }
 
 const stay = (event: Event) => event.preventDefault();
 
 export function Dialog(props: DialogProps) {
-  const { open, onOpenChange, title, description, footer, wide = false, closedBy = "any", children } = props;
+  const { open, onOpenChange, title, description, footer, wide = false, closedBy = "any", onKeyDown, children } = props;
   return (
     <Radix.Root open={open} onOpenChange={onOpenChange}>
       <Radix.Portal>
         <Radix.Overlay className="fixed inset-0 z-40 bg-veil fades" />
         <Radix.Content
           onOpenAutoFocus={focusFirstField}
+          onKeyDown={onKeyDown}
           {...(closedBy !== "any" && { onInteractOutside: stay })}
           {...(closedBy === "none" && { onEscapeKeyDown: stay })}
           {...(description ? {} : { "aria-describedby": undefined })}

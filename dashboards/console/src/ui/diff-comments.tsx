@@ -1,6 +1,7 @@
 import { Pencil, Trash2 } from "lucide-react";
 import { type KeyboardEvent, useCallback, useRef, useState } from "react";
 import { type ChangeData, type DiffProps, getChangeKey, type HunkData, type RenderGutter } from "react-diff-view";
+import { isSendKey } from "@/lib/keys";
 import { texts } from "@/texts/proposals";
 import { Badge } from "./badge";
 import { Button, IconButton } from "./button";
@@ -13,6 +14,8 @@ export interface Commenting {
   /** Absent if the user cannot request changes. */
   update?: UpdateComments | undefined;
 }
+
+const LINE_BUTTON = ".diff-gutter button:not([aria-hidden])";
 
 /** A comment stands below its last line, which has at most one. */
 function isSamePlace(one: LineComment, other: LineComment): boolean {
@@ -31,19 +34,21 @@ export function useCommenting(path: string, hunks: HunkData[], { comments, updat
   const renderGutter = useCallback<RenderGutter>(
     ({ change, side, renderDefault }) => {
       const line = blankAt(path, change);
-      if (side !== line.side) return renderDefault();
+      // A line has two numbers for the pointer, and one button for the keyboard and screen readers.
+      const isTwin = side !== line.side;
       return (
         <button
           type="button"
           aria-label={texts.commentOn(line)}
-          tabIndex={change === hunks[0]?.changes[0] ? 0 : -1}
+          aria-hidden={isTwin || undefined}
+          tabIndex={!isTwin && change === hunks[0]?.changes[0] ? 0 : -1}
           onKeyDown={moveFocus}
           onClick={({ shiftKey, currentTarget }) => {
-            opener.current = currentTarget;
+            opener.current = isTwin ? (currentTarget.closest("tr")?.querySelector<HTMLElement>(LINE_BUTTON) ?? null) : currentTarget;
             // A comment that stays open gets the focus back, or its next letters would act as the inbox's shortcuts.
             currentTarget.closest("table")?.querySelector("textarea")?.focus({ preventScroll: true });
             setOpen((from) =>
-              shiftKey && from?.side === side
+              shiftKey && from?.side === line.side
                 ? { ...line, start: Math.min(from.start, line.start), end: Math.max(from.end, line.end) }
                 : line,
             );
@@ -83,7 +88,7 @@ function moveFocus(event: KeyboardEvent<HTMLElement>): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   if (!step) return;
   event.preventDefault();
-  const all = [...(event.currentTarget.closest("table")?.querySelectorAll<HTMLElement>(".diff-gutter button") ?? [])];
+  const all = [...(event.currentTarget.closest("table")?.querySelectorAll<HTMLElement>(LINE_BUTTON) ?? [])];
   all[all.indexOf(event.currentTarget) + step]?.focus();
 }
 
@@ -97,7 +102,7 @@ interface CommentProps {
 
 function Comment({ comment, isOpen, save, close }: CommentProps) {
   const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key !== "Escape" && !(event.key === "Enter" && (event.ctrlKey || event.metaKey))) return;
+    if (event.key !== "Escape" && !isSendKey(event)) return;
     event.preventDefault();
     close();
   };

@@ -1,10 +1,12 @@
 import type { ReactNode } from "react";
+import { isSendKey } from "@/lib/keys";
 import { texts } from "@/texts/ui";
 import { Button } from "./button";
 import { Callout } from "./callout";
-import { confirm } from "./confirm";
+import { withName } from "./deliberate";
 import { Dialog, type DialogProps } from "./dialog";
 import type { Form } from "./form";
+import { askToDiscard, useUnsaved } from "./unsaved";
 
 interface FormDialogProps<V extends object> extends Omit<DialogProps, "footer"> {
   form: Form<V>;
@@ -15,13 +17,14 @@ interface FormDialogProps<V extends object> extends Omit<DialogProps, "footer"> 
   aside?: ReactNode;
 }
 
-/** A dialog that is a form: Enter in a line, or Ctrl+Enter anywhere, submits it. Escape asks before it discards. */
+/** A dialog that is a form: Enter in a line, or Ctrl+Enter anywhere, submits it. Escape and Back ask before they discard. */
 export function FormDialog<V extends object>(props: FormDialogProps<V>) {
   const { form, action, kind = "primary", aside, children, ...dialog } = props;
   const id = `form-${action.replace(/\W+/g, "-")}`;
+  // A form that has been submitted can lead to another page before it is closed.
+  useUnsaved({ hasText: dialog.open && form.isChanged && !form.isBusy, discard: () => dialog.onOpenChange(false) });
   async function close(): Promise<void> {
-    const question = { title: texts.discardTitle, action: texts.discard, back: texts.keepEditing, isHarmless: true };
-    if (!form.isChanged || (await confirm(question))) dialog.onOpenChange(false);
+    if (!form.isChanged || (await askToDiscard())) dialog.onOpenChange(false);
   }
   return (
     <Dialog
@@ -55,11 +58,13 @@ export function FormDialog<V extends object>(props: FormDialogProps<V>) {
           // What is no JSON yet would be submitted as it was before.
           const broken = event.currentTarget.querySelector<HTMLElement>("[data-broken]");
           if (broken) broken.focus();
-          else void form.submit();
+          else void withName(action, form.submit);
         }}
         onKeyDown={(event) => {
-          const isEnd = event.key === "Enter" && (event.metaKey || event.ctrlKey);
-          if (isEnd) event.currentTarget.requestSubmit();
+          if (!isSendKey(event)) return;
+          // The page would take it too, once the dialog has closed.
+          event.preventDefault();
+          event.currentTarget.requestSubmit();
         }}
       >
         {form.error && <Callout tone="failed" title={form.error} />}

@@ -3,6 +3,7 @@ import { ApiError, explain, inWords } from "@/api/problem";
 import { refetch, type Resource } from "@/api/queries";
 import { newKey } from "@/lib/key";
 import { texts } from "@/texts/ui";
+import { ifDeliberate } from "./deliberate";
 import { Declined } from "./overwrite";
 import { toast } from "./toast";
 
@@ -57,6 +58,10 @@ export function useForm<V extends object, A = unknown>(options: FormOptions<V, A
       focusFirst(found);
       return;
     }
+    await ifDeliberate(send);
+  }
+
+  async function send(): Promise<void> {
     key.current ??= newKey();
     setBusy(true);
     try {

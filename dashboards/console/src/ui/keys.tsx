@@ -1,3 +1,5 @@
+import { cx } from "@/lib/cx";
+
 const names: Record<string, string> = {
   mod: /Mac|iP(hone|ad)/.test(navigator.userAgent) ? "⌘" : "Ctrl",
   shift: "⇧",
@@ -19,6 +21,15 @@ export function Keys({ keys }: { keys: string }) {
           {names[key.toLowerCase()] ?? key.toUpperCase()}
         </kbd>
       ))}
+    </span>
+  );
+}
+
+/** The same inside a button, whose name it does not change. `isFilled`: the button has a solid color. */
+export function KeysOnButton({ keys, isFilled = false }: { keys: string; isFilled?: boolean }) {
+  return (
+    <span aria-hidden className={cx("max-sm:hidden", isFilled && "[&_kbd]:border-on-accent/40 [&_kbd]:text-on-accent")}>
+      <Keys keys={keys} />
     </span>
   );
 }

@@ -1,6 +1,6 @@
 // Load this module through useProposal, which keeps the viewer out of the pages' bundles.
 import { Download } from "lucide-react";
-import { type ReactNode, useRef } from "react";
+import { type ReactNode, useEffect, useRef } from "react";
 import { api } from "@/api/client";
 import type { Schemas } from "@/api/types";
 import { cx } from "@/lib/cx";
@@ -22,6 +22,7 @@ import { Size } from "./proposal-marks";
 import { Fold, Paths, Prose } from "./review-parts";
 import { Names } from "./review-tests";
 import { Goal, Verification } from "./review-verification";
+import { watchDiff } from "./seen-diffs";
 import { useWidth } from "./use-width";
 
 export { noteOf } from "./review-note";
@@ -41,6 +42,8 @@ export function Review({ proposal, request }: ReviewProps) {
   const { body, reply, files, merge_commit } = proposal;
   const frame = useRef<HTMLDivElement>(null);
   const hasColumns = useWidth(frame) >= COLUMNS_WIDTH && body !== "";
+  const diff = useRef<HTMLDivElement>(null);
+  useEffect(() => (diff.current ? watchDiff(diff.current, proposal.id) : undefined), [proposal.id, files]);
   const summary = body && (
     <Fold title={reply === body && !proposal.opens_pull_request ? texts.summaryAndReply : texts.summary} preview={body} startsOpen={hasColumns}>
       <Prose text={body} startsCut={hasColumns} />
@@ -66,8 +69,15 @@ export function Review({ proposal, request }: ReviewProps) {
           {request && <Origin proposal={proposal} facts={request.facts} />}
         </div>
       </div>
-      {files?.length === 0 && <Callout tone="info" title={merge_commit ? texts.onlyMerge : texts.onlyTitle} />}
-      {!!files?.length && <FilesDiff files={files} proposal={proposal} mayComment={request?.mayComment} />}
+      {files && (
+        <div ref={diff} data-diff className="scroll-mt-[calc(var(--header,0px)+8px)]">
+          {files.length === 0 ? (
+            <Callout tone="info" title={merge_commit ? texts.onlyMerge : texts.onlyTitle} />
+          ) : (
+            <FilesDiff files={files} proposal={proposal} mayComment={request?.mayComment} />
+          )}
+        </div>
+      )}
     </div>
   );
 }

@@ -71,6 +71,11 @@ export function proposalFactsOf({ approval }: Pick<InboxItem, "approval">): Prop
   return ((approval?.detail ?? {}) as { proposal?: ProposalFacts }).proposal;
 }
 
+/** Whether approving a proposal also merges it. The database keeps this in the summary while an order stands. */
+export function isAlsoMerged(item: InboxItem): boolean {
+  return proposalOf(item) !== null && (item.approval?.summary ?? "").includes("A standing order also merges it");
+}
+
 /** The repository that an approval would publish to. In an old request, only the summary names it. */
 export function repositoryOf(item: Pick<InboxItem, "approval">): string | undefined {
   if (!proposalOf(item)) return undefined;

@@ -2,7 +2,7 @@ import { ChevronDown, ChevronUp } from "lucide-react";
 import { useState } from "react";
 import { type DetailsProps, Page, useCommands, useOpen, useSearch, useSetSearch } from "@/app";
 import { texts } from "@/texts/campaigns";
-import { Async, Button, Callout, EmptyState, IconButton } from "@/ui";
+import { Async, Button, Callout, EmptyState, IconButton, mayLose } from "@/ui";
 import { type Campaign, useCampaign, useNamedCampaign } from "@/ui/campaign";
 import { type Diff, groupOf, neighborsOf, waitingDiffs } from "./diff-queue";
 import { DiffGroup } from "./DiffGroup";
@@ -44,13 +44,14 @@ function Queue({ campaign }: { campaign: Campaign }) {
   });
   const failures = votes.results.filter((it) => !it.isSent);
   const grouping = isApart ? texts.regroup : group.diffs.length > 1 && texts.separate;
+  const regroup = () => void mayLose().then((may) => may && setApart(!isApart));
   const isInSight = useOpen().current === null;
   useCommands([
     isInSight && { title: texts.next, keys: "j", run: () => show(next) },
     isInSight && { title: texts.previous, keys: "k", run: () => show(previous) },
     isInSight && { title: texts.back, keys: "escape", run: back },
     isInSight &&
-      grouping !== false && { title: grouping, keys: "u", run: () => setApart(!isApart) },
+      grouping !== false && { title: grouping, keys: "u", run: regroup },
   ]);
 
   const nothing = (
@@ -77,7 +78,7 @@ function Queue({ campaign }: { campaign: Campaign }) {
           fill={null}
         >
           {grouping && (
-            <Button kind="quiet" size="sm" keys="u" onClick={() => setApart(!isApart)}>
+            <Button kind="quiet" size="sm" keys="u" onClick={regroup}>
               {grouping}
             </Button>
           )}
@@ -118,6 +119,7 @@ function Queue({ campaign }: { campaign: Campaign }) {
           key={group.key}
           diffs={group.diffs.filter((it) => !voted.has(it.approvalId))}
           waiting={diffs}
+          merges={campaign.merge_order !== null}
           show={(id) => setSearch({ item: id })}
           votes={votes}
           nothing={nothing}

@@ -1,11 +1,11 @@
 import { type KeyboardEvent, type ReactNode, useId, useLayoutEffect, useRef, useState } from "react";
 import { isSameJson, type Schemas, useMe, useQuery } from "@/api";
-import { useKeys } from "@/app";
+import { isSendKey, useCommands, useKeys } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { texts as proposals } from "@/texts/proposals";
 import { texts as ui } from "@/texts/ui";
-import { Badge, Button, Combobox, JsonInput, Keys, Labelled, MoneyInput, SchemaFields, Textarea } from "@/ui";
+import { Badge, Button, Combobox, JsonInput, KeysOnButton, Labelled, MoneyInput, SchemaFields, Textarea } from "@/ui";
 import { variablesOf } from "@/ui/variables";
 import { type InboxItem, proposalOf } from "@/ui/waiting";
 import { answerForm } from "./answer-form";
@@ -60,11 +60,7 @@ export function Decide(props: DecideProps) {
         >
           {choice.label}
           {choice.wish === "back" && review.comments.length > 0 && <Badge tone="amber">{review.comments.length}</Badge>}
-          {hasKeys && (
-            <span aria-hidden className={choice.wish === primary ? onPrimary : "max-sm:hidden"}>
-              <Keys keys={choice.keys} />
-            </span>
-          )}
+          {hasKeys && <KeysOnButton keys={choice.keys} isFilled={choice.wish === primary} />}
         </Button>
       ))}
       {objectionsTo(item, choices).map((text) => (
@@ -75,8 +71,6 @@ export function Decide(props: DecideProps) {
     </div>
   );
 }
-
-const onPrimary = "max-sm:hidden [&_kbd]:border-on-accent/40 [&_kbd]:text-on-accent";
 
 /** Why the user cannot approve, or cannot give some of the named answers. */
 function objectionsTo(item: InboxItem, choices: readonly Choice[]): string[] {
@@ -137,7 +131,7 @@ function Frame({ props, missing, send, action, children }: FrameProps) {
     if (box instanceof HTMLTextAreaElement) box.setSelectionRange(box.value.length, box.value.length);
   }, []);
   const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
+    if (!isSendKey(event)) return;
     event.preventDefault();
     if (!props.frozen && !missing && !props.isBusy) send();
   };
@@ -236,9 +230,8 @@ function Amount(props: DecideProps & { choice: Choice }) {
 }
 
 function StepResult(props: DecideProps & { choice: Choice }) {
-  const { choice, item, answer } = props;
+  const { choice, item, answer, note: text, setNote: setText } = props;
   const id = useId();
-  const [text, setText] = useState("");
   const { kind, value } = stepResult(text);
   return (
     <Frame props={props} missing={false} send={() => answer({ item, wish: choice.wish, value })}>
@@ -346,17 +339,18 @@ function Payload(props: DecideProps & { choice: Choice }) {
 function Time({ choice, item, answer, choose }: DecideProps & { choice: Choice }) {
   const [times] = useState(() => laterTimes(new Date()));
   const pick = (at: Date) => answer({ item, wish: choice.wish, until: at.toISOString() });
-  const keys = times.map((time, at) => [String(at + 1), () => pick(time.at)] as const);
-  useKeys({ escape: () => choose(null), ...Object.fromEntries(keys) });
+  useCommands(times.map((time, at) => ({ title: texts.snoozeUntil(texts.later[time.name]), keys: String(at + 1), run: () => pick(time.at) })));
+  useKeys({ escape: () => choose(null) });
+  const group = useRef<HTMLDivElement>(null);
+  // With the focus on a time, a space would choose it.
+  useLayoutEffect(() => group.current?.focus(), []);
   return (
-    <div role="group" aria-label={texts.timeLabel} className="flex flex-wrap items-center gap-2">
+    <div ref={group} role="group" tabIndex={-1} aria-label={texts.timeLabel} className="flex flex-wrap items-center gap-2 outline-none">
       <span className="text-sm text-muted max-sm:w-full">{texts.timeLabel}</span>
       {times.map((time, at) => (
-        <Button key={time.name} autoFocus={at === 0} title={texts.moment(time.at)} onClick={() => pick(time.at)}>
+        <Button key={time.name} title={texts.moment(time.at)} onClick={() => pick(time.at)}>
           {texts.later[time.name]}
-          <span aria-hidden className="max-sm:hidden">
-            <Keys keys={String(at + 1)} />
-          </span>
+          <KeysOnButton keys={String(at + 1)} />
         </Button>
       ))}
       <Button kind="quiet" onClick={() => choose(null)} keys="escape">

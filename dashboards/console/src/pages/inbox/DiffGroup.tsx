@@ -19,6 +19,8 @@ interface DiffGroupProps {
   diffs: readonly Diff[];
   /** All that wait now. */
   waiting: readonly Diff[];
+  /** A merge order stands. */
+  merges: boolean;
   show: (approvalId: string) => void;
   votes: ReturnType<typeof useVotes>;
   /** Shown when none of them waits any longer. */
@@ -60,12 +62,19 @@ export function DiffGroup({ diffs, ...rest }: DiffGroupProps) {
       </>
     );
   }
-  if (!first) return rest.nothing;
+  if (!first) {
+    return (
+      <>
+        {rest.nothing}
+        {begun && <EarlyNote note={begun} onChange={setBegun} isTooLate />}
+      </>
+    );
+  }
   return <Pane key={first.item.id} first={first} equal={members.filter((it) => it !== first)} begun={begun} {...rest} />;
 }
 
 function Pane(props: { first: Member; equal: Member[]; begun: Begun | null } & Omit<DiffGroupProps, "diffs">) {
-  const { first, equal, begun, waiting, votes, show, nothing } = props;
+  const { first, equal, begun, waiting, merges, votes, show, nothing } = props;
   const waits = ({ item }: Member) => waiting.some((it) => it.approvalId === item.id);
   const others = equal.filter(waits);
   const left = equal.filter((it) => !waits(it));
@@ -102,7 +111,7 @@ function Pane(props: { first: Member; equal: Member[]; begun: Begun | null } & O
       answer={(answer) => votes.vote(answer, all)}
       show={show}
       outdated={!waits(first) && { newer, nothing }}
-      group={{ count: all.length, notice, below, begun }}
+      group={{ ids: all.map((it) => it.item.id), merges, notice, below, begun }}
     />
   );
 }

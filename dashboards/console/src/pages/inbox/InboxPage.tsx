@@ -60,12 +60,7 @@ function Inbox({ waiting, part, isFull, setFull }: InboxProps) {
   const days = useMemo(() => byDay(rows.flatMap(({ row, isGone }) => (isGone ? [] : [row]))), [rows]);
   const items = useMemo(() => days.flatMap((day) => day.items), [days]);
   const ids = items.map((item) => item.id);
-  // The user has asked for the items that waited when the page opened, and for those that they moved to.
-  const [askedFor, setAskedFor] = useState(() => new Set([chosen, ...ids]));
-  const choose = (id: string | null) => {
-    setAskedFor(new Set([id]));
-    setSearch({ item: id ?? undefined });
-  };
+  const choose = (id: string | null) => setSearch({ item: id ?? undefined });
   const answers = useAnswers((item, decided) => {
     if (item.id === chosen) choose(nextOf(ids, item.id, decided));
   });
@@ -153,7 +148,6 @@ function Inbox({ waiting, part, isFull, setFull }: InboxProps) {
                   answer={answers.answer}
                   show={showNewer}
                   outdated={!isCurrent && { newer: newerOf(all, shown), nothing }}
-                  isUnasked={proposalOf(shown) !== null && !askedFor.has(shown.id)}
                 />
               ) : (
                 chosen !== null && nothing

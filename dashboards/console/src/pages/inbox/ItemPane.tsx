@@ -1,13 +1,13 @@
 import { ArrowDown, ChevronLeft, Maximize2 } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
-import { Account, useCommands, useFallbackKeys, useOpen, usePlace, useTypingGuard } from "@/app";
+import { Account, useCommands, useOpen, usePlace } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts as campaigns } from "@/texts/campaigns";
 import { texts } from "@/texts/inbox";
-import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
+import { askToDiscard, Badge, Button, Callout, cx, Mark, Money, Time, useNow, useUnsaved } from "@/ui";
 import { isAssignment } from "@/ui/is-assignment";
-import { callLimitOf, type InboxItem, itemTitle, matterMark, matterWord, policiesOf, proposalOf, toolOf } from "@/ui/waiting";
+import { callLimitOf, type InboxItem, isAlsoMerged, itemTitle, matterMark, matterWord, policiesOf, proposalOf, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
 import { Decide } from "./Decide";
@@ -19,6 +19,7 @@ import { PoliciesAsking } from "./PoliciesAsking";
 import { ProposalAsked } from "./ProposalAsked";
 import { ReplayAsked } from "./ReplayAsked";
 import type { Answer } from "./send";
+import { UnsentText } from "./UnsentText";
 import { type Begun, useDraft } from "./use-draft";
 import { useReview } from "./use-review";
 import { useToolCall } from "./use-tool-call";
@@ -31,43 +32,43 @@ interface ItemPaneProps {
   answer: (answer: Answer, isOnePress?: boolean) => void;
   /** Opens the request that has replaced this one. */
   show: (id: string) => void;
-  /** It can no longer be decided. Without a newer version, `nothing` takes its place unless the user is writing. */
+  /** It can no longer be decided. Without a newer version, `nothing` takes its place unless the user has written something. */
   outdated: { newer: Newer | null; nothing: ReactNode } | false;
-  /** On another page, which does the scrolling. It can appear there at any moment, so no single key decides. */
+  /** On another page, which does the scrolling. It can appear there at any moment, so its decisions have no keys. */
   isEmbedded?: boolean;
-  /** It opened by itself, so no single key decides. */
-  isUnasked?: boolean;
-  /** Among a campaign's diffs: an answer covers `count` proposals, which `notice` and `below` show. */
-  group?: { count: number; notice: ReactNode; below: ReactNode; begun: Begun | null };
+  /** Among a campaign's diffs: an answer covers the approvals `ids`, which `notice` and `below` show. */
+  group?: { ids: readonly string[]; merges: boolean; notice: ReactNode; below: ReactNode; begun: Begun | null };
 }
+
+const FILLED_IN: readonly Choice["asks"][] = ["payload", "answer", "amount"];
 
 /** One version of a thing that waits: what somebody has to know about it, and what they can do. */
 export function ItemPane(props: ItemPaneProps) {
-  const { item, isBusy, show, outdated, isEmbedded = false, isUnasked = false, group } = props;
+  const { item, isBusy, show, outdated, isEmbedded = false, group } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const can = useCan();
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
   const hasFixedPayload = !!task && isAssignment(task);
   const maySnooze = !isEmbedded && !group;
-  const choices = choicesOf(item, can("supervisor"))
+  const ids = group?.ids ?? [item.id];
+  const merges = group?.merges ?? isAlsoMerged(item);
+  const choices = choicesOf(item, can("supervisor"), merges)
     .filter(({ wish, asks }) => (maySnooze || !wish.endsWith("snooze")) && !(hasFixedPayload && asks === "payload"))
-    .map((it) => (group && group.count > 1 ? { ...it, label: campaigns.forEach(it.label, group.count) } : it));
-  const draft = useDraft(item.id, choices, group?.begun);
-  const { setOpen } = draft;
+    .map((it) => (ids.length > 1 ? { ...it, label: campaigns.forEach(it.label, ids.length) } : it));
+  const draft = useDraft(ids, choices, group?.begun);
   // Its label counts the group as it is now, which a second user can have made smaller.
   const open = choices.find(({ wish }) => wish === draft.open?.wish) ?? draft.open;
   const [isInBox, setInBox] = useState(false);
-  const send = (given: Answer, isOnePress?: boolean) => {
-    const onSent = () => {
-      given.onSent?.();
-      draft.clear();
-      setInBox(false);
-    };
-    props.answer({ ...given, onSent }, isOnePress);
-  };
+  // A payload, an answer or an amount is kept only by its box, unlike a note.
+  const [hasFilledIn, setFilledIn] = useState(false);
   const proposalId = proposalOf(item);
-  const review = useReview(item, send, (group?.count ?? 1) > 1);
-  const answer = proposalId ? review.answer : send;
+  const review = useReview(item, (given, isOnePress) => void send(given, isOnePress), { isForGroup: ids.length > 1, merges });
+  const answer = proposalId ? review.answer : (given: Answer, isOnePress?: boolean) => void send(given, isOnePress);
+  const place = usePlace();
+  // Line comments are stored, but only a proposal that waits shows them again.
+  const strandedComments = outdated && review.comments.length > 0 ? [review.noteWith("")] : [];
+  const hasText = hasFilledIn || draft.written().length > 0 || strandedComments.length > 0;
+  const release = useUnsaved({ hasText, shownBy: isEmbedded ? (place === "drawer" ? ["open"] : []) : ["item", "part"] });
   const tool = toolOf(item);
   const call = useToolCall(proposalId ? undefined : tool?.callId);
   const frozen = outdated && (outdated.newer ? texts.changedBlocks : texts.noLongerWaits);
@@ -76,34 +77,60 @@ export function ItemPane(props: ItemPaneProps) {
   const warnings = tool && !question && item.approval ? warningsOf(item.approval) : [];
   const noApprovers = item.lacks_approvers && <NoApprovers quorum={item.approval?.quorum ?? 1} />;
   const drawer = useOpen();
-  const place = usePlace();
   // What lies over it hides what would be decided.
   const isInSight = drawer.current === null || (isEmbedded && place === "drawer");
 
-  function choose(choice: Choice | null): void {
+  function clear(): void {
+    release();
+    draft.clear();
+    setFilledIn(false);
+    setInBox(false);
+  }
+  async function send(given: Answer, isOnePress?: boolean): Promise<void> {
+    if (draft.written(given.wish).length > 0 && !(await askToDiscard())) return;
+    const onSent = () => {
+      given.onSent?.();
+      clear();
+    };
+    props.answer({ ...given, onSent }, isOnePress);
+  }
+  async function choose(choice: Choice | null): Promise<void> {
+    if (choice?.asks === "nothing") {
+      answer({ item, wish: choice.wish }, true);
+      return;
+    }
+    if (hasFilledIn && !(await askToDiscard())) return;
+    setFilledIn(false);
     // A box that is removed reports no blur.
     if (choice === null) setInBox(false);
-    if (choice?.asks === "nothing") answer({ item, wish: choice.wish }, true);
-    else setOpen(choice);
+    draft.setOpen(choice);
   }
-  function showNewer({ id, proposalId: next }: Newer): void {
+  async function showNewer({ id, proposalId: next }: Newer): Promise<void> {
+    if (hasFilledIn && !(await askToDiscard())) return;
     // Line comments belong to their proposal. For another one they become the note.
-    const back = next !== proposalId && review.comments.length > 0 && choices.find(({ wish }) => wish === "back");
-    draft.passTo(id, back ? { open: open ?? back, notes: { ...draft.notes, back: review.noteWith(draft.notes.back ?? "") } } : {});
+    const becomeNote = next !== proposalId && review.comments.length > 0;
+    const back = choices.find(({ wish }) => wish === "back") ?? null;
+    draft.passTo(id, becomeNote ? { open: open ?? back, notes: { ...draft.notes, back: review.noteWith(draft.notes.back ?? "") } } : {});
+    if (becomeNote) review.discardComments();
+    clear();
     show(id);
+  }
+  function discard(): void {
+    if (outdated) review.discardComments();
+    clear();
   }
   const scroll = (by: number) =>
     scroller.current?.scrollBy({ top: by * scroller.current.clientHeight * 0.85 });
 
-  const hasKeys = !isEmbedded && !isUnasked;
+  const hasKeys = !isEmbedded;
   useCommands([
     ...choices.map((choice) => {
       const isBlocked = isBusy || !!frozen || !!choice.objection || (needsTask(choice) && blocked !== null);
       // What is half written is not overtaken by a key that sends at once.
       const isOn = !isBlocked && (open === null || choice.asks !== "nothing");
-      return isInSight && isOn && { title: choice.label, keys: hasKeys ? choice.keys : undefined, run: () => choose(choice) };
+      return isInSight && isOn && { title: choice.label, keys: hasKeys ? choice.keys : undefined, run: () => void choose(choice) };
     }),
-    outdated && outdated.newer && { title: texts.showNewer, run: () => outdated.newer && showNewer(outdated.newer) },
+    outdated && outdated.newer && { title: texts.showNewer, run: () => outdated.newer && void showNewer(outdated.newer) },
     !isEmbedded && task && { title: texts.openTask, keys: "o", run: () => drawer.open("task", task.id) },
     !isEmbedded && { title: texts.scrollDown, keys: "pagedown", run: () => scroll(1) },
     !isEmbedded && { title: texts.scrollUp, keys: "pageup", run: () => scroll(-1) },
@@ -125,7 +152,7 @@ export function ItemPane(props: ItemPaneProps) {
   );
   const cost_usd = review.query.data?.proposal.cost_usd ?? item.cost_usd;
   const facts = item.approval && <Facts item={{ ...item, cost_usd }} approval={item.approval} task={task} />;
-  if (outdated && !outdated.newer && open === null && !isInBox) return outdated.nothing;
+  if (outdated && !outdated.newer && open === null && !isInBox && !hasText) return outdated.nothing;
   return (
     <article
       aria-label={itemTitle(item)}
@@ -135,7 +162,7 @@ export function ItemPane(props: ItemPaneProps) {
     >
       <div ref={scroller} className={isEmbedded ? "-mb-112" : "scroll-slim min-h-0 grow overflow-y-auto"}>
         {proposalId ? (
-          <ProposalAsked item={item} query={review.query} notices={notices} facts={facts} isEmbedded={isEmbedded} onEdited={(id) => showNewer({ id, proposalId })} />
+          <ProposalAsked item={item} query={review.query} notices={notices} facts={facts} isEmbedded={isEmbedded} onEdited={(id) => void showNewer({ id, proposalId })} />
         ) : (
           <div className="flex max-w-3xl flex-col gap-6 px-4 py-5 sm:px-6">
             <Head item={item} />
@@ -154,13 +181,17 @@ export function ItemPane(props: ItemPaneProps) {
       {/* The two margins cancel out. They keep the sticky decisions out of view until the diff is near. */}
       <footer className={cx("shrink-0 border-t py-3", isEmbedded ? "sticky bottom-0 mt-112 bg-[var(--ground,var(--surface))]" : "relative bg-surface px-4 sm:px-6")}>
         {!proposalId && <MoreBelow scroller={scroller} onPress={() => scroll(1)} />}
-        <div className={cx((!proposalId || open !== null) && "max-w-3xl")}>
+        <div
+          className={cx((!proposalId || open !== null) && "max-w-3xl")}
+          onInput={() => open && FILLED_IN.includes(open.asks) && setFilledIn(true)}
+        >
           {outdated && (
             <div className="mb-3 max-w-3xl">
-              <Outdated before={review.query.data?.proposal} newer={outdated.newer} show={showNewer} />
+              <Outdated before={review.query.data?.proposal} newer={outdated.newer} show={(it) => void showNewer(it)} />
             </div>
           )}
           {!question && open === null && noApprovers}
+          {open === null && <UnsentText notes={[...draft.written(), ...(outdated && !outdated.newer ? strandedComments : [])]} discard={discard} />}
           <Decide
             item={item}
             task={task}
@@ -173,7 +204,7 @@ export function ItemPane(props: ItemPaneProps) {
             note={(open && draft.notes[open.wish]) ?? ""}
             setNote={draft.setNote}
             hasKeys={hasKeys}
-            choose={choose}
+            choose={(it) => void choose(it)}
             answer={answer}
           />
           {choices.length === 1 && !item.objection && !can("supervisor") && (
@@ -311,11 +342,8 @@ interface PaneBarProps {
   children?: ReactNode;
 }
 
-/** Above what is open: where one is, and what one has just done. It guards the keys that decide. */
+/** Above what is open: where one is, and what one has just done. */
 export function PaneBar({ place, outcome, back, backLabel = texts.backToList, fill, children }: PaneBarProps) {
-  const isPaused = useTypingGuard();
-  // An early "a" is impatience and not the start of a text, so it does not pause the shortcuts.
-  useFallbackKeys({ a: () => undefined });
   return (
     <div className="flex h-10 shrink-0 items-center gap-3 border-b px-4 text-xs text-muted sm:px-6">
       {back && (
@@ -325,7 +353,7 @@ export function PaneBar({ place, outcome, back, backLabel = texts.backToList, fi
       )}
       <span className="tabular shrink-0 max-sm:hidden">{place}</span>
       <span role="status" className="ml-auto min-w-0 truncate">
-        {isPaused ? <Mark state="person" label={texts.keysPaused} /> : outcome && <Mark state="done" label={outcome} />}
+        {outcome && <Mark state="done" label={outcome} />}
       </span>
       {children}
       {fill && (

@@ -14,7 +14,7 @@ const keysOf = (item: InboxItem, isSupervisor = true) =>
 
 test("an approval offers what the API lets this person decide", () => {
   expect(keysOf(asked("command", ["approve", "reject", "revise", "delegate"]))).toEqual([
-    "a",
+    "mod+enter",
     "r",
     "e",
     "d",
@@ -35,7 +35,7 @@ test("a step that began before can be said to have happened", () => {
 
 test("whoever only looks can put off, and nothing else", () => {
   expect(keysOf(other, false)).toEqual(["z"]);
-  expect(keysOf(other)).toEqual(["a", "e", "x", "z"]);
+  expect(keysOf(other)).toEqual(["mod+enter", "e", "x", "z"]);
 });
 
 test("each key does one thing", () => {

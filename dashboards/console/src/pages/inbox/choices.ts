@@ -2,7 +2,7 @@ import { texts as connections } from "@/texts/connections";
 import { texts } from "@/texts/inbox";
 import { texts as proposals } from "@/texts/proposals";
 import type { InboxItem } from "@/ui/waiting";
-import { callLimitOf, matterOf, proposalOf, toolOf } from "@/ui/waiting";
+import { callLimitOf, isAlsoMerged, matterOf, proposalOf, toolOf } from "@/ui/waiting";
 import { stopOf } from "./matters";
 
 /** The names of the answers to a question about changed or repeated work. */
@@ -35,14 +35,14 @@ export interface Choice {
   objection?: string | null;
 }
 
+/** A letter opens a box or a question. Only Ctrl+Enter decides at once. */
 export const keys: Record<Wish, string> = {
-  yes: "a",
+  yes: "mod+enter",
   amount: "m",
   no: "r",
   back: "e",
   other: "s",
   happened: "h",
-  // With Shift, so that working through the inbox gives none of these answers by accident.
   same_work: "shift+i",
   same_work_everywhere: "shift+e",
   other_work: "shift+n",
@@ -50,7 +50,6 @@ export const keys: Record<Wish, string> = {
   run_again: "shift+a",
   stop: "shift+c",
   answer: "a",
-  // With Shift, so that working through the inbox does not decide for a customer by accident.
   confirm: "shift+a",
   decline: "shift+r",
   seen: "x",
@@ -68,16 +67,16 @@ export function needsTask({ wish, asks }: Choice): boolean {
   return wish === "yes" || wish === "run_again" || asks === "payload";
 }
 
-/** What this person can do about it, the most wanted first. */
-export function choicesOf(item: InboxItem, isSupervisor: boolean): Choice[] {
+/** What this person can do about it, the most wanted first. `merges`: a merge order stands. */
+export function choicesOf(item: InboxItem, isSupervisor: boolean, merges = isAlsoMerged(item)): Choice[] {
   const later = item.snoozed_until
     ? choice("unsnooze", texts.unsnooze)
     : choice("snooze", texts.snooze, "time");
-  const decisions = item.approval ? votes(item) : isSupervisor ? remedies(item) : [];
+  const decisions = item.approval ? votes(item, merges) : isSupervisor ? remedies(item) : [];
   return [...decisions, later];
 }
 
-function votes(item: InboxItem): Choice[] {
+function votes(item: InboxItem, merges: boolean): Choice[] {
   const { approval, decisions } = item;
   const subject = approval?.subject;
   const may = (decision: (typeof decisions)[number]) => decisions.includes(decision);
@@ -93,9 +92,10 @@ function votes(item: InboxItem): Choice[] {
   const wasTried = subject === "step" && (triesOf(item) > 0 || isRestored(item));
   const isCallLimit = callLimitOf(item) !== undefined;
   const yes = isCallLimit ? texts.allowCalls : (texts.approve[matterOf(item)] ?? texts.approveOther);
+  const publish = merges ? proposals.approveAndMerge : proposals.approve;
   const [again, happened] = toolOf(item) ? [texts.callAgain, texts.callHappened] : [texts.beginAgain, texts.happened];
   return [
-    may("approve") && choice("yes", wasTried ? again : proposalOf(item) ? proposals.approve : yes),
+    may("approve") && choice("yes", wasTried ? again : proposalOf(item) ? publish : yes),
     may("approve") && (subject === "budget" || subject === "allowance") && !isCallLimit && choice("amount", texts.changeAmount, "amount"),
     may("approve") && wasTried && choice("happened", happened, "result"),
     may("substitute") && !isCallLimit && choice("other", texts.substitute, "service"),

@@ -10,7 +10,7 @@ import { SETTLE_MS } from "./use-answers";
 export type Review = ReturnType<typeof useReview>;
 
 /** An item's proposal, if it has one, and the user's unsent comments on it. */
-export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: boolean) => void, isForGroup = false) {
+export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: boolean) => void, { isForGroup, merges }: { isForGroup: boolean; merges: boolean }) {
   const id = proposalOf(item);
   const query = useProposal(id, item.id);
   const [comments, update] = useLineComments(id);
@@ -29,7 +29,8 @@ export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: b
   async function answer(given: Answer, isOnePress?: boolean): Promise<void> {
     const discards = given.wish === "yes" || given.wish === "no";
     if (discards && comments.length > 0) {
-      const action = given.wish === "yes" ? texts.discardAndApprove : texts.discardAndReject;
+      const approve = merges ? texts.discardAndMerge : texts.discardAndApprove;
+      const action = given.wish === "yes" ? approve : texts.discardAndReject;
       const title = texts.discardTitle(comments.length);
       if (!(await confirm({ title, body: texts.discardBody, action, back: texts.keepReviewing, isHarmless: true }))) return;
     }
@@ -41,6 +42,7 @@ export function useReview(item: InboxItem, send: (answer: Answer, isOnePress?: b
   return {
     query,
     comments,
+    discardComments: () => update(() => null),
     /** Why the user has not been shown what they would approve. */
     blocked: id && (isLoaded ? (byVersion ?? byTime) : texts.notLoaded),
     noteWith: (text: string) => [text.trim(), noteOf?.(proposal?.files ?? [], comments, isForGroup)].filter(Boolean).join("\n\n"),

@@ -31,6 +31,12 @@ export default function AssignmentDetails({ id }: DetailsProps) {
   });
   const waitsForBudget = useWaitsForBudget(query.data && currentTurn(query.data));
   const change = useRef<HTMLDivElement>(null);
+  const review = () => {
+    change.current?.scrollIntoView();
+    // On a small screen, the texts above the diff can fill it.
+    const diff = change.current?.querySelector("[data-diff]");
+    if (diff && diff.getBoundingClientRect().top > innerHeight) diff.scrollIntoView();
+  };
   return (
     <Details<Assignment>
       query={query}
@@ -51,7 +57,7 @@ export default function AssignmentDetails({ id }: DetailsProps) {
           )}
         </>
       )}
-      actions={(it) => <Actions assignment={it} review={() => change.current?.scrollIntoView()} />}
+      actions={(it) => <Actions assignment={it} review={review} />}
     >
       {(assignment) => {
         const turn = turnWithDiff(assignment);
@@ -67,7 +73,7 @@ export default function AssignmentDetails({ id }: DetailsProps) {
                   <Code wraps text={devartCommand("assign", "--continue", id, "MESSAGE")} />
                 </Callout>
               )}
-              <MessageBox assignment={assignment} />
+              <MessageBox assignment={assignment} review={review} />
             </Section>
             {turn && (
               <div ref={change} className="scroll-mt-[calc(var(--header)+8px)]">

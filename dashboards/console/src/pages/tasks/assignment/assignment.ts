@@ -40,6 +40,11 @@ export function turnWithDiff({ turns }: Assignment): Turn | undefined {
   return turns.find((it) => it.proposal_state === "pending") ?? turns.findLast((it) => it.proposal_id);
 }
 
+/** The proposal that waits for approval, which a message sends back. */
+export function waitingProposal({ turns }: Assignment): string | null {
+  return turns.find((it) => it.proposal_state === "pending")?.proposal_id ?? null;
+}
+
 /** Whether its page can change without a user's action there. */
 export function isActive(assignment: Assignment): boolean {
   return !isFinished(assignment.status) || currentTurn(assignment) !== undefined || assignment.pull_request?.state === "open";
