@@ -42,6 +42,19 @@ test("an error names the field by its label", async () => {
   await page.getByRole("alert").getByText(/^[A-Z][a-z ]+ must be a whole number\.$/).waitFor();
 });
 
+test("an empty number of retries is not saved as 0", async () => {
+  const task = sql("select id from devart.create_task('Retry often', max_retries => 5)");
+  await page.goto(`/tasks/${task}`);
+  await page.getByRole("heading", { name: "Retry often" }).waitFor();
+  await page.keyboard.press("e");
+  await page.getByLabel("Maximum retries").clear();
+  await page.keyboard.press("Control+Enter");
+  await page.getByRole("alert").getByText("This field is required.").waitFor();
+  await page.getByLabel("Maximum retries").fill("0");
+  await page.keyboard.press("Control+Enter");
+  await until("it is saved", () => sql(`select max_retries from devart.tasks where id = '${task}'`) === "0");
+});
+
 test("a workflow's editor asks before it discards its text or replaces another workflow", async () => {
   await post("/api/workflows", workflow("greet", "First"));
   const newest = () => sql("select max(version) from devart.workflows where name = 'greet'");

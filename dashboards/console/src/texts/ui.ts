@@ -26,6 +26,7 @@ export const texts = {
   add: (text: string) => `Add “${text}”`,
   remove: (label: string) => `Remove ${label}`,
   notNumber: "Enter only a number, such as 1250 or 12.50.",
+  tooFine: (least: string) => `Enter 0, or at least ${least}.`,
   unnamedChange: "Make this change",
   confirmKey: "A key without Ctrl or Cmd changes nothing until you confirm.",
   discardTitle: "Discard your changes?",

@@ -119,7 +119,7 @@ export function errorsOf(error: unknown, names: readonly string[]): Errors {
 function unreadNumbers(values: object): Errors {
   const names = Object.entries(values).flatMap(([name, value]) => (Number.isNaN(value) ? [name] : []));
   return Object.fromEntries(
-    names.map((name) => (inputOf(name) ? [name, texts.notNumber] : ["", `${inWords(name)}: ${texts.notNumber}`])),
+    names.map((name) => (inputOf(name) ? [name, inputOf(name)?.dataset.problem ?? texts.notNumber] : ["", `${inWords(name)}: ${texts.notNumber}`])),
   );
 }
 

@@ -1,6 +1,7 @@
 import { type ComponentProps, useState } from "react";
 import { cx } from "@/lib/cx";
 import { numberIn } from "@/lib/numbers";
+import { texts } from "@/texts/ui";
 
 export const inputClass = cx(
   "w-full rounded border border-line-strong bg-surface px-2 text-sm text-ink transition-colors",
@@ -52,13 +53,20 @@ interface NumberInputProps
   /** Before and after the number: `$`, `seconds`. */
   before?: string;
   after?: string;
+  /** A smaller number other than 0 would be stored as 0, so it counts as unreadable. */
+  finest?: number;
 }
 
 /** A text box, because a browser's number box drops what it cannot read and turns `12,50` into 1250. */
 export function NumberInput(props: NumberInputProps) {
-  const { value, onChange, invalid, before, after, className, ...rest } = props;
+  const { value, onChange, invalid, before, after, finest = 0, className, ...rest } = props;
   const [typed, setTyped] = useState("");
-  const isTyped = Object.is(numberIn(typed, before), value);
+  const isTooFine = (text: string) => {
+    const size = Math.abs(numberIn(text, before) ?? 0);
+    return size > 0 && size < finest;
+  };
+  const read = (text: string) => (isTooFine(text) ? NaN : numberIn(text, before));
+  const isTyped = Object.is(read(typed), value);
   return (
     <span className={cx("relative flex items-center", className)}>
       {before && <span className="absolute left-2 text-sm text-muted">{before}</span>}
@@ -67,10 +75,11 @@ export function NumberInput(props: NumberInputProps) {
         autoComplete="off"
         {...rest}
         aria-invalid={invalid || undefined}
+        data-problem={isTooFine(typed) ? texts.tooFine(`${before ?? ""}${finest}`) : undefined}
         value={isTyped ? typed : String(value ?? "")}
         onChange={({ target }) => {
           setTyped(target.value);
-          onChange(numberIn(target.value, before));
+          onChange(read(target.value));
         }}
         className={cx(inputClass, "tabular h-8 pointer-coarse:h-10", before && "pl-6")}
       />
@@ -79,7 +88,7 @@ export function NumberInput(props: NumberInputProps) {
   );
 }
 
-/** Dollars. */
+/** Dollars, which the database stores with six decimals. */
 export function MoneyInput(props: Omit<NumberInputProps, "before">) {
-  return <NumberInput before="$" {...props} />;
+  return <NumberInput before="$" finest={0.000001} {...props} />;
 }

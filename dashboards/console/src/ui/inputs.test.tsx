@@ -35,9 +35,12 @@ it("only an empty budget means no limit", async () => {
     expect(screen.getByRole("alert").textContent).toMatch(/^Enter only a number/);
     expect(screen.getByLabelText<HTMLInputElement>("Budget").value).toBe(text);
   }
+  await save("0.0000001");
+  expect(screen.getByRole("alert").textContent).toBe("Enter 0, or at least $0.000001.");
+  await save("0.000001");
   await save("12,50");
   await save("");
-  expect(submit.mock.calls).toEqual([[{ budget_usd: 12.5 }], [{ budget_usd: null }]]);
+  expect(submit.mock.calls).toEqual([[{ budget_usd: 0.000001 }], [{ budget_usd: 12.5 }], [{ budget_usd: null }]]);
 });
 
 function Variable() {

@@ -87,7 +87,7 @@ export function PriceDialog({ service, price, isCorrection = false, onClose }: P
       )}
       <div className="grid grid-cols-[1fr_140px] gap-3">
         <Field form={form} name="usd_per_unit" label={texts.price}>
-          {(bind) => <MoneyInput {...bind} autoFocus={!!price} />}
+          {(bind) => <MoneyInput {...bind} finest={0} autoFocus={!!price} />}
         </Field>
         <Field form={form} name="per" label={texts.per}>
           {(bind) => <Select {...bind} options={pers} />}
@@ -100,7 +100,7 @@ export function PriceDialog({ service, price, isCorrection = false, onClose }: P
             {(bind) => <NumberInput {...bind} />}
           </Field>
           <Field form={form} name="usd_per_unit_above" label={texts.abovePrice}>
-            {(bind) => <MoneyInput {...bind} />}
+            {(bind) => <MoneyInput {...bind} finest={0} />}
           </Field>
         </div>
       )}

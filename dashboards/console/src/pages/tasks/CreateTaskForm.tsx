@@ -2,7 +2,7 @@ import { useState } from "react";
 import { api } from "@/api";
 import { texts } from "@/texts/tasks";
 import { Checkbox, FormDialog, useForm } from "@/ui";
-import { emptyTask, newTask } from "./fields";
+import { emptyTask, gapsOf, newTask } from "./fields";
 import { TaskFields } from "./TaskFields";
 import { useTaskActions } from "./use-task-actions";
 
@@ -12,9 +12,9 @@ export function CreateTaskForm({ onClose }: { onClose: () => void }) {
   const { announce } = useTaskActions();
   const form = useForm({
     initial: emptyTask,
-    check: ({ title, concurrency_key: key, concurrency_limit: limit }) => ({
-      title: title.trim() ? undefined : texts.missingTitle,
-      concurrency_key: limit === null || key.trim() ? undefined : texts.missingKey,
+    check: (values) => ({
+      ...gapsOf(values),
+      concurrency_key: values.concurrency_limit === null || values.concurrency_key.trim() ? undefined : texts.missingKey,
     }),
     submit: (values, key) =>
       api.post("/api/tasks", { body: { ...newTask(values), needs_approval: needsApproval }, key }),

@@ -3,7 +3,7 @@ import { api } from "@/api";
 import { texts } from "@/texts/tasks";
 import { FormDialog, useForm } from "@/ui";
 import { isAssignment } from "@/ui/is-assignment";
-import { changesOf, valuesOf } from "./fields";
+import { changesOf, gapsOf, valuesOf } from "./fields";
 import type { Task } from "./task";
 import { TaskFields, TextFields } from "./TaskFields";
 
@@ -17,7 +17,7 @@ export function EditTaskForm({ task, onClose }: EditTaskFormProps) {
   const [before] = useState(() => valuesOf(task));
   const form = useForm({
     initial: before,
-    check: ({ title }) => ({ title: title.trim() ? undefined : texts.missingTitle }),
+    check: gapsOf,
     submit: (values, key) =>
       api.put("/api/tasks/{id}", { path: { id: task.id }, body: changesOf(before, values), key }),
     touches: ["tasks"],

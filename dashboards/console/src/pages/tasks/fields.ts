@@ -1,4 +1,6 @@
 import { isSameJson, type Schemas } from "@/api";
+import { texts } from "@/texts/tasks";
+import { texts as ui } from "@/texts/ui";
 import type { Priority, Task } from "./task";
 
 /** What people can say of a task; named as the API names it, so that refusals find their field. */
@@ -50,6 +52,11 @@ export function valuesOf(task: Task): TaskValues {
   };
 }
 
+/** What must be filled in. */
+export function gapsOf({ title, max_retries }: TaskValues) {
+  return { title: title.trim() ? undefined : texts.missingTitle, max_retries: max_retries === null ? ui.needed : undefined };
+}
+
 /** A new task; what was left empty is left out. */
 export function newTask(values: TaskValues): Schemas["NewTask"] {
   const { title, payload, priority } = values;
@@ -83,7 +90,7 @@ export function changesOf(before: TaskValues, after: TaskValues): Schemas["TaskC
     }),
     ...(isChanged("service_id") && { service_id: after.service_id }),
     ...(isChanged("estimated_cost_usd") && { estimated_cost_usd: after.estimated_cost_usd }),
-    ...(isChanged("max_retries") && { max_retries: after.max_retries ?? 0 }),
+    ...(isChanged("max_retries") && after.max_retries !== null && { max_retries: after.max_retries }),
     ...(isChanged("run_at") && {
       run_at: after.run_at ? new Date(after.run_at).toISOString() : null,
     }),
