@@ -42,6 +42,21 @@ test("the other exports also tell Excel that they are UTF-8", async () => {
   }
 });
 
+test("the ledger's export has the rows that its filter shows", async () => {
+  const search = sql("select devart_private.shared_service('search')");
+  sql(`set devart.project = 'support'; select devart.charge_service('${search}', 0.5)`);
+  async function exported(filter) {
+    await admin.goto(`/p/support/costs?tab=ledger${filter}`);
+    const download = admin.waitForEvent("download");
+    await admin.getByRole("button", { name: "Export CSV" }).click();
+    await admin.getByRole("menuitem").nth(1).click();
+    const text = await readFile(await (await download).path(), "utf8");
+    return ["12.000000", "0.500000"].map((usd) => text.includes(usd));
+  }
+  assert.deepEqual(await exported(`&service_id=${smart}`), [true, false]);
+  assert.deepEqual(await exported(""), [true, true]);
+});
+
 test("the page names its project, and a failed export saves no file", NIGHTLY, async () => {
   await admin.getByText("Covers only the project support.").waitFor();
   const body = "id\r\n1\r\nERROR: This export is incomplete. Try again.\r\n";

@@ -62,7 +62,9 @@ function Export({ period, report }: { period: Period; report: ReportChoice }) {
   const usage = item(texts.exportUsage, () =>
     api.download(name("spending"), "/api/analytics/service-usage/csv", { query: { ...query, by: groups } }),
   );
-  const ledger = item(texts.exportLedger, () => api.download(name("ledger"), "/api/charges/csv", { query }));
+  const { tab, service_id, task_id } = useSearch();
+  const filters = tab === "ledger" ? { service_id, task_id } : {};
+  const ledger = item(texts.exportLedger, () => api.download(name("ledger"), "/api/charges/csv", { query: { ...query, ...filters } }));
   const chosen = item(texts.exportReport(report.group, report.isAll), () =>
     api.download(name("costs", report.isAll), "/api/analytics/report/csv", { query: { ...report.query, bom: true } }),
   );
