@@ -55,6 +55,20 @@ test("an empty number of retries is not saved as 0", async () => {
   await until("it is saved", () => sql(`select max_retries from devart.tasks where id = '${task}'`) === "0");
 });
 
+test("editing a tool rule's pattern replaces the rule", async () => {
+  sql("select devart.set_tool_rule('github/*', 'allow')");
+  const rules = () => sql("select pattern, action from devart.tool_rules");
+  await page.goto("/tools?tab=servers");
+  for (const pattern of ["github/get_*", "github/get_*"]) {
+    await page.getByRole("table", { name: "Rules" }).getByRole("button", { name: "Set rule" }).click();
+    await page.getByLabel("Pattern").fill(pattern);
+    await submit("Set rule");
+    await dialog("Set rule").waitFor({ state: "detached" });
+    await page.getByRole("table", { name: "Rules" }).getByText(pattern).waitFor();
+    assert.equal(rules(), "github/get_*|allow");
+  }
+});
+
 test("a workflow's editor asks before it discards its text or replaces another workflow", async () => {
   await post("/api/workflows", workflow("greet", "First"));
   const newest = () => sql("select max(version) from devart.workflows where name = 'greet'");

@@ -2,13 +2,14 @@ import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/tools";
 import { askFirst, Field, FormDialog, Input, Select, useForm } from "@/ui";
 
-export type NewRule = Schemas["NewToolRule"];
+/** With an id, it is an edit of that rule. */
+export type NewRule = Schemas["NewToolRule"] & { id?: string };
 
 export const NEW_RULE: NewRule = { pattern: "", action: "ask" };
 
 const actions = (["allow", "ask", "deny"] as const).map((value) => ({ value, label: texts.actions[value] }));
 
-/** Adds a rule, or changes the one with the same pattern. */
+/** Adds a rule, or changes the one with the same pattern. An edited rule is replaced. */
 export function RuleForm({ initial, onClose }: { initial: NewRule; onClose: () => void }) {
   const form = useForm({
     initial,
@@ -18,7 +19,9 @@ export function RuleForm({ initial, onClose }: { initial: NewRule; onClose: () =
       const others = body.pattern === initial.pattern ? [] : (await api.get("/api/tools")).rules;
       const old = others.find((it) => it.pattern === body.pattern && it.action !== action);
       if (old) await askFirst(texts.overwriteRule(old.pattern, texts.actions[old.action]));
-      return api.put("/api/tool-rules", { body, key });
+      const saved = await api.put("/api/tool-rules", { body, key });
+      // In this order, no call finds both rules missing.
+      if (initial.id && initial.id !== saved.id) await api.delete("/api/tool-rules/{id}", { path: { id: initial.id } });
     },
     touches: ["tools"],
     done: texts.ruleSet,
