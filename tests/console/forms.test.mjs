@@ -69,6 +69,18 @@ test("editing a tool rule's pattern replaces the rule", async () => {
   }
 });
 
+test("deactivating an agent asks first", async () => {
+  const { id } = JSON.parse(sql("select devart.register_agent('mover', '{moving}')"));
+  const isDeactivated = () => sql(`select status from devart.agents where id = '${id}'`) === "DEACTIVATED";
+  await page.goto(`/agents/${id}`);
+  await page.getByRole("main").locator("header").first().getByRole("button", { name: /actions/i }).click();
+  await page.getByRole("menuitem", { name: "Deactivate agent" }).click();
+  await dialog("Deactivate “mover”?").getByText("sandboxes are deleted with their files").waitFor();
+  assert.equal(isDeactivated(), false);
+  await submit("Deactivate agent");
+  await until("it is deactivated", isDeactivated);
+});
+
 test("a workflow's editor asks before it discards its text or replaces another workflow", async () => {
   await post("/api/workflows", workflow("greet", "First"));
   const newest = () => sql("select max(version) from devart.workflows where name = 'greet'");

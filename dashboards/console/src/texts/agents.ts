@@ -89,6 +89,8 @@ export const texts = {
   activate: "Activate agent",
   activated: (name: string) => `${name} activated`,
   deactivate: "Deactivate agent",
+  deactivateTitle: (name: string) => `Deactivate “${name}”?`,
+  deactivateBody: "Its running tasks are requeued. Its sandboxes are deleted with their files, and activating it does not bring them back.",
   deactivated: (name: string) => `${name} deactivated. Its tasks were requeued.`,
   isDeactivated: "The agent is deactivated",
   actions: "More",

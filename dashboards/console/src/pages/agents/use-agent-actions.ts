@@ -44,6 +44,9 @@ export function useAgentActions(agent: Actionable, isPaused: boolean) {
     });
     if (asked) pause.start(asked.answer);
   };
+  const askDeactivate = async () => {
+    if (await confirm({ title: texts.deactivateTitle(agent.name), body: texts.deactivateBody, action: texts.deactivate })) activate.start(false);
+  };
   const isOut = agent.status === "DEACTIVATED";
   const toggle: AgentAction = isPaused
     ? { label: texts.resume, icon: Play, needs: "supervisor", run: () => resume.start() }
@@ -60,7 +63,7 @@ export function useAgentActions(agent: Actionable, isPaused: boolean) {
         label: texts.deactivate,
         icon: CircleOff,
         needs: "supervisor",
-        run: () => activate.start(false),
+        run: () => void askDeactivate(),
       };
   return { toggle, power, isBusy: pause.isBusy || resume.isBusy || activate.isBusy };
 }
