@@ -73,12 +73,32 @@ test("deactivating an agent asks first", async () => {
   const { id } = JSON.parse(sql("select devart.register_agent('mover', '{moving}')"));
   const isDeactivated = () => sql(`select status from devart.agents where id = '${id}'`) === "DEACTIVATED";
   await page.goto(`/agents/${id}`);
-  await page.getByRole("main").locator("header").first().getByRole("button", { name: /actions/i }).click();
+  await page.getByRole("main").locator("header").first().getByRole("button", { name: "More" }).click();
   await page.getByRole("menuitem", { name: "Deactivate agent" }).click();
   await dialog("Deactivate “mover”?").getByText("sandboxes are deleted with their files").waitFor();
   assert.equal(isDeactivated(), false);
   await submit("Deactivate agent");
   await until("it is deactivated", isDeactivated);
+});
+
+test("a dialog returns the focus to what opened it, also through a menu", async () => {
+  const hasFocus = (place) => place.and(page.locator(":focus")).waitFor();
+  await page.goto("/tasks");
+  await button("Create task").click();
+  await page.getByLabel("Title").fill("Half written");
+  await page.keyboard.press("Escape");
+  await button("Keep editing").click();
+  await hasFocus(page.getByLabel("Title"));
+  await page.keyboard.press("Escape");
+  await button("Discard changes").click();
+  await hasFocus(button("Create task"));
+
+  await page.goto(`/agents/${JSON.parse(sql("select devart.register_agent('stayer', '{staying}')")).id}`);
+  const menu = page.getByRole("main").locator("header").first().getByRole("button", { name: "More" });
+  await menu.click();
+  await page.getByRole("menuitem", { name: "Deactivate agent" }).click();
+  await submit("Cancel");
+  await hasFocus(menu);
 });
 
 test("a workflow's editor asks before it discards its text or replaces another workflow", async () => {

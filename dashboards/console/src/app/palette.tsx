@@ -11,6 +11,7 @@ import { Highlight } from "@/ui/highlight";
 import { Keys } from "@/ui/keys";
 import { Mark, taskMark } from "@/ui/mark";
 import { itemClass } from "@/ui/menu-look";
+import { useReturnFocus } from "@/ui/return-focus";
 import { type Command, useAllCommands } from "./commands";
 
 /** A text search is a scan, so it waits for a pause in typing. */
@@ -23,12 +24,14 @@ interface PaletteProps {
 
 /** Everything that can be done or found, by typing. */
 export function Palette({ open, onOpenChange }: PaletteProps) {
+  const returnFocus = useReturnFocus(open);
   return (
     <Dialog.Root open={open} onOpenChange={onOpenChange}>
       <Dialog.Portal>
         <Dialog.Overlay className="fixed inset-0 z-40 bg-veil fades" />
         <Dialog.Content
           aria-describedby={undefined}
+          onCloseAutoFocus={returnFocus}
           className="fixed top-[12vh] left-1/2 z-50 flex max-h-[70vh] w-[600px] max-w-[calc(100vw-16px)] -translate-x-1/2 flex-col rounded bg-raised shadow-float outline-none appears"
         >
           <Dialog.Title className="sr-only">{texts.palette}</Dialog.Title>

@@ -5,6 +5,7 @@ import type { KeyboardEvent, ReactNode } from "react";
 import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
 import { IconButton } from "./button";
+import { useReturnFocus } from "./return-focus";
 
 export interface DialogProps {
   open: boolean;
@@ -27,12 +28,14 @@ const stay = (event: Event) => event.preventDefault();
 
 export function Dialog(props: DialogProps) {
   const { open, onOpenChange, title, description, footer, wide = false, closedBy = "any", onKeyDown, children } = props;
+  const returnFocus = useReturnFocus(open);
   return (
     <Radix.Root open={open} onOpenChange={onOpenChange}>
       <Radix.Portal>
         <Radix.Overlay className="fixed inset-0 z-40 bg-veil fades" />
         <Radix.Content
           onOpenAutoFocus={focusFirstField}
+          onCloseAutoFocus={returnFocus}
           onKeyDown={onKeyDown}
           {...(closedBy !== "any" && { onInteractOutside: stay })}
           {...(closedBy === "none" && { onEscapeKeyDown: stay })}
