@@ -101,6 +101,29 @@ test("a dialog returns the focus to what opened it, also through a menu", async 
   await hasFocus(menu);
 });
 
+test("a form's error is in view, also that of a field that is folded away", async () => {
+  await page.setViewportSize({ width: 1280, height: 500 });
+  await page.goto("/tasks");
+  await button("Create task").click();
+  await page.getByLabel("Title").fill("Refused");
+  for (const [field, detail, shown] of [
+    ["timeout_seconds", "timeout_seconds is too long", "Timeout seconds is too long."],
+    [null, "the project is archived", "The project is archived."],
+    ["payload", "payload is too large", "Payload is too large."],
+  ]) {
+    await page.route("**/api/tasks", (route) => route.fulfill({ status: 400, json: { field, detail } }), { times: 1 });
+    await submit("Create task");
+    const alert = page.getByRole("alert").filter({ hasText: shown });
+    await until(`"${shown}" is in view`, () =>
+      alert.evaluate((it) => {
+        const { x, y, width, height } = it.getBoundingClientRect();
+        return it.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+      }),
+    );
+  }
+  await page.setViewportSize({ width: 1440, height: 900 });
+});
+
 test("a workflow's editor asks before it discards its text or replaces another workflow", async () => {
   await post("/api/workflows", workflow("greet", "First"));
   const newest = () => sql("select max(version) from devart.workflows where name = 'greet'");

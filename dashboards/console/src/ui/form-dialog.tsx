@@ -33,6 +33,12 @@ export function FormDialog<V extends object>(props: FormDialogProps<V>) {
       onOpenChange={() => void close()}
       footer={
         <>
+          {/* Beside the buttons, it is in view however far the form is scrolled. */}
+          {form.error && (
+            <div className="scroll-slim max-h-[30vh] w-full overflow-y-auto">
+              <Callout tone="failed" title={form.error} />
+            </div>
+          )}
           {aside && <div className="mr-auto text-sm text-muted">{aside}</div>}
           <Button onClick={() => dialog.onOpenChange(false)}>{texts.cancel}</Button>
           <Button
@@ -67,7 +73,6 @@ export function FormDialog<V extends object>(props: FormDialogProps<V>) {
           event.currentTarget.requestSubmit();
         }}
       >
-        {form.error && <Callout tone="failed" title={form.error} />}
         {children}
       </form>
     </Dialog>

@@ -1,5 +1,5 @@
-import { useRef, useState } from "react";
-import { ApiError, explain, inWords } from "@/api/problem";
+import { useEffect, useRef, useState } from "react";
+import { ApiError, explain, inWords, withLabel } from "@/api/problem";
 import { refetch, type Resource } from "@/api/queries";
 import { newKey } from "@/lib/key";
 import { texts } from "@/texts/ui";
@@ -49,16 +49,23 @@ export function useForm<V extends object, A = unknown>(options: FormOptions<V, A
   const [isBusy, setBusy] = useState(false);
   const [isChanged, setChanged] = useState(false);
   const key = useRef<string | null>(null);
+  // The errors of the last submission, which typing does not change.
+  const [refused, setRefused] = useState<Errors>({});
+  useEffect(() => {
+    const hidden = showFirst(refused);
+    if (hidden) setErrors((before) => ({ ...before, "": hidden }));
+  }, [refused]);
+
+  function refuse(found: Errors): void {
+    setErrors(found);
+    setRefused(found);
+  }
 
   async function submit(): Promise<void> {
     if (isBusy) return;
     const found = { ...withoutGaps(options.check?.(values) ?? {}), ...unreadNumbers(values) };
-    setErrors(found);
-    if (Object.keys(found).length > 0) {
-      focusFirst(found);
-      return;
-    }
-    await ifDeliberate(send);
+    refuse(found);
+    if (Object.keys(found).length === 0) await ifDeliberate(send);
   }
 
   async function send(): Promise<void> {
@@ -73,12 +80,10 @@ export function useForm<V extends object, A = unknown>(options: FormOptions<V, A
       void refetch(options.touches);
     } catch (error) {
       if (error instanceof Declined) return;
-      const refused = errorsOf(error, Object.keys(values));
       // What was refused was not done. After silence, or a gateway's answer, nobody knows: the key stays, so
       // that trying again does it once.
       if (error instanceof ApiError && !error.isTemporary) key.current = null;
-      setErrors(refused);
-      focusFirst(refused);
+      refuse(errorsOf(error, Object.keys(values)));
     } finally {
       setBusy(false);
     }
@@ -115,12 +120,10 @@ export function errorsOf(error: unknown, names: readonly string[]): Errors {
   return { [name]: name === field && error instanceof ApiError ? error.detail : explain(error) };
 }
 
-/** NaN would be sent as null, which means no limit. A field that is folded away cannot show its error. */
+/** NaN would be sent as null, which means no limit. */
 function unreadNumbers(values: object): Errors {
   const names = Object.entries(values).flatMap(([name, value]) => (Number.isNaN(value) ? [name] : []));
-  return Object.fromEntries(
-    names.map((name) => (inputOf(name) ? [name, inputOf(name)?.dataset.problem ?? texts.notNumber] : ["", `${inWords(name)}: ${texts.notNumber}`])),
-  );
+  return Object.fromEntries(names.map((name) => [name, inputOf(name)?.dataset.problem ?? texts.notNumber]));
 }
 
 function withoutGaps(errors: Record<string, string | undefined>): Errors {
@@ -132,9 +135,18 @@ function without(errors: Errors, names: readonly string[]): Errors {
   return Object.fromEntries(Object.entries(errors).filter(([name]) => !names.includes(name)));
 }
 
-function focusFirst(errors: Errors): void {
-  const name = Object.keys(errors)[0];
-  if (name) inputOf(name)?.focus();
+/** Brings the first error into view. If its field is folded away, returns it as an error of the whole form. */
+function showFirst(errors: Errors): string | null {
+  const [first] = Object.entries(errors);
+  if (!first) return null;
+  const [name, message] = first;
+  const input = name ? inputOf(name) : undefined;
+  input?.focus();
+  const alert = [...document.forms].at(-1)?.querySelector("[role=alert]");
+  alert?.scrollIntoView({ block: "nearest" });
+  if (!name || input || alert) return null;
+  const labelled = withLabel(message, name, inWords(name));
+  return labelled.startsWith(inWords(name)) ? labelled : `${inWords(name)}: ${message}`;
 }
 
 function inputOf(name: string): HTMLElement | undefined {
