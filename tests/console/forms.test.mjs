@@ -124,6 +124,21 @@ test("a form's error is in view, also that of a field that is folded away", asyn
   await page.setViewportSize({ width: 1440, height: 900 });
 });
 
+test("the catalog's list follows the arrow keys", async () => {
+  await page.goto("/models");
+  await button("Add model").first().click();
+  await page.locator("#model-catalog").click();
+  await page.getByRole("option").nth(30).waitFor();
+  for (const key of ["ArrowDown", "ArrowUp"]) {
+    for (let step = 0; step < 30; step += 1) await page.keyboard.press(key);
+    const isInView = await page.locator("[role=option][data-highlighted]").evaluate((it) => {
+      const { x, y, height } = it.getBoundingClientRect();
+      return it.contains(document.elementFromPoint(x + 10, y + height / 2));
+    });
+    assert.ok(isInView, key);
+  }
+});
+
 test("a workflow's editor asks before it discards its text or replaces another workflow", async () => {
   await post("/api/workflows", workflow("greet", "First"));
   const newest = () => sql("select max(version) from devart.workflows where name = 'greet'");

@@ -4,6 +4,7 @@ import { afterEach, vi } from "vitest";
 afterEach(cleanup);
 
 // What jsdom lacks.
+Element.prototype.scrollIntoView = () => undefined;
 vi.stubGlobal("matchMedia", (media: string) => ({
   media,
   matches: false,

@@ -63,7 +63,9 @@ export function Combobox(props: One | Many) {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) {
       event.preventDefault();
-      setActive((at) => Math.min(Math.max(at + step, 0), options.length - 1));
+      const next = Math.max(Math.min(active + step, options.length - 1), 0);
+      setActive(next);
+      document.getElementById(`${listId}-${next}`)?.scrollIntoView({ block: "nearest" });
     } else if (event.key === "Enter") {
       event.preventDefault();
       const option = options[active];
@@ -153,7 +155,7 @@ export function Combobox(props: One | Many) {
                 data-highlighted={at === active ? "" : undefined}
                 onMouseMove={() => setActive(at)}
                 onClick={() => choose(option.value)}
-                className={itemClass}
+                className={cx(itemClass, "scroll-mt-10 scroll-mb-1")}
               >
                 {option.mark}
                 <span className="truncate">{option.label}</span>
