@@ -10,6 +10,13 @@ test("people sign in, and are where they wanted to go", async () => {
   await signIn(page, account("viewer"));
   await page.getByRole("heading", { name: "Tasks", level: 1 }).waitFor();
   assert.equal(new URL(page.url()).search, "?view=table");
+  const visits = [];
+  page.on("request", (it) => it.isNavigationRequest() && visits.push(new URL(it.url()).search));
+  await page.getByRole("button", { name: "Account", exact: true }).click();
+  await page.getByRole("menuitem", { name: "Sign out" }).click();
+  await page.getByRole("heading", { name: "Sign in" }).waitFor();
+  assert.deepEqual(visits, [""]);
+  assert.equal(await page.getByText("Your session has expired.").count(), 0);
 });
 
 test("who leaves the desk is warned, then signed out", async () => {

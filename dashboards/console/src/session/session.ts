@@ -19,7 +19,11 @@ export function wayBack(next: string | undefined): string {
   }
 }
 
+let isLeaving = false;
+
 export async function signOut(): Promise<void> {
+  // Or `watchSession` would take it for a session that has expired.
+  isLeaving = true;
   await forgetSession();
   leave({});
 }
@@ -41,8 +45,6 @@ function leave(search: Record<string, string>): void {
   const query = new URLSearchParams(search).toString();
   location.assign(withBase(`/login${query && `?${query}`}`));
 }
-
-let isLeaving = false;
 
 /** Sessions end elsewhere, too: in another tab, by an admin, after a month. */
 export function watchSession(): void {
