@@ -139,6 +139,20 @@ test("the catalog's list follows the arrow keys", async () => {
   }
 });
 
+test("a model of the catalog keeps the prices that the form shows at another provider", async () => {
+  await page.goto("/models");
+  await button("Add model").first().click();
+  await page.locator("#model-catalog").click();
+  await page.keyboard.type("gpt-4o-mini");
+  await page.getByRole("option", { name: /^openai \/ gpt-4o-mini / }).click();
+  const shown = await Promise.all(["input_price", "output_price"].map((name) => page.locator(`[name=${name}]`).inputValue()));
+  await page.locator("[name=provider]").fill("in_house");
+  await submit("Add model");
+  const stored = () => sql("select input_price, output_price from devart.model_status where provider = 'in_house'");
+  await until("it is added", stored);
+  assert.equal(stored(), shown.join("|"));
+});
+
 test("a workflow's editor asks before it discards its text or replaces another workflow", async () => {
   await post("/api/workflows", workflow("greet", "First"));
   const newest = () => sql("select max(version) from devart.workflows where name = 'greet'");

@@ -34,9 +34,11 @@ export function ModelForm({ names, onAdded, onClose }: ModelFormProps) {
       name: name.trim() === "" ? texts.nameMissing : names.includes(name.trim()) ? texts.nameTaken : undefined,
     }),
     submit: ({ name, provider, upstream, input_price, output_price, budget_usd, period, fallback }, key) => {
-      // Sending the catalog's own prices back would drop its tiers and cache prices.
+      // Sending the catalog's own prices back would drop its tiers and cache prices. Another provider
+      // has no such entry, so it needs them.
       const isListed =
-        entry?.model === upstream && entry.input_price === input_price && entry.output_price === output_price;
+        entry?.provider === provider.trim() && entry.model === upstream.trim() &&
+        entry.input_price === input_price && entry.output_price === output_price;
       const body = {
         name: name.trim(),
         provider: provider.trim() || undefined,
