@@ -154,11 +154,11 @@ test("axe finds nothing serious on any page, in either theme", async (t) => {
   if (isLast) await visit(t, campaign, "campaign");
 });
 
-test("Grafana's panels are shown in the console's theme", onlyOnce, async () => {
+test("a Grafana dashboard is one frame, in the console's theme", onlyOnce, async () => {
   await page.emulateMedia({ colorScheme: "dark" });
   await page.goto("/grafana");
-  const panel = page.frameLocator('iframe[title="Finished"]');
-  await panel.getByText("/d-solo/devart-tasks/tasks panel 2 dark").waitFor();
+  await page.frameLocator('iframe[title="Tasks and costs"]').getByText("/d/devart-tasks/tasks dark").waitFor();
+  assert.equal(await page.locator("iframe").count(), 1);
 });
 
 test("on a wide screen texts stay together, and tables use all of it", onlyOnce, async () => {

@@ -264,13 +264,13 @@ export async function startRealtime() {
   return kill;
 }
 
-/** Answers where the API says that Grafana is, with pages that say which panel was asked for. */
+/** Answers where the API says that Grafana is, with pages that say which dashboard was asked for. */
 export async function startGrafana() {
   const server = createServer(({ url }, answer) => {
     const { pathname, searchParams } = new URL(url, GRAFANA_URL);
-    const words = `${pathname} panel ${searchParams.get("panelId")} ${searchParams.get("theme")}`;
+    const words = `${pathname} ${searchParams.get("theme")}`;
     answer.setHeader("content-type", "text/html; charset=utf-8");
-    answer.end(`<!doctype html><html lang="en"><title>Panel</title><a href="/">${words}</a></html>`);
+    answer.end(`<!doctype html><html lang="en"><title>Dashboard</title><a href="/">${words}</a></html>`);
   });
   const { hostname, port } = new URL(GRAFANA_URL);
   server.listen(port, hostname);

@@ -2,11 +2,10 @@ import { ExternalLink } from "lucide-react";
 import { choice, config, Page, useFilters, useSearch } from "@/app";
 import { texts } from "@/texts/grafana";
 import { safeUrl, Select, Tabs } from "@/ui";
-import { dashboardUrl } from "./address";
+import { type Dashboard, dashboardUrl, operations, tasks } from "./dashboards";
 import { GrafanaPanel } from "./GrafanaPanel";
-import { type Dashboard, operations, tasks } from "./panels";
 
-/** The panels of dashboards/grafana, where /config.json says where Grafana is. */
+/** The dashboards of dashboards/grafana, where /config.json says where Grafana is. */
 export default function GrafanaPage() {
   const filters = useFilters({ period: choice(texts.period, texts.periods) });
   const period = filters.values.period ?? "6h";
@@ -40,11 +39,11 @@ export default function GrafanaPage() {
       <Tabs
         label={texts.title}
         tabs={[
-          { id: "tasks", label: texts.tasks, content: <Panels dashboard={tasks} period={period} /> },
+          { id: "tasks", label: texts.tasks, content: <Panels dashboard={tasks} title={texts.tasks} period={period} /> },
           {
             id: "operations",
             label: texts.operations,
-            content: <Panels dashboard={operations} period={period} />,
+            content: <Panels dashboard={operations} title={texts.operations} period={period} />,
           },
         ]}
       />
@@ -52,23 +51,10 @@ export default function GrafanaPage() {
   );
 }
 
-/** So high is a row of Grafana's grid, with its gap. */
-const ROW_PX = 38;
-
-function Panels({ dashboard, period }: { dashboard: Dashboard; period: string }) {
+function Panels(props: { dashboard: Dashboard; title: string; period: string }) {
   return (
-    <div className="flex flex-col gap-4 pb-6">
-      <div className="grid grid-cols-1 gap-2 lg:grid-cols-24">
-        {dashboard.panels.map((panel) => (
-          <div
-            key={panel.id}
-            className="lg:col-(--columns)"
-            style={{ "--columns": `span ${panel.width}`, height: panel.height * ROW_PX } as object}
-          >
-            <GrafanaPanel dashboard={dashboard} panel={panel} period={period} />
-          </div>
-        ))}
-      </div>
+    <div className="flex flex-col gap-3 pb-4">
+      <GrafanaPanel {...props} />
       <p className="text-xs text-muted">
         <span className="text-ink">{texts.empty}</span> {texts.emptyBody}
       </p>

@@ -1,27 +1,25 @@
 import { config, useTheme } from "@/app";
-import { panelUrl } from "./address";
-import type { Dashboard, Panel } from "./panels";
+import { type Dashboard, frameUrl } from "./dashboards";
 
 interface GrafanaPanelProps {
   dashboard: Dashboard;
-  panel: Panel;
+  title: string;
   /** Until now: `6h`. */
   period: string;
 }
 
-/** One panel of Grafana, in this console's theme. */
-export function GrafanaPanel({ dashboard, panel, period }: GrafanaPanelProps) {
+/** A whole dashboard in this console's theme. It is one frame, because each loads Grafana's whole frontend. */
+export function GrafanaPanel({ dashboard, title, period }: GrafanaPanelProps) {
   const theme = useTheme();
   const grafana = config().grafana_url;
   if (grafana === null) return null;
   return (
     <iframe
-      title={panel.title}
-      src={panelUrl(grafana, dashboard, panel.id, period, theme)}
-      loading="lazy"
+      title={title}
+      src={frameUrl(grafana, dashboard, period, theme)}
       // It may draw and ask, and not lead this page elsewhere.
       sandbox="allow-scripts allow-same-origin allow-forms allow-popups"
-      className="h-full w-full rounded border bg-surface"
+      className="h-[calc(100dvh-264px)] min-h-96 w-full rounded border bg-surface"
     />
   );
 }
