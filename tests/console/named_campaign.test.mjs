@@ -136,6 +136,7 @@ test("an order to merge stands until it is stopped", async () => {
 test("a revision marks earlier work, which is then redone", async () => {
   await main.getByRole("button", { name: "Revise" }).click();
   await dialog.getByLabel("Note").fill("Keep the imports sorted.");
+  assert.equal(await dialog.getByLabel("Prompt").inputValue(), "Replace io/ioutil");
   await look("revise");
   await dialog.getByRole("button", { name: "Save revision" }).click();
   await main.getByText(/have work from earlier instructions/).waitFor();

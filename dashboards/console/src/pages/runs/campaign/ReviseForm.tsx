@@ -1,17 +1,38 @@
-import { api } from "@/api";
+import { useState } from "react";
+import { api, apiQuery, type Schemas, useQuery } from "@/api";
 import { texts as assignments } from "@/texts/assignments";
 import { texts } from "@/texts/campaigns";
-import { Field, FormDialog, Input, NumberInput, Textarea, toast, useForm } from "@/ui";
-import { noRevision, revisionOf } from "./revision";
+import { Async, Dialog, Field, FormDialog, Input, NumberInput, Textarea, toast, useForm } from "@/ui";
+import { currentOf, gapsOf, type Revision, revisionOf } from "./revision";
 
 const { revise: words } = texts;
 const { form: fields } = assignments;
 
-/** Changes a campaign's instructions. */
-export function ReviseForm({ name, onClose }: { name: string; onClose: () => void }) {
+interface ReviseProps {
+  name: string;
+  onClose: () => void;
+}
+
+/** Changes a campaign's instructions, which the newest version of its workflow has. */
+export function ReviseForm({ name, onClose }: ReviseProps) {
+  const query = useQuery({ ...apiQuery("/api/workflows", { query: { name, limit: Infinity } }), staleTime: 0, gcTime: 0 });
+  if (!query.data) {
+    return (
+      <Dialog open wide="columns" onOpenChange={onClose} title={words.title(name)}>
+        <Async query={query}>{() => null}</Async>
+      </Dialog>
+    );
+  }
+  const [newest] = query.data.items.toSorted((one, other) => other.version - one.version);
+  return <Fields name={name} onClose={onClose} current={currentOf(newest?.definition as Schemas["NewWorkflow"] | undefined)} />;
+}
+
+function Fields({ name, onClose, current }: ReviseProps & { current: Revision }) {
+  const [before] = useState(current);
   const form = useForm({
-    initial: noRevision,
-    submit: (values, key) => api.post("/api/campaigns/{name}/revisions", { path: { name }, body: revisionOf(values), key }),
+    initial: before,
+    check: (values) => gapsOf(before, values),
+    submit: (values, key) => api.post("/api/campaigns/{name}/revisions", { path: { name }, body: revisionOf(before, values), key }),
     touches: ["campaigns", "assignments", "workflows"],
     onDone: ({ message }) => {
       toast({ title: message, kind: "done" });
@@ -37,7 +58,7 @@ export function ReviseForm({ name, onClose }: { name: string; onClose: () => voi
         {lines("prompt", fields.prompt)}
         {lines("note", words.note, words.noteHint)}
         {lines("script", fields.script)}
-        {lines("environment", fields.environment)}
+        {lines("environment", fields.environment, words.environmentHint)}
         {line("goal", fields.goal)}
         {line("only_if", fields.onlyIf)}
         <div className="flex flex-col gap-4">

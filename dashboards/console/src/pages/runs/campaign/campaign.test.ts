@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { CampaignRow } from "@/ui/campaign";
 import { byState, causeOf, rowsFor, totalsOf, waitsFor } from "./campaign";
-import { noRevision, revisionOf } from "./revision";
 
 const blank = { status: "WAITING", outcome: null, needs_attention: null, pull_request: null };
 const sizes = { files: null, additions: null, deletions: null };
@@ -64,9 +63,4 @@ test("a pull request's own state orders its row, says what it waits for, and pic
   expect([...byState(rows).keys()]).toEqual(["conflict", "draft", "checks_failed", "review_required"]);
   expect(causeOf(open("draft")).line).toBe("Waits for ada. Why.");
   expect((["ready", "update", "redo", "close"] as const).map((it) => rowsFor(it, rows).length)).toEqual([1, 1, 0, 4]);
-});
-
-test("a revision has only the fields that were filled in", () => {
-  expect(revisionOf({ ...noRevision, note: " " })).toEqual({});
-  expect(revisionOf({ ...noRevision, script: "  x\n", labels: "a, b,", max_open: 3 })).toEqual({ script: "  x\n", labels: ["a", "b"], max_open: 3 });
 });
