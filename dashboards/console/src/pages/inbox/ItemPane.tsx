@@ -7,6 +7,8 @@ import { texts as campaigns } from "@/texts/campaigns";
 import { texts } from "@/texts/inbox";
 import { askToDiscard, Badge, Button, Callout, cx, Mark, Money, Time, useNow, useUnsaved } from "@/ui";
 import { isAssignment } from "@/ui/is-assignment";
+import { useLacksPrompt } from "@/ui/lacks-prompt";
+import { useProposal } from "@/ui/proposal";
 import { callLimitOf, type InboxItem, isAlsoMerged, itemTitle, matterMark, matterWord, policiesOf, proposalOf, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
@@ -44,7 +46,8 @@ const FILLED_IN: readonly Choice["asks"][] = ["payload", "answer", "amount"];
 
 /** One version of a thing that waits: what somebody has to know about it, and what they can do. */
 export function ItemPane(props: ItemPaneProps) {
-  const { item, isBusy, show, outdated, isEmbedded = false, group } = props;
+  const item = useWithoutVainRequest(props.item);
+  const { isBusy, show, outdated, isEmbedded = false, group } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const can = useCan();
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
@@ -214,6 +217,12 @@ export function ItemPane(props: ItemPaneProps) {
       </footer>
     </article>
   );
+}
+
+/** The database refuses a request for changes to an assignment without a prompt. */
+function useWithoutVainRequest(item: InboxItem): InboxItem {
+  const issue = useProposal(proposalOf(item), item.id).data?.proposal.issue;
+  return useLacksPrompt(issue?.assignment_id) ? { ...item, decisions: item.decisions.filter((it) => it !== "revise") } : item;
 }
 
 /** The task that it is about. Nobody approves a task that they have not been shown as it is now. */

@@ -4,6 +4,7 @@ import { isSendKey, useOpen, usePlace } from "@/app";
 import { texts } from "@/texts/assignments";
 import { texts as proposals } from "@/texts/proposals";
 import { Button, Callout, Field, Textarea, useForm, useUnsaved } from "@/ui";
+import { useLacksPrompt } from "@/ui/lacks-prompt";
 import { useLineComments } from "@/ui/line-comments";
 import { hasSeenDiff } from "@/ui/seen-diffs";
 import { type Assignment, effectOfMessage, turnWithDiff, waitingProposal } from "./assignment";
@@ -42,7 +43,8 @@ export function MessageBox({ assignment, review }: { assignment: Assignment; rev
   });
   const isInDrawer = usePlace() === "drawer";
   useUnsaved({ hasText: form.values.message.trim() !== "" && !form.isBusy, shownBy: isInDrawer ? ["open"] : [] });
-  if (!mayAssign || (!can_continue && !form.isChanged)) return null;
+  const lacksPrompt = useLacksPrompt(mayAssign ? id : null);
+  if (!mayAssign || ((!can_continue || lacksPrompt) && !form.isChanged)) return null;
   const hint = [texts.hints[effectOfMessage(assignment)], comments.length > 0 && proposals.sentWithMessage(comments.length)];
   return (
     <div className="mt-1 flex flex-col gap-2">
