@@ -181,3 +181,55 @@ test("the form assigns a script with a condition and a file, without a prompt", 
   assert.equal(sql(`select payload ->> 'only_if', payload ->> 'script' like '%make fix%' from devart.tasks where id = '${id}'`), "test -f go.mod|t");
   assert.equal(sql(`select name from devart_private.files where task_id = '${id}'`), "rules.txt");
 });
+
+test("a form starts a campaign, which takes no request for changes until it has a prompt", async () => {
+  const fill = async (fields) => {
+    for (const [name, text] of Object.entries(fields)) await dialog.locator(`[name=${name}]`).fill(text);
+  };
+  const start = () => dialog.last().getByRole("button", { name: "Start campaign" }).click();
+  const isRefused = (name, text) => dialog.locator(`[name=${name}] + [role=alert]`).getByText(text).waitFor();
+  const question = page.getByRole("dialog", { name: "Start in 1 repository?" });
+  await page.goto("/campaigns");
+  await main.getByRole("button", { name: "New campaign" }).click();
+  await fill({ name: "ioutil", match: "acme/api", except: "acme/typo", script: "make fix", only_if: "node check.js" });
+  await fill({ pr_title: "Run the fixer", pr_body: "Made by a script.", labels: "chore, bots" });
+  await look("new");
+  await start();
+  await isRefused("only_if", /^Only if runs `node`/);
+  await fill({ only_if: "" });
+  await start();
+  await isRefused("except", "acme/typo");
+  await fill({ except: "" });
+  await start();
+  await question.getByRole("button", { name: "Start campaign" }).click();
+  await isRefused("name", "A workflow has this name");
+  await fill({ name: "fixer" });
+  await start();
+  await question.getByText("acme/api.").waitFor();
+  await question.getByRole("button", { name: "Start campaign" }).click();
+  await main.getByRole("heading", { level: 1, name: "fixer" }).waitFor();
+  assert.deepEqual(JSON.parse(sql("select definition #> '{templates,0,assign}' from devart.workflows where name = 'fixer'")), {
+    repositories: { match: ["acme/api"] },
+    script: "make fix",
+    pr_title: "Run the fixer",
+    pr_body: "Made by a script.",
+    labels: ["chore", "bots"],
+  });
+
+  await row("api").getByText("Queued").waitFor();
+  sql("select stage.propose('api')");
+  const changes = main.getByRole("button", { name: "Request changes" });
+  await main.getByRole("button", { name: "Review 1 diff" }).click();
+  await main.getByRole("button", { name: "Reject" }).waitFor();
+  await main.getByRole("region", { name: "Diff", exact: true }).waitFor();
+  await changes.waitFor({ state: "detached" });
+  await page.keyboard.press("Escape");
+  await main.getByRole("button", { name: "Revise" }).click();
+  assert.equal(await dialog.getByLabel("Script", { exact: true }).inputValue(), "make fix");
+  await fill({ prompt: "Fix what the script leaves.", labels: "" });
+  await dialog.getByRole("button", { name: "Save revision" }).click();
+  await dialog.waitFor({ state: "detached" });
+  await main.getByRole("button", { name: "Review 1 diff" }).click();
+  await main.getByRole("button", { name: "Comment on line" }).first().waitFor();
+  await changes.waitFor();
+});

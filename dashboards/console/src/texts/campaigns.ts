@@ -1,5 +1,7 @@
 import { formatCount, formatMoney } from "@/lib/format";
 
+const MOST_NAMED = 20;
+
 const counted = (count: number, one: string, many: string) =>
   `${formatCount(count)} ${count === 1 ? one : many}`;
 const diffs = (count: number) => counted(count, "diff", "diffs");
@@ -8,7 +10,7 @@ export const texts = {
   title: "Campaigns",
   name: "Name",
   noCampaigns: "No campaigns yet",
-  noCampaignsBody: "A campaign makes one change in many repositories. Set a work rule for them. Then assign a prompt or a script with a pattern and a name.",
+  noCampaignsBody: "A campaign makes one change in many repositories. Set a work rule for them. Then choose “New campaign”.",
   diffs: "Diffs",
   openPulls: "Open",
   mergedPulls: "Merged",
@@ -63,6 +65,24 @@ export const texts = {
     stop: "Stop merging",
     stopped: "The order has ended",
     alsoMerges: "A merge order stands, so approving a verified change also merges it",
+  },
+  create: {
+    open: "New campaign",
+    about: "One change in many repositories, with one pull request for each.",
+    action: "Start campaign",
+    nameExample: "round-totals",
+    nameTaken: "A workflow has this name. Choose another, or revise that campaign.",
+    matchExample: "acme/*",
+    matchHint: "Names or patterns, separated by commas.",
+    except: "Except",
+    promptMissing: "Enter a prompt or a script.",
+    budgetHint: "For all repositories together.",
+    unknown: (names: string[]) => `No known repository has the name ${names.join(", ")}.`,
+    noMatch: "No repository matches that has an assignable work rule. Check the patterns, and the rules under Settings.",
+    question: (count: number) => `Start in ${counted(count, "repository", "repositories")}?`,
+    matches: (names: string[]) =>
+      `${names.slice(0, MOST_NAMED).join(", ")}${names.length > MOST_NAMED ? ` and ${formatCount(names.length - MOST_NAMED)} more` : ""}.`,
+    callsAll: "Without a goal, a model is called in each of them.",
   },
   revise: {
     open: "Revise",

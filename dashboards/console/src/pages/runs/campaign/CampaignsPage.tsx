@@ -1,9 +1,12 @@
+import { Plus } from "lucide-react";
+import { useState } from "react";
 import { apiQuery, type Schemas, useQuery } from "@/api";
-import { Page } from "@/app";
+import { Page, useCommands } from "@/app";
 import { fixedList } from "@/live";
 import { texts } from "@/texts/campaigns";
-import { Async, type Column, Count, DataTable, devartCommand, EmptyState, Mark, Money, Time } from "@/ui";
+import { Async, Button, type Column, Count, DataTable, devartCommand, EmptyState, Mark, Money, Time } from "@/ui";
 import { markOfRun } from "./campaign";
+import { CampaignForm } from "./CampaignForm";
 
 type Listed = Schemas["ListedCampaign"] & { id: string };
 
@@ -13,8 +16,16 @@ const POLL_MS = 10_000;
 export default function CampaignsPage() {
   const query = useQuery({ ...apiQuery("/api/campaigns", {}), refetchInterval: POLL_MS });
   const rule = devartCommand("github", "rules", "set", "acme/*", "--event", "work", "--capability", "coding", "--assignable");
+  const [isCreating, setCreating] = useState(false);
+  const create = () => setCreating(true);
+  useCommands([{ title: texts.create.open, keys: "c", needs: "supervisor", run: create }]);
+  const action = (
+    <Button kind="primary" icon={Plus} needs="supervisor" keys="c" onClick={create}>
+      {texts.create.open}
+    </Button>
+  );
   return (
-    <Page title={texts.title}>
+    <Page title={texts.title} actions={action}>
       <Async query={query}>
         {({ items }) => (
           <DataTable
@@ -31,6 +42,7 @@ export default function CampaignsPage() {
           />
         )}
       </Async>
+      {isCreating && <CampaignForm onClose={() => setCreating(false)} />}
     </Page>
   );
 }
