@@ -20,6 +20,7 @@ import { useSearch, useSetSearch } from "@/routing/url";
 import { texts } from "@/texts/ui";
 import { Button, IconButton } from "./button";
 import { Checkbox } from "./choice";
+import { fittingColumns } from "./fitting-columns";
 import { News } from "./news";
 import { EmptyState, ErrorState, Skeleton } from "./states";
 import { useWidth } from "./use-width";
@@ -31,7 +32,7 @@ export interface Column<T> {
   /** As in CSS grids: "120px", "minmax(200px, 1fr)". */
   width: string;
   align?: "right";
-  /** Left out where the table is narrower, in pixels. */
+  /** Left out where the table is narrower, in pixels, or where the columns would not fit. */
   from?: number;
   /** Where it stands on a phone: the row's first line, its second, or nowhere. */
   phone?: "title" | "detail";
@@ -68,7 +69,7 @@ export function DataTable<T extends { id: string }>(props: DataTableProps<T>) {
   const width = useWidth(scroller);
   const isPhone = width < PHONE_WIDTH;
   const shown = useMemo(
-    () => columns.filter((column) => (isPhone ? column.phone : (column.from ?? 0) <= width)),
+    () => (isPhone ? columns.filter((column) => column.phone) : fittingColumns(columns, width)),
     [columns, isPhone, width],
   );
   const { rows, sort, setSort } = useSorted(list, columns);

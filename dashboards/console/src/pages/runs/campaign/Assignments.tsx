@@ -5,7 +5,7 @@ import { texts } from "@/texts/campaigns";
 import { Button, Count, DataTable, EmptyState, idOf, Mark, useSteady } from "@/ui";
 import type { CampaignRow } from "@/ui/campaign";
 import { assignmentState, issueMark } from "@/ui/issue-state";
-import { byState } from "./campaign";
+import { byState, causeOf } from "./campaign";
 import { columnsOf } from "./columns";
 
 interface AssignmentsProps {
@@ -57,14 +57,15 @@ function Rows({ all, rows, bulk }: AssignmentsProps & { rows: readonly CampaignR
   // A row that has left the filter keeps its place under the pointer, with its new state.
   const latest = new Map(all.map((it) => [it.id, it]));
   const shown = placed.map(({ row }) => latest.get(row.id) ?? row);
+  const hasCauses = all.some((it) => causeOf(it).line !== "");
   const hasKeys = all.some((it) => it.key !== all[0]?.key);
   const hasGoals = all.some((it) => it.goal !== null);
   const hasMarks = all.some((it) => !!it.edited_tests || it.changes_workflows);
   const hasDoubts = all.some((it) => it.has_no_new_failures || (it.verification === "passed" && !it.is_verified));
   const hasTests = all.some((it) => it.tests !== null);
   const columns = useMemo(
-    () => columnsOf({ hasKeys, hasGoals, hasMarks, hasDoubts, hasTests }),
-    [hasKeys, hasGoals, hasMarks, hasDoubts, hasTests],
+    () => columnsOf({ hasCauses, hasKeys, hasGoals, hasMarks, hasDoubts, hasTests }),
+    [hasCauses, hasKeys, hasGoals, hasMarks, hasDoubts, hasTests],
   );
   return (
     <div ref={watch} className="-mx-5 flex min-h-[75dvh] grow flex-col [--edge:20px] md:min-h-0">

@@ -16,9 +16,11 @@ interface Contents {
   hasMarks: boolean;
   /** A verdict has more than one word. */
   hasDoubts: boolean;
+  /** A state has a cause beside it. */
+  hasCauses: boolean;
 }
 
-export function columnsOf({ hasKeys, hasGoals, hasTests, hasMarks, hasDoubts }: Contents): Column<CampaignRow>[] {
+export function columnsOf({ hasKeys, hasGoals, hasTests, hasMarks, hasDoubts, hasCauses }: Contents): Column<CampaignRow>[] {
   const columns: Column<CampaignRow>[] = [
     {
       id: "repository",
@@ -35,7 +37,7 @@ export function columnsOf({ hasKeys, hasGoals, hasTests, hasMarks, hasDoubts }: 
     {
       id: "state",
       header: texts.state,
-      width: "minmax(160px, 3fr)",
+      width: `minmax(${hasCauses ? 260 : 160}px, 3fr)`,
       phone: "detail",
       cell: (it) => <State row={it} />,
     },
@@ -147,7 +149,7 @@ function State({ row }: { row: CampaignRow }) {
         </span>
       )}
       {line && (
-        <span title={spelledOut(whole)} className={cx("ml-2 truncate text-muted", row.verification && "max-sm:hidden")}>
+        <span title={spelledOut(whole)} className={cx("ml-2 line-clamp-2 leading-4 wrap-anywhere whitespace-normal text-muted max-sm:line-clamp-1", row.verification && "max-sm:hidden")}>
           {spelledOut(line)}
         </span>
       )}
