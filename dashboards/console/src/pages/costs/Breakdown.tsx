@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { EntityLink } from "@/app";
+import { EntityLink, useNames } from "@/app";
 import type { Period } from "@/lib/periods";
 import { unitWords } from "@/lib/units";
 import { useList } from "@/live";
@@ -140,7 +140,12 @@ function nameOf(by: Group, usage: Usage): ReactNode {
   if (!id) return name ?? nobody;
   return (
     <EntityLink kind={by} id={id}>
-      {name}
+      {by === "workflow" ? <Version id={id} name={name} /> : name}
     </EntityLink>
   );
+}
+
+/** Each version of a workflow has a row of its own. */
+function Version({ id, name }: { id: string; name: ReactNode }) {
+  return useNames("workflow").get(id) ?? name;
 }
