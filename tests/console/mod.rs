@@ -92,6 +92,7 @@ long_files! {
     a_prompt_is_assigned_approved_and_continued: "assignments.test.mjs"
     a_campaigns_diffs_are_reviewed_by_keyboard: "campaigns.test.mjs"
     nobody_approves_what_a_second_user_has_changed: "two_approvers.test.mjs"
+    text_that_misses_its_box_writes_nothing: "typing.test.mjs"
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
     an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"
