@@ -8915,6 +8915,180 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1320_merges.sql', '5a8068b1df07aa2cdedcdc1bea39cae737de7d6e8e19a1c6bb9f7268dc327869');
 commit;
 
+-- ---- sql/incremental/1401_general_tasks.sql ----
+
+begin;
+-- An agent with capabilities takes tasks that require none only if its heartbeat asks for them.
+
+set local role devart_owner;
+-- The trigger still has the earlier rule, and would undo the update.
+drop trigger if exists agents_note_general_tasks on devart.agents;
+
+update devart.agents a set takes_general_tasks = false
+where a.takes_general_tasks and a.capabilities <> '{}'
+  and a.detail -> 'takes_general_tasks' is distinct from 'true';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1401_general_tasks.sql', '076df87d2821e1f43087e30821c114084bf5a2ee19171ecf52dbf03d98a9425b');
+commit;
+
+-- ---- sql/incremental/1410_kept_slots.sql ----
+
+begin;
+-- The slots of attempts that have been ended, and whose agents may still be working. Such a row of
+-- key_queue has the attempt's sealed lease token as its task_id, so the task can queue behind it.
+
+set local role devart_owner;
+
+alter table devart_private.key_queue
+    add column stopping_task_id uuid, add column kept_until timestamptz;
+create index key_queue_kept_idx on devart_private.key_queue (kept_until)
+    where kept_until is not null;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1410_kept_slots.sql', '14727c3998a62a9c4779addd2745f02211df4b42203fb4ddaa4c956697e3d5a8');
+commit;
+
+-- ---- sql/incremental/1411_latest_decisions.sql ----
+
+begin;
+-- When each stop, and each Telegram user's link, was last decided about. A chat command that was
+-- sent earlier is refused.
+
+set local role devart_owner;
+
+create table devart_private.latest_decisions (
+    subject text primary key,
+    decided_at timestamptz not null
+);
+create index latest_decisions_age_idx on devart_private.latest_decisions (decided_at);
+
+insert into devart_private.latest_decisions
+select concat_ws(' ', 'stop', s ->> 'scope', coalesce(s ->> 'scope_id', s ->> 'project_id')),
+    max(l.at)
+from devart.audit_log l, coalesce(l.after, l.before) s
+where l.table_name = 'stops' and l.at > now() - interval '3 days'
+group by 1;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1411_latest_decisions.sql', 'a985e148f19013ec73b92df9d4c12e9b8d3cf5baec358245ca32ea677236ecc8');
+commit;
+
+-- ---- sql/incremental/1412_erasure_subjects.sql ----
+
+begin;
+-- A salted digest of an erasure's customer or tag, by which recovery recognizes its repetition. For
+-- such an erasure, undone_erasures.subject_id has this digest.
+
+set local role devart_owner;
+
+alter table devart_private.erasures add column tag_digest uuid;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1412_erasure_subjects.sql', 'aae82856fa7320ab4021ad5870da76f80aacba8f009b3e04f4a65951741c8d7d');
+commit;
+
+-- ---- sql/incremental/1413_upload_owners.sql ----
+
+begin;
+-- A file or store has one owner, even if the first calls of two projects end at the same time.
+
+set local role devart_owner;
+
+-- Whether the project owns the object because it used it first.
+alter table devart_private.provider_objects
+    add column is_first_use boolean not null default false;
+create unique index provider_objects_first_use_idx on devart_private.provider_objects (digest)
+    where is_first_use;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1413_upload_owners.sql', 'fbfd409fb78fd11d6442e27290e549698a61a31e3eb46ede74574605925a75a5');
+commit;
+
+-- ---- sql/incremental/1420_workspace_secrets.sql ----
+
+begin;
+-- The runner masks its secrets in a workspace's archives.
+
+-- The key with which the runner encrypts the masked values. Only an attempt of the task gets it.
+alter table devart_private.workspaces add column secrets_key uuid;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1420_workspace_secrets.sql', '69236946d5a2805919d4fae6a076f03a95304c8b75a9521389d1d5b9c667245d');
+commit;
+
+-- ---- sql/incremental/1430_pending_roles.sql ----
+
+begin;
+-- The role of an invitation moves to pending_members, which holds every role of a pending user.
+
+set local role devart_owner;
+
+create index pending_members_email_idx on devart_private.pending_members (email);
+
+-- Roles end with their invitation. Only the audit log knows of the expired invitations that are
+-- already deleted. With passwords off, a pending member needs no invitation.
+delete from devart_private.pending_members m
+using (
+    select l.before ->> 'email' as email, max(l.id) as id from devart.audit_log l
+    where l.table_name = 'invitations' and l.action <> 'insert'
+      and (l.before ->> 'expires_at')::timestamptz <= l.at
+    group by 1
+) expired
+where m.email = expired.email
+  and not exists (
+      select from devart.audit_log l
+      where l.table_name = 'pending_members' and l.row_id = m.email and l.id > expired.id
+        and l.project_id = m.project_id)
+  -- A later invitation lists the role under Users.
+  and not exists (select from devart_private.invitations i where i.email = m.email)
+  and not exists (
+      select from devart.system_settings s
+      where s.key = 'password_sign_in' and s.value::jsonb = 'false');
+
+-- A role that a former admin added grants nothing, and must not displace the invitation's.
+delete from devart_private.pending_members m
+where m.project_id = '00000000-0000-0000-0000-000000000001' and m.added_by is not null
+  and not exists (
+      select from devart.user_roles r
+      where r.user_id = m.added_by and r.role = 'admin'
+        and not exists (select from devart_private.suspended_users s where s.user_id = r.user_id));
+
+-- Of two roles, the lower one stays. The enum begins with the highest role.
+insert into devart_private.pending_members as m (project_id, email, role, added_by)
+select '00000000-0000-0000-0000-000000000001', i.email, i.role, i.invited_by
+from devart_private.invitations i
+where i.role is not null and i.expires_at > now()
+  -- The role of an unconfirmed account takes precedence over its invitation's.
+  and not exists (
+      select from auth.users u join devart.user_roles r on r.user_id = u.id
+      where lower(u.email) = i.email)
+on conflict (project_id, email) do update set role = excluded.role, added_by = excluded.added_by
+    where excluded.role > m.role;
+
+alter table devart_private.invitations drop column role;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1430_pending_roles.sql', '96ddc009c29737a9ab079becb133502220475340c9627e4eaef316be4e7e31a5');
+commit;
+
+-- ---- sql/incremental/1440_removed_models.sql ----
+
+begin;
+-- The services that removed models have left. add_model takes over no other service.
+
+set local role devart_owner;
+
+create table devart_private.removed_models (
+    id uuid primary key constraint removed_models_id_fkey
+        references devart.service_registry (id) on delete cascade
+);
+
+-- Earlier versions left a disabled, shared service with the model's prices.
+insert into devart_private.removed_models (id)
+select s.id from devart.service_registry s
+where s.shared and s.status = 'DISABLED'
+  and s.id not in (
+      select m.id from devart.models m union all select t.id from devart.tool_servers t)
+  and exists (
+      select from devart.service_prices p where p.service_id = s.id and p.unit = 'output_token');
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1440_removed_models.sql', 'dc5a9f3037b6a046c817b6368045cd4529117fe52ae459d9ac9e63829a15ca46');
+commit;
+
 -- ---- sql/incremental/1300_obsolete.drops.sql ----
 
 begin;
@@ -9404,6 +9578,36 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1330_equal_changes.drops.sql', '6a0ee7b04b8e5c9ddd9e6cf099b52be3b96cf917fcd723b9cc2d90a0c3ac0d14');
 commit;
 
+-- ---- sql/incremental/1400_approval_use.drops.sql ----
+
+begin;
+-- consume_approval has the argument completes.
+
+drop function if exists devart.consume_approval(uuid, bytea);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1400_approval_use.drops.sql', '0492d1d845a04612a7266ea5494dd1febf6d8d5dc034cc8ab99da68978eb00d4');
+commit;
+
+-- ---- sql/incremental/1402_general_queues.drops.sql ----
+
+begin;
+-- queues_of knows whether the agent takes general tasks.
+
+drop function if exists devart_private.queues_of(uuid, text[]);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1402_general_queues.drops.sql', '267cb26067171dde5e3833b2eba4542b2bf1636ba34e4130c8dab56fc1fc6cdc');
+commit;
+
+-- ---- sql/incremental/1439_pending_roles.drops.sql ----
+
+begin;
+-- role_of_domain replaces it.
+
+drop function if exists devart_private.role_of_newcomer(text);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1439_pending_roles.drops.sql', 'f0065d40bd17fe1e4a1013f55c40a4fef70f67aeb64f83bfb8e3edac25392fc2');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -9813,41 +10017,124 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/access/pending_roles.sql ----
+
+begin;
+-- The roles that wait for an address to be confirmed. pending_members holds all of them, including
+-- the role in "default". An invitation only lets the address create an account, and the roles of an
+-- invited address end with its invitation. An invitation is locked before its roles.
+
+-- The pending roles that count. The user who added a role must still be an admin, or else a removed
+-- admin could return through a second address.
+create or replace function devart_private.pending_roles(p_email text default null)
+returns setof devart_private.pending_members language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select m.* from devart_private.pending_members m
+    where (p_email is null or m.email = lower(p_email))
+      and (m.added_by is null or devart_private.role_in(m.project_id, m.added_by) = 'admin')
+      and not exists (
+          select from devart_private.invitations i
+          where i.email = m.email and i.expires_at <= now())
+$$;
+
+create or replace function devart_private.end_roles_of_invitation()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.pending_members m where m.email = old.email;
+    return null;
+end
+$$;
+create or replace trigger invitations_end_roles after delete on devart_private.invitations
+    for each row execute function devart_private.end_roles_of_invitation();
+
+-- Locks an address's invitation, and deletes what has lapsed, so that a change cannot revive it.
+create or replace function devart_private.lock_pending_user(p_email text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select from devart_private.invitations i where i.email = lower(p_email) for update;
+    delete from devart_private.invitations i
+    where i.email = lower(p_email) and i.expires_at <= now();
+    delete from devart_private.pending_members m
+    where m.email = lower(p_email)
+      and m.project_id not in (select r.project_id from devart_private.pending_roles(p_email) r);
+$$;
+
+-- Deletes an address's invitation with its roles and links. Returns whether there was one.
+create or replace function devart_private.withdraw_invitation(p_email text)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.invitations i where i.email = lower(p_email);
+    if not found then
+        return false;
+    end if;
+    delete from devart_private.mailed_links l
+    where l.email = lower(p_email) and l.purpose = 'invite';
+    return true;
+end
+$$;
+
+-- Sets a pending role. The caller has called lock_pending_user.
+create or replace function devart_private.put_pending_role(
+    p_project_id uuid, p_email text, p_role devart.app_role
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.pending_members (project_id, email, role, added_by)
+    values (p_project_id, lower(p_email), p_role, devart.my_user_id())
+    on conflict (project_id, email) do update set role = excluded.role, added_by = excluded.added_by
+$$;
+
+-- Removes a pending role, and returns whether there was one. The invitation ends with its last
+-- role, because its link would still create an account, which new_user_domains can give a role.
+create or replace function devart_private.remove_pending_role(p_project_id uuid, p_email text)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart_private.invitations i where i.email = lower(p_email) for update;
+    delete from devart_private.pending_members m
+    where m.project_id = p_project_id and m.email = lower(p_email);
+    if not found then
+        return false;
+    elsif not exists (select from devart_private.pending_roles(p_email)) then
+        perform devart_private.withdraw_invitation(p_email);
+    end if;
+    return true;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/access/accounts.sql ----
 
 begin;
 -- User accounts: the role that a new account gets, and the functions that operators manage accounts
 -- with. Sign-in is in sessions.sql and sign_in_links.sql.
 
--- Returns the role for a user whose email address was just confirmed: the role of their invitation,
--- which this deletes, or else new_user_role if the domain is in new_user_domains. Otherwise null.
-create or replace function devart_private.role_of_newcomer(p_email text)
-returns devart.app_role language plpgsql
+-- Returns new_user_role if the address's domain is in new_user_domains, and otherwise null.
+create or replace function devart_private.role_of_domain(p_email text)
+returns devart.app_role language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_role devart.app_role;
     -- Split at the last @, because the local part can contain one too.
     v_domain text := lower(substring(p_email from '[^@]*$'));
 begin
-    delete from devart_private.invitations i
-    where i.email = lower(p_email) and i.expires_at > now()
-    returning i.role into v_role;
-    if v_role is null and devart_private.setting('new_user_domains') ? v_domain then
-        -- Ignore a value that is 'admin' or not a role. A direct write to the setting could store
-        -- one.
-        select r into v_role from unnest(enum_range(null::devart.app_role)) r
-        where r <> 'admin' and to_jsonb(r) = devart_private.setting('new_user_role');
-    end if;
-    return v_role;
+    -- Ignore a value that is 'admin' or not a role. A direct write to the setting could store one.
+    return (
+        select r from unnest(enum_range(null::devart.app_role)) r
+        where r <> 'admin' and to_jsonb(r) = devart_private.setting('new_user_role')
+          and devart_private.setting('new_user_domains') ? v_domain);
 end
 $$;
 
+-- A pending role (admit_pending_member) takes precedence over the domain's.
 create or replace function devart_private.handle_new_user()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     insert into devart.user_roles (user_id, role)
-    select new.id, r from devart_private.role_of_newcomer(new.email) r where r is not null
+    select new.id, r from devart_private.role_of_domain(new.email) r where r is not null
     on conflict do nothing;
     -- Invalidate the other links that would have created this account. A transaction that is using
     -- one of them waits for this one, so skip locked rows.
@@ -10003,17 +10290,17 @@ begin
         perform devart_private.replace_password(v_user_id, put_user.encrypted_password);
     end if;
     -- app_role is null for a member of another project, whose installation role is unchanged.
-    insert into devart.user_roles as r (user_id, role)
-    select v_user_id, put_user.app_role where put_user.app_role is not null
-    on conflict (user_id) do update set role = excluded.role, from_group = false
-        where r.role <> excluded.role or r.from_group;
+    if put_user.app_role is not null then
+        perform devart_private.give_role(v_user_id, put_user.app_role);
+    end if;
     return v_user_id;
 end
 $$;
 
--- Invites a user with this role. Replaces an earlier invitation, and any pending sign-up links for
--- the address. token_sha256 is the hash of the emailed link's token, or null for no link (Supabase
--- Auth sends its own).
+-- Invites a user with this role in "default", or with none there. Renews an invitation that is
+-- still valid, which keeps its roles in other projects, and replaces any pending links for the
+-- address. token_sha256 is the hash of the emailed link's token, or null for no link (Supabase Auth
+-- sends its own).
 -- Errors: 23505 there is an account with this address.
 create or replace function devart_private.invite_user(
     email text, app_role devart.app_role, token_sha256 bytea default null
@@ -10023,15 +10310,26 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_expires_at timestamptz := now() + interval '7 days';
 begin
+    perform devart_private.lock_pending_user(invite_user.email);
     if devart_private.user_of(invite_user.email) is not null then
         perform devart_private.refuse_argument(
             'email', 'An account with this email address already exists.', '23505');
     end if;
-    insert into devart_private.invitations (email, role, expires_at, invited_by)
-    values (lower(invite_user.email), invite_user.app_role, v_expires_at, devart.my_user_id())
+    insert into devart_private.invitations (email, expires_at, invited_by)
+    values (lower(invite_user.email), v_expires_at, devart.my_user_id())
     on conflict on constraint invitations_pkey do update
-        set role = excluded.role, created_at = now(), expires_at = excluded.expires_at,
-            invited_by = excluded.invited_by;
+        set created_at = now(), expires_at = excluded.expires_at, invited_by = excluded.invited_by;
+    if invite_user.app_role is null then
+        delete from devart_private.pending_members m
+        where m.project_id = devart.default_project() and m.email = lower(invite_user.email);
+    elsif not exists (
+        -- An unchanged role still depends on the admin who chose it, not on the one who resends it.
+        select from devart_private.pending_roles(invite_user.email) m
+        where m.project_id = devart.default_project() and m.role = invite_user.app_role
+    ) then
+        perform devart_private.put_pending_role(
+            devart.default_project(), invite_user.email, invite_user.app_role);
+    end if;
     delete from devart_private.mailed_links l
     where l.email = lower(invite_user.email) and l.user_id is null;
     if invite_user.token_sha256 is not null then
@@ -10047,6 +10345,9 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.lock_user(p_user_id);
+    -- The pending role of an unconfirmed account would replace this one at the confirmation.
+    perform devart_private.remove_pending_role(devart.default_project(), u.email)
+    from auth.users u where u.id = p_user_id;
     if p_role is null then
         delete from devart.user_roles r where r.user_id = p_user_id;
     else
@@ -10057,47 +10358,57 @@ begin
 end
 $$;
 
--- Sets the role of an account or an invitation. A null role removes an account's role.
--- Errors: P0002 no account or invitation has this address.
+-- Sets the role in "default" of an account or a pending user. A null role removes it.
+-- Errors: P0002 the address has no account, invitation or pending role there.
 create or replace function devart_private.set_user_role(email text, app_role devart.app_role)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_user_id uuid := devart_private.user_of(set_user_role.email);
+    v_user_id uuid;
+    v_is_known boolean;
 begin
+    perform devart_private.lock_pending_user(set_user_role.email);
+    v_user_id := devart_private.user_of(set_user_role.email);
     if v_user_id is not null then
         perform devart_private.give_role(v_user_id, set_user_role.app_role);
         return;
     end if;
-    update devart_private.invitations i
-    set role = set_user_role.app_role, invited_by = devart.my_user_id()
+    update devart_private.invitations i set invited_by = devart.my_user_id()
     where i.email = lower(set_user_role.email) and set_user_role.app_role is not null;
-    if not found then
+    v_is_known := found or exists (
+        select from devart_private.pending_roles(set_user_role.email) m
+        where m.project_id = devart.default_project());
+    if not v_is_known then
         perform devart_private.refuse_argument(
             'email', 'No account has this email address.', 'P0002');
+    elsif set_user_role.app_role is null then
+        perform devart_private.remove_pending_role(devart.default_project(), set_user_role.email);
+    else
+        perform devart_private.put_pending_role(
+            devart.default_project(), set_user_role.email, set_user_role.app_role);
     end if;
 end
 $$;
 
 -- Deletes the account with this address, any invitation to the address, and the roles in projects
 -- that wait for it.
--- Errors: P0002 no account or invitation has this address.
+-- Errors: P0002 the address has none of them.
 create or replace function devart_private.remove_user(email text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_user_id uuid := devart_private.user_of(remove_user.email);
-    v_withdrawn int;
+    v_is_pending boolean;
 begin
     if v_user_id is not null then
         perform devart_private.require_own_accounts();
         delete from auth.users u where u.id = v_user_id;
     end if;
-    delete from devart_private.invitations i where i.email = lower(remove_user.email);
-    get diagnostics v_withdrawn = row_count;
+    v_is_pending := devart_private.withdraw_invitation(remove_user.email);
     delete from devart_private.pending_members m where m.email = lower(remove_user.email);
+    v_is_pending := v_is_pending or found;
     delete from devart_private.mailed_links l where l.email = lower(remove_user.email);
-    if v_user_id is null and v_withdrawn = 0 then
+    if v_user_id is null and not v_is_pending then
         perform devart_private.refuse_argument(
             'email', 'No account has this email address.', 'P0002');
     end if;
@@ -10128,8 +10439,11 @@ set search_path = pg_catalog, pg_temp as $$
         select 'Telegram' from devart_private.telegram_links l where l.user_id = u.id)
     from auth.users u left join devart.user_roles r on r.user_id = u.id
     union all
-    select i.id, i.email, i.role, null, i.expires_at, '{}'
-    from devart_private.invitations i where i.expires_at > now()
+    select i.id, i.email, m.role, null, i.expires_at, '{}'
+    from devart_private.invitations i
+    left join devart_private.pending_roles() m
+        on m.email = i.email and m.project_id = devart.default_project()
+    where i.expires_at > now()
     order by 2
 $$;
 
@@ -11005,8 +11319,7 @@ begin
             select from devart_private.invitations i
             where i.email = lower(sign_in_by_github.email) and i.expires_at > now()
             union all
-            select from devart_private.pending_members m
-            where m.email = lower(sign_in_by_github.email)
+            select from devart_private.pending_roles(sign_in_by_github.email)
         ) then
             return 'signup_disabled';
         end if;
@@ -11754,53 +12067,6 @@ begin
 end
 $$;
 
--- Lists the active keys that a user may know because they issued them, directly or through a
--- service account. Used when a role is removed: service account keys are capped by the issuer's
--- role, but agent keys keep working. Locks the user, who cannot issue more keys until the
--- transaction ends. holder is the name of the service account, agent or application. is_agents is
--- true for any key that keeps working, including an application's gateway key.
-create or replace function devart_private.keys_given_out_by(email text)
-returns table (is_agents boolean, holder text, key_id text)
-language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_person uuid := devart_private.user_of(keys_given_out_by.email);
-    v_actors text[];
-begin
-    perform devart_private.lock_user(v_person);
-    v_actors := array(
-        select 'user:' || v_person
-        union all
-        select 'service:' || b.account_id
-        from devart_private.people_behind_scripts b where b.user_id = v_person);
-    return query
-    -- A key that another admin has adopted keeps working, as an agent's does.
-    select k.issued_by is distinct from v_person, a.name, k.key_id
-    from devart_private.service_account_keys k join devart.service_accounts a on a.id = k.account_id
-    where (k.issued_by = v_person or exists (
-            select from devart.audit_log l
-            where l.table_name = 'service_account_keys' and l.row_id = k.key_id
-              and l.before ->> 'issued_by' = v_person::text))
-      and k.revoked_at is null and coalesce(k.expires_at > now(), true)
-    union all
-    select true, a.name, k.key_id
-    from devart_private.agent_api_keys k join devart.agents a on a.id = k.agent_id
-    join devart.audit_log l
-        on l.table_name = 'agent_api_keys' and l.row_id = k.key_id and l.action = 'insert'
-    where k.revoked_at is null and coalesce(k.expires_at > now(), true)
-      and l.actor = any (v_actors)
-    union all
-    select true, concat(k.name, ' in ' || nullif(p.name, 'default')), k.prefix
-    from devart.gateway_keys k join devart.projects p on p.id = k.project_id
-    -- Find the audit entry of the creation or rotation that revealed the current secret.
-    join devart.audit_log l on l.table_name = 'gateway_keys' and l.row_id = k.id::text
-        and l.after ->> 'prefix' = k.prefix and (l.before ->> 'prefix') is distinct from k.prefix
-    where k.user_id is null and k.revoked_at is null and coalesce(k.expires_at > now(), true)
-      and l.actor = any (v_actors)
-    order by 1, 2, 3;
-end
-$$;
-
 -- The account that presents this key, or null when the key is unknown, wrong, expired or revoked.
 create or replace function devart_private.authenticate_service_key(key_id text, key_sha256 bytea)
 returns uuid language sql stable security definer
@@ -11810,6 +12076,115 @@ set search_path = pg_catalog, pg_temp as $$
       and devart.constant_time_equals(k.key_sha256, authenticate_service_key.key_sha256)
       and k.revoked_at is null
       and coalesce(k.expires_at > now(), true)
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/access/issued_keys.sql ----
+
+begin;
+-- The keys that users have seen, and which of them should be rotated.
+
+-- The active keys that a user may know because they issued them, directly or through a service
+-- account. A null p_user_id stands for all users. least_role is the role needed to issue the key.
+-- keeps_working is false for a key that the user's role caps.
+create or replace function devart_private.issued_keys(p_user_id uuid)
+returns table (
+    user_id uuid, project_id uuid, kind text, holder text, key_id text,
+    least_role devart.app_role, keeps_working boolean
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with service_keys as (
+        select i.user_id, k.account_id, k.key_id, k.issued_by,
+            coalesce(least(k.revoked_at, k.expires_at), 'infinity') as ends_at
+        from devart_private.service_account_keys k, lateral (
+            select k.issued_by
+            union
+            -- The issuers from before an adoption.
+            select (l.before ->> 'issued_by')::uuid from devart.audit_log l
+            where l.table_name = 'service_account_keys' and l.row_id = k.key_id
+        ) i (user_id)
+        where i.user_id is not null
+    ), other_keys as (
+        select a.project_id, 'agent' as kind, a.name::text as holder, k.key_id,
+            'supervisor'::devart.app_role as least_role, l.actor, l.at
+        from devart_private.agent_api_keys k join devart.agents a on a.id = k.agent_id
+        join devart.audit_log l
+            on l.table_name = 'agent_api_keys' and l.row_id = k.key_id and l.action = 'insert'
+        where k.revoked_at is null and coalesce(k.expires_at > now(), true)
+        union all
+        select k.project_id, 'application', k.name, k.prefix, 'admin', l.actor, l.at
+        from devart.gateway_keys k
+        -- Find the audit entry of the creation or rotation that revealed the current secret.
+        join devart.audit_log l on l.table_name = 'gateway_keys' and l.row_id = k.id::text
+            and l.after ->> 'prefix' = k.prefix
+            and (l.before ->> 'prefix') is distinct from k.prefix
+        where k.user_id is null and k.revoked_at is null and coalesce(k.expires_at > now(), true)
+    ), actors as (
+        select distinct k.actor, substr(k.actor, 6)::uuid as user_id,
+            'infinity'::timestamptz as ends_at
+        from other_keys k where k.actor ^@ 'user:'
+        union all
+        -- A user can act as a service account until the keys that they have seen end. Those of a
+        -- deleted account are unknown.
+        select 'service:' || b.account_id, b.user_id, coalesce(max(k.ends_at), 'infinity')
+        from devart_private.people_behind_scripts b
+        left join service_keys k on k.account_id = b.account_id and k.user_id = b.user_id
+        group by b.account_id, b.user_id
+    )
+    select * from (
+        -- The enum begins with the highest role.
+        select k.user_id, a.project_id, 'service_account', a.name::text, k.key_id,
+            least(a.role, 'supervisor'), k.issued_by is distinct from k.user_id
+        from service_keys k join devart.service_accounts a on a.id = k.account_id
+        where k.ends_at > now()
+        union all
+        select a.user_id, k.project_id, k.kind, k.holder, k.key_id, k.least_role, true
+        from other_keys k join actors a on a.actor = k.actor and k.at <= a.ends_at
+    ) issued
+    where p_user_id is null or issued.user_id = p_user_id
+$$;
+
+-- Lists the keys that the user with this address may know (see issued_keys). Locks the user, who
+-- cannot issue more keys until the transaction ends. holder is the name of the service account,
+-- agent or application. is_agents is true for any key that keeps working.
+create or replace function devart_private.keys_given_out_by(email text)
+returns table (is_agents boolean, holder text, key_id text)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.user_of(keys_given_out_by.email);
+begin
+    perform devart_private.lock_user(v_user_id);
+    return query
+    select k.keeps_working, concat(k.holder, case
+        when k.kind = 'application' then ' in ' || nullif(p.name, 'default') end), k.key_id
+    from devart_private.issued_keys(v_user_id) k join devart.projects p on p.id = k.project_id
+    where v_user_id is not null
+    order by 1, 2, 3;
+end
+$$;
+
+-- Lists the active keys whose issuer has lost the role needed to issue them. It stores nothing, so
+-- it covers every way to lose a role, and a key stays listed until it is rotated or revoked. Admins
+-- of the installation get all projects, and a project's admins the current one.
+-- Errors: 42501.
+create or replace function devart.keys_to_rotate()
+returns table (project text, kind text, holder text, key_id text, user_id uuid, issued_by text)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+begin
+    perform devart_private.require_admin('people');
+    return query
+    select p.name::text, k.kind, k.holder, k.key_id, k.user_id,
+        devart_private.audit_label('user', k.user_id::text)
+    from devart_private.issued_keys(null) k join devart.projects p on p.id = k.project_id
+    where ((select not devart_private.is_api_caller() or devart.may_administer())
+           or p.id = (select devart.current_project()))
+      and (devart_private.role_in(k.project_id, k.user_id) <= k.least_role) is not true
+    order by 1, 2, 3, 4, 5;
+end
 $$;
 reset role;
 commit;
@@ -11925,7 +12300,8 @@ begin
     perform devart_private.require_admin_of(null);
     perform devart_private.check_email(invite_user.email);
     if invite_user.role is null and not exists (
-        select from devart_private.pending_members m where m.email = lower(invite_user.email)
+        select from devart_private.pending_roles(invite_user.email) m
+        where m.project_id <> devart.default_project()
     ) then
         perform devart_private.refuse_argument('role', 'must be given');
     end if;
@@ -11936,18 +12312,15 @@ begin
 end
 $$;
 
--- Withdraws a user's invitations, with their links and the roles in projects that the user added.
+-- Withdraws a user's invitations, and the pending roles in "default" that they chose.
 create or replace function devart_private.withdraw_invitations_of(p_user_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    with withdrawn as (
-        delete from devart_private.invitations i where i.invited_by = p_user_id returning i.email
-    ), roles as (
-        delete from devart_private.pending_members m using withdrawn w
-        where m.email = w.email and m.added_by = p_user_id
-    )
-    delete from devart_private.mailed_links l using withdrawn w
-    where l.email = w.email and l.purpose = 'invite'
+    select devart_private.withdraw_invitation(i.email)
+    from devart_private.invitations i where i.invited_by = p_user_id for update;
+    select devart_private.remove_pending_role(m.project_id, m.email)
+    from devart_private.pending_members m
+    where m.added_by = p_user_id and m.project_id = devart.default_project();
 $$;
 
 -- Withdraws the invitations of a user who loses the admin role. Otherwise they could regain it
@@ -12415,6 +12788,7 @@ begin
     perform devart_private.lock_own_account();
     v_project_id := devart_private.project_to_manage(project, 'admin');
     perform devart_private.check_email(email);
+    perform devart_private.lock_pending_user(email);
     select u.id into v_user_id from auth.users u
     where u.id = (select devart_private.user_of(email)) and u.email_confirmed_at is not null;
     if v_user_id = devart.my_user_id() then
@@ -12433,14 +12807,10 @@ begin
         perform devart_private.put_member(v_project_id, v_user_id, role);
         return false;
     elsif role is not null then
-        insert into devart_private.pending_members
-        values (v_project_id, lower(email), role, devart.my_user_id())
-        on conflict on constraint pending_members_pkey do update
-            set role = excluded.role, added_by = excluded.added_by;
+        perform devart_private.put_pending_role(v_project_id, email, role);
         return true;
     elsif v_user_id is null then
-        delete from devart_private.pending_members m
-        where m.project_id = v_project_id and m.email = lower(email);
+        perform where devart_private.remove_pending_role(v_project_id, email);
     elsif v_project_id = devart.default_project() then
         delete from devart.user_roles r where r.user_id = v_user_id;
     else
@@ -12473,22 +12843,20 @@ begin
 end
 $$;
 
--- A pending membership counts only while the user who added it is an admin. Otherwise a removed
--- admin could return through a second address.
+-- Turns the pending roles of a confirmed address into memberships, and deletes its invitation.
 create or replace function devart_private.admit_pending_member()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_pending devart_private.pending_members;
 begin
+    perform devart_private.lock_pending_user(new.email);
     for v_pending in
         delete from devart_private.pending_members m where m.email = lower(new.email) returning m.*
     loop
-        if v_pending.added_by is null
-           or devart_private.role_in(v_pending.project_id, v_pending.added_by) = 'admin' then
-            perform devart_private.put_member(v_pending.project_id, new.id, v_pending.role);
-        end if;
+        perform devart_private.put_member(v_pending.project_id, new.id, v_pending.role);
     end loop;
+    delete from devart_private.invitations i where i.email = lower(new.email);
     return null;
 end
 $$;
@@ -12517,7 +12885,7 @@ begin
         where m.project_id = v_project_id
     ) a join auth.users u on u.id = a.user_id
     union all
-    select null, m.email, m.role, false from devart_private.pending_members m
+    select null, m.email, m.role, false from devart_private.pending_roles() m
     where m.project_id = v_project_id
     order by 2;
 end
@@ -12814,6 +13182,14 @@ begin
     if p_entry.actor ~ '^role:(authenticator$|devart_bridge_)' then
         if p_entry.table_name in ('slack_links', 'telegram_links') then
             return devart_private.actor_name('user:' || coalesce(v_row ->> 'user_id', ''));
+        elsif p_entry.table_name = 'pending_members' and exists (
+            -- The role ended with its invitation, whose entry comes just before.
+            select from devart.audit_log l
+            where l.at between p_entry.at - interval '10 seconds' and p_entry.at
+              and l.table_name = 'invitations' and l.before ->> 'email' = p_entry.row_id
+              and l.actor = p_entry.actor and (l.before ->> 'expires_at')::timestamptz <= l.at
+        ) then
+            return devart_private.actor_name(p_entry.actor);
         elsif p_entry.table_name in ('user_roles', 'project_members', 'pending_members')
            or p_entry.table_name = 'invitations'
               and (v_row ->> 'expires_at')::timestamptz > p_entry.at then
@@ -15407,6 +15783,7 @@ declare
     v_key_id uuid := coalesce(v_start, '00000000-0000-0000-0000-000000000000');
     v_any_pause boolean := exists (
         select from devart.stops s where s.scope in ('service', 'run', 'task'));
+    v_freed int := devart_private.free_expired_slots(p_limit);
     v_restored int := devart_private.restore_resumed_tasks(p_limit);
     v_count int := 0;
 begin
@@ -15421,7 +15798,7 @@ begin
     if v_key_id is distinct from v_start then
         update devart_private.maintenance m set keys_checked_to = v_key_id where m.only_row;
     end if;
-    return v_restored + v_count;
+    return v_freed + v_restored + v_count;
 end
 $$;
 reset role;
@@ -17322,6 +17699,154 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/tasks/kept_slots.sql ----
+
+begin;
+-- Keeps the slot of an attempt that somebody other than its agent ends, until the agent has stopped
+-- or the lease would have expired (docs/design/concurrency-keys.md).
+
+-- Keeps a locked task's slot for the attempt with this sealed token. The extension calls it for a
+-- cancellation and for a direct update.
+create or replace function devart_private.keep_slot(
+    p_task_id uuid, p_sealed_token uuid, p_until timestamptz
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    insert into devart_private.key_queue (
+        task_id, key_id, ready_at, priority, concurrency_limit, lane_id, is_parked,
+        stopping_task_id, kept_until)
+    select p_sealed_token, devart_private.concurrency_key_id(t.project_id, t.concurrency_key),
+        t.ready_at, t.priority, coalesce(t.concurrency_limit, 1), 0, false, t.id, p_until
+    from devart.tasks t
+    where t.id = p_task_id and t.concurrency_key is not null and p_until > now()
+    on conflict do nothing;
+end
+$$;
+
+-- Call this before taking locked tasks from their agents other than by cancelling them.
+create or replace function devart_private.keep_slots(p_task_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.keep_slot(t.id, t.lease_token, t.lease_expires_at)
+    from devart.tasks t
+    where t.id = any (p_task_ids) and t.status = 'IN_PROGRESS' and t.concurrency_key is not null;
+end
+$$;
+
+-- Frees the kept slots of these sealed tokens, unless another transaction does. Returns how many.
+create or replace function devart_private.free_kept_slots(p_sealed_tokens uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key_ids uuid[];
+begin
+    with freed as (
+        delete from devart_private.key_queue q
+        where q.task_id = any (array(
+            select k.task_id from devart_private.key_queue k
+            where k.task_id = any (p_sealed_tokens) for update skip locked))
+        returning q.key_id
+    )
+    select coalesce(array_agg(f.key_id), '{}') into v_key_ids from freed f;
+    perform devart_private.offer_slots(k.id) from (select distinct unnest(v_key_ids)) k (id);
+    return cardinality(v_key_ids);
+end
+$$;
+
+-- Frees up to p_limit kept slots whose leases have expired. Returns how many.
+create or replace function devart_private.free_expired_slots(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_tokens constant uuid[] := array(
+        select q.task_id from devart_private.key_queue q
+        where q.kept_until < now() order by q.kept_until limit p_limit);
+begin
+    return case when v_tokens = '{}' then 0 else devart_private.free_kept_slots(v_tokens) end;
+end
+$$;
+
+-- Reports that the agent has stopped working under a lease that it has lost. Returns whether that
+-- freed a slot. A current lease is not affected.
+-- Errors: those of lock_lease, if no slot is kept for the lease.
+create or replace function devart.free_slot(task_id uuid, lease_token uuid)
+returns boolean language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if devart_private.free_kept_slots(array(
+        select q.task_id from devart_private.key_queue q
+        where q.task_id = devart_private.seal_lease_token(free_slot.lease_token)
+          and q.stopping_task_id = free_slot.task_id)) > 0
+    then
+        return true;
+    end if;
+    perform devart_private.lock_lease(free_slot.task_id, free_slot.lease_token);
+    return false;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tasks/timeouts.sql ----
+
+begin;
+-- The step of maintain() that enforces the timeout_seconds of tasks.
+
+-- Ends attempts that exceeded their task's timeout_seconds, even if the lease is still being
+-- renewed. Each counts as a failure, with the backoff of report_task_failure.
+create or replace function devart_private.time_out_tasks(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_base float8 := devart_private.setting_number('retry_base_seconds');
+    v_max float8 := devart_private.setting_number('retry_max_seconds');
+    v_count int;
+begin
+    perform devart_private.lock_runs_to_complete(array(
+        select t.id from devart.tasks t
+        where t.id = any (p_ids) and t.retry_count >= t.max_retries));
+    perform devart_private.keep_slots(p_ids);
+    update devart.tasks t
+    set status = case when t.retry_count < t.max_retries then 'SCHEDULED' else 'FAILED' end
+            ::devart.task_status,
+        retry_count = t.retry_count + (t.retry_count < t.max_retries)::int,
+        run_at = case
+            when t.retry_count < t.max_retries then clock_timestamp() + make_interval(
+                secs => least(v_max, v_base * 2.0 ^ least(t.retry_count, 60))
+                    * (1 + 0.2 * random()))
+            else t.run_at
+        end,
+        finished_at = case when t.retry_count < t.max_retries then null else now() end,
+        agent_id = case when t.retry_count < t.max_retries then null else t.agent_id end,
+        lease_token = null, lease_expires_at = null,
+        last_error = format('attempt %s ran for longer than timeout_seconds, which is %s',
+                            t.attempt, t.timeout_seconds)
+    where t.id = any (p_ids);
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.end_overdue_tasks(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('time_out_tasks', array(
+        select o.id from devart.tasks o
+        where o.status = 'IN_PROGRESS' and o.timeout_seconds is not null
+          and o.claimed_at < now() - make_interval(secs => o.timeout_seconds)
+          and o.id <> all ((select devart_private.put_off('time_out_tasks'))::uuid[])
+        order by o.id limit p_limit
+        for no key update skip locked));
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/tasks/task_tokens.sql ----
 
 begin;
@@ -17745,8 +18270,9 @@ $$;
 create or replace trigger agents_make_lanes after insert or update of capabilities on devart.agents
     for each row execute function devart_private.agents_make_lanes();
 
--- Keeps takes_general_tasks in step with the heartbeat's detail, which is too large to read in
--- every claim. An agent without capabilities could take no other tasks, so it always takes those.
+-- An agent with capabilities takes tasks that require none only if its heartbeat's detail asks for
+-- them, since a translator would "finish" a refund. The column saves each claim from reading the
+-- detail.
 create or replace function devart_private.agents_note_general_tasks()
 returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -17755,10 +18281,10 @@ begin
     return new;
 end
 $$;
-create or replace trigger agents_note_general_tasks before update of detail, capabilities
+create or replace trigger agents_note_general_tasks before insert or update of detail, capabilities
     on devart.agents
     for each row when (new.takes_general_tasks <> (
-        new.capabilities = '{}' or new.detail -> 'takes_general_tasks' is distinct from 'false'))
+        new.capabilities = '{}' or new.detail -> 'takes_general_tasks' is not distinct from 'true'))
     execute function devart_private.agents_note_general_tasks();
 
 -- Errors: P0002.
@@ -17815,6 +18341,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_count int;
 begin
+    perform devart_private.keep_slots(p_ids);
     update devart.tasks t
     set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null,
         last_error = 'agent was deactivated'
@@ -18381,6 +18908,8 @@ declare
 begin
     perform devart_private.check_length('reason', p_reason, 1000);
     lock table devart.stops in exclusive mode;
+    -- Repeating a stop is a decision too, although it may change no row.
+    perform devart_private.record_stop_decision(p_scope, coalesce(p_id, p_project_id));
     update devart.stops s
     set reason = p_reason, stopped_by = devart_private.actor()
     where s.scope = p_scope
@@ -18496,6 +19025,75 @@ begin
     end if;
     return devart_private.end_stop(v_scope, resume.id);
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tasks/late_commands.sql ----
+
+begin;
+-- Keeps a chat command that arrives late from undoing a later decision. While one runs, the setting
+-- devart.sent_at has the time at which it was sent, in whole seconds.
+
+-- Records a decision about a subject. That of a chat command dates from when it was sent, so that
+-- the commands of a backlog do not refuse each other.
+-- Errors: 55000 the command is older than the last decision, or than the records.
+create or replace function devart_private.record_decision(p_subject text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_sent_at constant timestamptz :=
+        to_timestamp(nullif(current_setting('devart.sent_at', true), '')::bigint);
+begin
+    if v_sent_at < now() - interval '3 days' then
+        raise exception 'this was not run, because it arrived over three days late'
+            using errcode = '55000';
+    end if;
+    insert into devart_private.latest_decisions as d (subject, decided_at)
+    values (p_subject, least(v_sent_at, clock_timestamp()))
+    on conflict (subject) do update set decided_at = greatest(d.decided_at, excluded.decided_at)
+        where v_sent_at is null or date_trunc('second', d.decided_at) <= v_sent_at;
+    if not found then
+        raise exception 'this was not run, because it arrived late and a newer decision applies. '
+            'Check /status, and send it again if you still want it' using errcode = '55000';
+    end if;
+end
+$$;
+
+-- p_id is the paused object, the stopped project, or null for the stop of all projects.
+-- Errors: those of record_decision.
+create or replace function devart_private.record_stop_decision(p_scope devart.stop_scope, p_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.record_decision(concat_ws(' ', 'stop', p_scope, p_id))
+$$;
+
+create or replace function devart_private.stops_after_change()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_stop constant devart.stops := coalesce(new, old);
+begin
+    perform devart_private.record_stop_decision(
+        v_stop.scope, coalesce(v_stop.scope_id, v_stop.project_id));
+    return null;
+end
+$$;
+create or replace trigger stops_after_change after insert or update or delete on devart.stops
+    for each row execute function devart_private.stops_after_change();
+
+-- Deletes up to p_limit records that are older than any command that may run. Returns how many.
+create or replace function devart_private.forget_old_decisions(p_limit int)
+returns int language sql
+set search_path = pg_catalog, pg_temp as $$
+    with gone as (
+        delete from devart_private.latest_decisions d where d.subject = any (array(
+            select o.subject from devart_private.latest_decisions o
+            where o.decided_at < now() - interval '3 days'
+            order by o.decided_at limit p_limit for update skip locked))
+        returning 1
+    )
+    select count(*)::int from gone
 $$;
 reset role;
 commit;
@@ -18978,11 +19576,32 @@ set search_path = pg_catalog, pg_temp as $$
            or p_event.at >= (select t.created_at from devart.tasks t where t.id = w.task_id))
 $$;
 
+-- One event ends one wait of a task, so that one review cannot stand for two drafts. A later event
+-- with this name and key may be a double click, so it does not count either. Errors: 55000.
+create or replace function devart_private.refuse_received_event(
+    p_task_id uuid, p_name text, p_key text
+)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (
+        select from devart.task_steps s
+        where s.task_id = p_task_id and s.effect = 'wait'
+          and s.result @> jsonb_build_object('reason', 'event', 'name', p_name, 'key', p_key)
+    ) then
+        perform devart_private.refuse_argument('key', format(
+            'An earlier wait of this task has received the event %s %s. Give each wait a key of '
+            'its own, such as the id of its item, and emit the event with that key.', p_name,
+            case p_key when '' then 'without a key' else 'with the key ' || p_key end), '55000');
+    end if;
+end
+$$;
+
 -- Waits for the task's event with this name and key, which may already have been emitted.
 -- `otherwise` is the payload to return if none arrives before expires_at.
 -- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
--- invalid argument, 55000 one of the task's steps is running, 53400 the agent has reached
--- max_tasks_waiting_per_agent.
+-- invalid argument, 55000 one of the task's steps is running or another of its waits has received
+-- the event, 53400 the agent has reached max_tasks_waiting_per_agent.
 create or replace function devart.await_event(
     task_id uuid, lease_token uuid, name text,
     expires_at timestamptz default now() + interval '7 days',
@@ -19005,6 +19624,8 @@ begin
     if v_outcome is not null then
         return v_outcome;
     end if;
+    perform devart_private.refuse_received_event(
+        await_event.task_id, await_event.name, await_event.key);
     -- The row with the number 0 is the lock of its name and key.
     insert into devart.events as e (project_id, name, key)
     select t.project_id, await_event.name, await_event.key
@@ -19183,7 +19804,8 @@ end
 $$;
 
 -- Waits until every child of the task is DONE, SKIPPED, FAILED or CANCELLED. Returns up to 1000
--- children, oldest first, and includes their results up to a total of 1 MiB.
+-- children, oldest first, and includes their results up to a total of 1 MiB. If that leaves out a
+-- child or a result, the outcome has "is_truncated": true, and the caller reads the tasks.
 -- Errors: as in await_event.
 create or replace function devart.await_children(
     task_id uuid, lease_token uuid, expires_at timestamptz default now() + interval '7 days',
@@ -19247,22 +19869,28 @@ begin
 end
 $$;
 
--- Returns a summary of the task's children, as a JSON object with the field `children`.
+-- Returns a summary of the task's children, as a JSON object with the field `children`, and
+-- `is_truncated` if it is incomplete. An omitted result is never null, which a child can return.
 create or replace function devart_private.children_in_short(p_task_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('children', coalesce(jsonb_agg(
         jsonb_build_object(
             'task_id', c.id, 'title', c.title, 'status', c.status, 'last_error', c.last_error,
-            'result', case when c.bytes <= 1048576 then devart.readable_json(c.result) end)
-        order by c.id), '[]'))
+            'result', case when c.bytes <= 1048576 or coalesce(c.result, 'null') = 'null'
+                then devart.readable_json(c.result)
+                else '{"unreadable": "the results exceed 1 MiB together: read the task"}' end)
+        order by c.id) filter (where c.number <= 1000), '[]'))
+        || case when count(*) > 1000 or max(c.bytes) > 1048576
+            then '{"is_truncated": true}'::jsonb else '{}' end
     from (
         select t.id, t.title, t.status, left(t.last_error, 1000) as last_error, t.result,
             sum(coalesce(octet_length(devart.readable_json(t.result)::text), 0))
-                over (order by t.id) as bytes
+                over (order by t.id) as bytes,
+            row_number() over (order by t.id) as number
         from devart.tasks t
         where t.parent_task_id = p_task_id
-        order by t.id limit 1000
+        order by t.id limit 1001
     ) c
 $$;
 
@@ -19524,9 +20152,10 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status) order by t.id), '[]')
     from devart.tasks t
     where t.id = any (array(
-        select q.task_id from devart_private.key_queue q
+        select coalesce(q.stopping_task_id, q.task_id) from devart_private.key_queue q
         where not q.is_parked and q.key_id = p_key_id and not q.is_passed
-          and (q.lane_id = 0) = p_are_running and devart_private.may_see_task(q.task_id)
+          and (q.lane_id = 0) = p_are_running
+          and devart_private.may_see_task(coalesce(q.stopping_task_id, q.task_id))
         limit 10))
 $$;
 
@@ -19561,6 +20190,27 @@ begin
             'Waiting for a slot of the concurrency key %s: %s running, limit %s.%s',
             to_json(p_task.concurrency_key), v_running, v_limit,
             case when v_running < v_limit then ' Other tasks are ahead of it.' end));
+end
+$$;
+
+-- Returns the explanation of devart.why for a queued task if all slots of its key that are taken
+-- are kept for agents that have yet to stop. Otherwise null.
+create or replace function devart_private.why_kept_slot(p_task devart.tasks)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key_id uuid := devart_private.concurrency_key_id(p_task.project_id, p_task.concurrency_key);
+begin
+    return (
+        select jsonb_build_object(
+            'why', 'Waiting for an agent to stop an attempt that was cancelled or taken from it.',
+            'until', min(q.kept_until), 'starved_since', null,
+            'movers', devart_private.movers('task', devart_private.tasks_of_key(v_key_id, true)))
+        from devart_private.key_queue q
+        where p_task.status = 'TODO'
+          and not q.is_parked and q.key_id = v_key_id and q.lane_id = 0 and not q.is_passed
+        having bool_and(q.kept_until is not null)
+           and count(*) >= coalesce(p_task.concurrency_limit, 1));
 end
 $$;
 reset role;
@@ -19762,7 +20412,8 @@ begin
                 select from devart.agents a
                 where a.status in ('IDLE', 'BUSY') and a.project_id = p_task.project_id) then
                 'Queued, but it requires no capability, and no online agent takes such tasks. '
-                'Give it a capability, or start a runner with --general-tasks.'
+                'Give it a capability, or let an agent take them: general_tasks=True in Python, '
+                'generalTasks: true in TypeScript, or --general-tasks for a runner.'
             when p_task.required_capabilities = '{}' then
                 'Queued, but no agent is online.'
             else format(
@@ -20547,17 +21198,13 @@ $$;
 create or replace function devart.shared_services()
 returns setof devart.service_registry language plpgsql stable security definer rows 10
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_is_member boolean;
 begin
     if devart.reads_shared_costs() then
         return;
     end if;
-    v_is_member := devart.get_my_role() is not null;
-    if v_is_member or coalesce(devart.my_agent_id(), devart.my_task_id()) is not null then
-        return query
-        select s.* from devart_private.project_services() s
-        where s.shared and (v_is_member or s.status <> 'DISABLED');
+    if devart.get_my_role() is not null
+       or coalesce(devart.my_agent_id(), devart.my_task_id()) is not null then
+        return query select s.* from devart_private.project_services() s where s.shared;
     end if;
 end
 $$;
@@ -25175,16 +25822,21 @@ create or replace function devart_private.own_uploads(p_call devart.model_calls,
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    insert into devart_private.provider_objects as o (digest, call_id, owner_id)
-    select d.digest::uuid, p_call.id, p_call.project_id
+    -- Of two concurrent transactions, provider_objects_first_use_idx lets only one insert.
+    insert into devart_private.provider_objects (digest, call_id, owner_id, is_first_use)
+    select d.digest::uuid, p_call.id, p_call.project_id, true
     from jsonb_array_elements_text(p_digests) as d (digest)
     where not exists (
-        select from devart_private.provider_objects k
-        where k.digest = d.digest::uuid
-          and (k.owner_id <> p_call.project_id or k.created_at > now() - interval '30 days'))
+        select from devart_private.provider_objects k where k.digest = d.digest::uuid)
     order by 1
+    on conflict do nothing;
     -- One that is in use is never forgotten.
-    on conflict (digest, owner_id) do update set created_at = now();
+    update devart_private.provider_objects o set created_at = now()
+    where o.owner_id = p_call.project_id and o.digest = any (array(
+        select k.digest from devart_private.provider_objects k
+        where k.digest = any (array(select jsonb_array_elements_text(p_digests)::uuid))
+          and k.owner_id = p_call.project_id and k.created_at <= now() - interval '30 days'
+        for update skip locked));
 end
 $$;
 
@@ -26055,6 +26707,40 @@ begin
 end
 $$;
 
+-- The id of the service for the model with this name, which is created if necessary. The service
+-- of a removed model is enabled again, without its budget and fallback.
+-- Errors: 23505 the name belongs to another service.
+create or replace function devart_private.service_of_model(p_name text)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
+    insert into devart.service_registry as s (name, project_id, shared)
+    values (p_name, devart.default_project(), true)
+    on conflict (name) do nothing returning s.id into v_id;
+    if found then
+        return v_id;
+    end if;
+    select s.id into v_id from devart.service_registry s where s.name = p_name;
+    if exists (select from devart.models m where m.id = v_id) then
+        return v_id;
+    end if;
+    delete from devart_private.removed_models r using devart.service_registry s
+    where r.id = v_id and s.id = v_id and s.status = 'DISABLED';
+    if found then
+        perform devart.update_service(v_id, '{"status": "ACTIVE", "budget_usd": null,
+            "period": "none", "hard_limit": true, "substitute_service_id": null}');
+    -- A concurrent call may have added the model again.
+    elsif not exists (select from devart.models m where m.id = v_id) then
+        perform devart_private.refuse_argument('name', format(
+            'A service named "%s" already exists. Choose another name, or rename that service.',
+            p_name), '23505');
+    end if;
+    return v_id;
+end
+$$;
+
 -- Adds a model, or updates the one with this name, in which case omitted arguments keep their
 -- values. Clients ask the gateway for `name`, and it calls `upstream` (default: the name) at
 -- `provider`. Prices are US dollars per million tokens. Provider, prices and max_output_tokens
@@ -26062,7 +26748,8 @@ $$;
 -- names the model that is called when this one is over budget or its provider fails. A name with *
 -- is a pattern, which serves every matching model of the catalog at that model's prices.
 -- Errors: 22023 the catalog does not have the model and provider or prices are missing, or an
--- argument is out of range, 23514 an invalid name, P0002 no such fallback, 42501 not an admin.
+-- argument is out of range, 23514 an invalid name, 23505 a service that is not a model has the
+-- name, P0002 no such fallback, 42501 not an admin.
 create or replace function devart.add_model(
     name text, provider text default null, upstream text default null,
     input_price numeric default null, output_price numeric default null,
@@ -26107,7 +26794,7 @@ begin
             'fallback', 'is a pattern that does not match this name. Add and use a single model');
     end if;
 
-    v_id := devart_private.shared_service(add_model.name);
+    v_id := devart_private.service_of_model(add_model.name);
     select m.* into v_old from devart.models m where m.id = v_id;
     v_upstream := coalesce(add_model.upstream, v_old.upstream, add_model.name);
     v_provider := coalesce(replace(lower(add_model.provider), '-', '_'), v_old.provider);
@@ -26126,10 +26813,6 @@ begin
     end if;
     v_is_new := (v_provider, v_upstream) is distinct from (v_old.provider, v_old.upstream);
 
-    if v_old.id is null and exists (
-        select from devart.service_registry s where s.id = v_id and s.status = 'DISABLED') then
-        v_changes := v_changes || '{"status": "ACTIVE"}';
-    end if;
     if v_changes <> '{}' then
         perform devart.update_service(v_id, v_changes);
     end if;
@@ -26158,7 +26841,7 @@ end
 $$;
 
 -- Removes a model from the gateway and from the fallbacks of other models. Its service is disabled
--- and keeps its ledger; add_model enables it again.
+-- and keeps its ledger. add_model enables it again, without its budget and fallback.
 -- Errors: P0002 no such model, 42501 not an admin.
 create or replace function devart.remove_model(model_id uuid)
 returns void language plpgsql security definer
@@ -26175,6 +26858,8 @@ begin
         perform devart_private.refuse_argument(
             'model_id', format('%s is not the id of a model', remove_model.model_id), 'P0002');
     end if;
+    insert into devart_private.removed_models (id) values (remove_model.model_id)
+    on conflict do nothing;
     perform devart.update_service(u.id, '{"substitute_service_id": null}')
     from unnest(v_served) as u (id);
     perform devart.update_service(remove_model.model_id, '{"status": "DISABLED"}');
@@ -31219,6 +31904,23 @@ set search_path = pg_catalog, pg_temp as $$
         and p_upstream !~ '4o-mini' then 5000 else 48200 end - 1600
 $$;
 
+-- The most tokens that the images of a call can have beyond their estimates. An image of known size
+-- costs no more than its patches, or than the model's price for a small one. That price is below
+-- 1,600 tokens on Claude and GPT, and below 8,000 on models that enlarge it to a grid of tiles.
+-- Gemini and GPT-4o mini can bill a small image like a large one.
+create or replace function devart_private.image_margin(p_upstream text, p_named jsonb)
+returns bigint language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select ((p_named -> 'images')::bigint - s.count) * m.further + s.further
+    from devart_private.further_image_tokens(p_upstream) m (further), lateral (
+        select count(*), coalesce(sum(
+            least(m.further + 1600, greatest(i.patches::bigint, case
+                when p_upstream ~ 'gemini|4o-mini' then m.further + 1600
+                when p_upstream ~ 'claude|gpt-[4-9]|^o[134]' then 1600 else 8000 end))
+            - least(i.patches::bigint, 1600)), 0)::bigint as further
+        from jsonb_array_elements(p_named -> 'sized_images') i (patches)) s
+$$;
+
 -- What an input token costs in addition if it is audio.
 create or replace function devart_private.audio_surcharge(p_model devart.models)
 returns numeric language plpgsql
@@ -31244,8 +31946,8 @@ declare
 begin
     tokens := greatest(0, least(
         devart_private.context_window(p_model, p_deployment_id) - p_known,
-        case when not p_is_unbounded then v_audio + (p_named -> 'images')::bigint
-            * devart_private.further_image_tokens(p_model.upstream) end));
+        case when not p_is_unbounded
+            then v_audio + devart_private.image_margin(p_model.upstream, p_named) end));
     audio_usd := devart_private.audio_surcharge(p_model)
         * case when p_named @> '{"may_be_audio": true}' then tokens else least(tokens, v_audio) end;
     usd := audio_usd + tokens * devart_private.token_price(
@@ -33265,11 +33967,11 @@ begin
     select
         p_workflow_id, t.key, t.title_template, t.description_template, t.payload_template,
         t.priority, t.required_capabilities, devart_private.service_of_template(e.template),
-        ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition, t.when_unmet,
-        t.for_each, t.max_items, t.max_parallel, t.min_success, t.needs_approval, t.max_retries,
-        t.timeout_seconds, t.when_exhausted, t.compensate_with, t.position, t.level,
-        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key,
-        t.concurrency_limit, t.assign
+        ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition,
+        coalesce(t.when_unmet, 'skip'), t.for_each, t.max_items, t.max_parallel, t.min_success,
+        t.needs_approval, t.max_retries, t.timeout_seconds, t.when_exhausted, t.compensate_with,
+        t.position, t.level, t.predecessors, t.successors, t.reads, t.compensates,
+        t.concurrency_key, t.concurrency_limit, t.assign
     from jsonb_array_elements(p_templates) as e (template)
     cross join lateral jsonb_to_record(e.template) as t (
         key text, title_template text, description_template text, payload_template jsonb,
@@ -33280,6 +33982,19 @@ begin
         predecessors int, successors int[], reads int[], compensates boolean,
         concurrency_key text, concurrency_limit int, assign jsonb);
 end
+$$;
+
+-- Prepares a stored definition for create_workflow. One that was stored before 0.13.0 may omit a
+-- when_unmet that check_workflow requires, and means skip by that.
+create or replace function devart_private.with_when_unmet(p_definition jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_set(p_definition, '{templates}', jsonb_agg(
+        case when t.value ->> 'condition' is not null and p_definition -> 'templates' @>
+                jsonb_build_array(jsonb_build_object('depends_on', array[t.value -> 'key']))
+            then '{"when_unmet": "skip"}' || t.value else t.value end
+        order by t.ordinality))
+    from jsonb_array_elements(p_definition -> 'templates') with ordinality t
 $$;
 
 -- The newest version with this name in the current project, active or not.
@@ -33360,7 +34075,9 @@ begin
 end
 $$;
 
--- Activates or deactivates a version. Runs in progress continue. Errors: P0002, 42501.
+-- Activates or deactivates a version. Runs in progress continue. Schedules that would go back to
+-- an older version are paused.
+-- Errors: P0002, 55000 an active schedule could not start this version, 42501.
 create or replace function devart.set_workflow_activation(workflow_id uuid, active boolean)
 returns devart.workflows language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -35249,6 +35966,9 @@ begin
             new.active_since := now();
             new.reason := null;
         end if;
+    elsif old.is_active and new.reason = old.reason then
+        -- The reason of a paused schedule says why it has paused itself.
+        new.reason := null;
     end if;
     if tg_op = 'INSERT' or not devart_private.keeps_start(old, new) then
         new.next_at := devart_private.next_start(new.cron, new.time_zone, now());
@@ -35571,6 +36291,45 @@ begin
 end
 $$;
 
+-- Sends an alert if the due start or a later one was skipped, unless that is intended because the
+-- project is archived. A schedule sends one in 23 hours, which is the shortest day.
+create or replace function devart_private.alert_skipped_start(p_schedule devart.schedules)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := 'schedule ' || p_schedule.id;
+    v_reason constant text := (
+        select s.reason from devart.schedule_starts s
+        where s.schedule_id = p_schedule.id and s.planned_at >= p_schedule.next_at
+          and s.reason is not null and not s.has_failed
+        order by s.planned_at desc limit 1);
+begin
+    if v_reason is null or devart_private.is_archived(p_schedule.project_id) or exists (
+        select from devart.alerts a
+        where a.id >= devart_private.first_id_at(now() - interval '23 hours')
+          and a.project_id = p_schedule.project_id and a.kind = 'schedule_skipped' and a.key = v_key
+    ) then
+        return;
+    end if;
+    perform devart_private.alert('schedule_skipped', v_key,
+        jsonb_build_object(
+            'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', v_reason,
+            'message', format('The schedule %s skipped a start of %s: %s',
+                p_schedule.name, p_schedule.workflow, v_reason)),
+        p_schedule.project_id);
+end
+$$;
+
+-- Why a schedule's last start created no run. Null if it created one.
+create or replace function devart_private.why_no_run(p_schedule_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select 'its last start ' || case when s.has_failed then 'failed: ' else 'was skipped: ' end
+        || left(s.reason, 1000)
+    from devart.schedule_starts s where s.schedule_id = p_schedule_id
+    order by s.planned_at desc limit 1
+$$;
+
 -- Performs the due starts of these schedules for up to two seconds. The rest stay due.
 create or replace function devart_private.start_schedules(p_ids uuid[])
 returns int language plpgsql
@@ -35580,6 +36339,7 @@ declare
     v_schedule devart.schedules;
     v_start record;
     v_why_paused text;
+    v_next_at timestamptz;
     v_count int := 0;
 begin
     for v_schedule in
@@ -35605,11 +36365,14 @@ begin
                     exit when devart_private.pause_if_failing(v_schedule) is not null;
                 end if;
             end if;
-            v_schedule.next_at := devart_private.pass_over_starts(v_schedule);
+            v_next_at := devart_private.pass_over_starts(v_schedule);
+            perform devart_private.alert_skipped_start(v_schedule);
+            v_schedule.next_at := v_next_at;
             v_schedule.due_at :=
                 v_schedule.next_at + v_schedule.jitter_seconds * random() * interval '1 second';
             update devart.schedules s
-            set next_at = v_schedule.next_at, due_at = v_schedule.due_at
+            set next_at = v_schedule.next_at, due_at = v_schedule.due_at,
+                reason = devart_private.why_no_run(s.id)
             where s.id = v_schedule.id;
         end loop;
     end loop;
@@ -36832,6 +37595,80 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/workflows/scheduled_versions.sql ----
+
+begin;
+-- A schedule starts the newest active version of its workflow. These rules apply when that changes.
+
+-- Refuses a version that would become the newest active one, if an active schedule could not start
+-- it. Errors: 22023 for a new version, 55000 for one that is activated.
+create or replace function devart_private.refuse_broken_schedules()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_schedule devart.schedules;
+begin
+    for v_schedule in
+        select s.* from devart.schedules s
+        where s.project_id = new.project_id and s.workflow = new.name and s.is_active
+          and new.id = devart_private.newest_workflow(new.name, new.project_id)
+        order by s.name
+    loop
+        begin
+            perform devart_private.fill_variables(new.variables_schema, v_schedule.variables);
+        exception when invalid_parameter_value then
+            perform devart_private.refuse_argument('variables_schema', format(
+                'The schedule "%s" could not start this version: %s. Pause the schedule first, '
+                'and correct its variables afterwards.', v_schedule.name, sqlerrm),
+                case tg_op when 'INSERT' then '22023' else '55000' end);
+        end;
+    end loop;
+    return null;
+end
+$$;
+create or replace trigger workflows_after_insert after insert on devart.workflows
+    for each row execute function devart_private.refuse_broken_schedules();
+create or replace trigger workflows_after_activation after update of is_active on devart.workflows
+    for each row when (new.is_active and not old.is_active)
+    execute function devart_private.refuse_broken_schedules();
+
+-- Pauses the schedules that would go back to an older version, and sends an alert for each. A user
+-- who wants that version resumes them.
+create or replace function devart_private.pause_schedules_of_version()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reason text;
+    v_schedule devart.schedules;
+begin
+    select format('version %s of its workflow was deactivated, so it would start version %s',
+        new.version, w.version)
+    into v_reason from devart.workflows w
+    where w.id = devart_private.newest_workflow(new.name, new.project_id)
+      and w.version < new.version;
+    if not found then
+        return null;
+    end if;
+    for v_schedule in
+        update devart.schedules s set is_active = false, reason = v_reason
+        where s.project_id = new.project_id and s.workflow = new.name and s.is_active
+        returning s.*
+    loop
+        perform devart_private.alert('schedule_paused', 'schedule ' || v_schedule.id,
+            jsonb_build_object(
+                'schedule', v_schedule.name, 'workflow', new.name, 'reason', v_reason),
+            new.project_id);
+    end loop;
+    return null;
+end
+$$;
+create or replace trigger workflows_after_deactivation
+    after update of is_active on devart.workflows
+    for each row when (old.is_active and not new.is_active)
+    execute function devart_private.pause_schedules_of_version();
+reset role;
+commit;
+
 -- ---- sql/idempotent/approvals/approvals.sql ----
 
 begin;
@@ -36854,7 +37691,7 @@ begin;
 --   This handler is optional, and defaults to devart_private.involved_in_task.
 --
 -- A subject without handlers is an exact action that an agent requests (approval_action.sql).
--- The questions of replay have the subject command, and a kind whose handlers take precedence
+-- The questions of replay are such actions, with a kind whose handlers take precedence
 -- (approval_answers.sql). So do proposals (coding/proposal_decisions.sql).
 --
 -- Handlers are looked up by a name built from the enum value. Only the owner can create functions
@@ -36869,12 +37706,13 @@ set search_path = pg_catalog, pg_temp as $$
     select to_regproc(format('devart_private.approval_rejected_%s', p_subject)) is not null
 $$;
 
--- The kind of a question of replay: change or repeat. Null for any other approval.
+-- The kind of a question of replay: change, repeat or use. Null for any other approval.
 create or replace function devart_private.kind_of_question(p_approval devart.approvals)
 returns text language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return case when p_approval.subject <> 'command' then null
+    return case when p_approval.detail ? 'unfinished_use' then 'use'
+        when p_approval.subject <> 'command' then null
         when p_approval.detail ? 'changed' then 'change'
         when p_approval.detail ? 'repeats' then 'repeat' end;
 end
@@ -37550,8 +38388,7 @@ commit;
 -- ---- sql/idempotent/approvals/approval_use.sql ----
 
 begin;
--- Using an approval. An approved action runs once, and only as the approvers saw it. Call
--- consume_approval in the transaction that performs the action.
+-- Using an approval. An approved action runs once, and only as the approvers saw it.
 
 -- Whether the task has not reached a final status since p_since.
 create or replace function devart_private.has_not_finished_since(
@@ -37668,12 +38505,15 @@ begin
 end
 $$;
 
--- Marks an approval as used. Call it in the transaction that performs the action, so that both
--- commit or neither does. digest is the SHA-256 of the bytes that are about to be sent or run, not
--- of those that were requested. Only the task's agent and operators may call it.
+-- Marks an approval as used, just before its action. digest is the SHA-256 of the bytes that are
+-- about to be sent or run, not of those that were requested. completes says that the action is done
+-- once this call commits, as when both are in one transaction. Nobody is then asked about it after
+-- a failed attempt. Only the task's agent and operators may call it.
 -- Errors: P0002 no such approval, 42501, 55000 it is not approved, is for another action, was
 -- already used, has expired or lost its votes, a precondition is false, or the work is stopped.
-create or replace function devart.consume_approval(approval_id uuid, digest bytea)
+create or replace function devart.consume_approval(
+    approval_id uuid, digest bytea, completes boolean default false
+)
 returns devart.approvals language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -37708,7 +38548,9 @@ begin
     end if;
     perform devart_private.begin_action(v_agent_id, v_approval.subject_id);
     update devart.approvals a
-    set consumed_at = clock_timestamp(), consumed_by = devart_private.actor()
+    set consumed_at = clock_timestamp(), consumed_by = devart_private.actor(),
+        detail = case when consume_approval.completes
+            then coalesce(a.detail, '{}') || '{"completed": true}' else a.detail end
     where a.id = v_approval.id
     returning a.* into v_approval;
     return v_approval;
@@ -38638,7 +39480,8 @@ $$;
 -- - PENDING: the task is suspended and the lease has ended. The agent that claims the task next
 --   calls this with the same key and action to get the decision.
 -- - APPROVED: the action may run once, with devart.consume_approval. If consumed_at is set, it has
---   already run. A standing grant can approve without a vote.
+--   already run. If the attempt that began it failed, approvers are first asked whether it took
+--   effect (unfinished_uses.sql). A standing grant can approve without a vote.
 -- - REJECTED: decision is reject, or revise if a changed request is welcome. note has the reason.
 -- - EXPIRED: no decision was made in time.
 --
@@ -38670,6 +39513,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_question devart.approvals;
     v_answer devart.approvals;
+    v_unfinished devart.approvals;
     v_attempt int;
 begin
     v_attempt := devart_private.lock_lease(request_approval.task_id, request_approval.lease_token);
@@ -38692,14 +39536,21 @@ begin
     v_question.eligible_people := request_approval.eligible_people;
     v_question.on_expiry := request_approval.on_expiry;
     v_answer := devart_private.answer_to(v_question);
-    if v_answer.id is not null then
+    v_unfinished := devart_private.unfinished_use(v_question);
+    if v_unfinished.id is not null then
+        v_question.detail := jsonb_build_object('unfinished_use', v_unfinished.id);
+    end if;
+    if v_answer.id is not null and (v_unfinished.id is null or v_answer.detail = v_question.detail)
+    then
         insert into devart_private.replayed_approvals (approval_id, attempt)
         values (v_answer.id, v_attempt) on conflict do nothing;
-        return v_answer;
-    end if;
-    v_answer := devart_private.answer_by_grant(v_question);
-    if v_answer.id is not null then
-        return v_answer;
+        return case when v_unfinished.id is not null and v_answer.decision = 'reject'
+            then v_unfinished else v_answer end;
+    elsif v_unfinished.id is null then
+        v_answer := devart_private.answer_by_grant(v_question);
+        if v_answer.id is not null then
+            return v_answer;
+        end if;
     end if;
     return devart_private.ask_for_action(
         v_question, request_approval.lease_token,
@@ -39455,6 +40306,95 @@ begin
         || jsonb_build_object('needed_usd', devart.round_up_usd(approve_budget.amount_usd))
     where a.id = v_approval.id;
     return devart.decide_approval(v_approval.id, 'approve', approve_budget.comment);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/approvals/unfinished_uses.sql ----
+
+begin;
+-- An approved action that was begun, and whose outcome is unknown. When a later attempt requests it
+-- again, approvers decide whether it took effect (see approval_answers.sql). The question is a
+-- request for the same action, whose detail.unfinished_use has the id of the used approval.
+
+-- Whether there is evidence that the agent got past the action of a used approval: the use itself
+-- completed it, or its attempt still runs, or the agent ended that attempt with a wait of its own.
+-- A wait for budget, a step or a tool call can interrupt the action, so it is no evidence.
+create or replace function devart_private.is_use_finished(p_used devart.approvals)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_used.detail ? 'completed', false) or coalesce((
+        select e.to_status = 'WAITING' or e.to_status = 'AWAITING_APPROVAL' and (
+            select a.id <> p_used.id and a.action is not null
+                and coalesce(a.detail, '{}') - '{completed,unfinished_use}'::text[] = '{}'
+            from devart.approvals a
+            where a.subject_id = e.task_id and a.created_at <= e.at order by a.id desc limit 1)
+        from devart.task_events e
+        where e.task_id = p_used.subject_id and e.at >= p_used.consumed_at
+          and e.from_status = 'IN_PROGRESS'
+        order by e.id limit 1), true)
+$$;
+
+-- The approval with which the task last began this action, if the outcome is unknown. A sandbox
+-- ends with its attempt, so it has no such outcome.
+create or replace function devart_private.unfinished_use(p_question devart.approvals)
+returns devart.approvals language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (l.used).* from (
+        select a as used from devart.approvals a
+        where a.subject_id = p_question.subject_id and a.subject = p_question.subject
+          and a.key = p_question.key and a.digest = p_question.digest
+          and a.consumed_at is not null and a.subject <> 'sandbox'
+        order by a.id desc limit 1) l
+    where not devart_private.is_use_finished(l.used)
+$$;
+
+-- A plain rejection could mean that the action took effect or that it must not, so the approver
+-- names the answer.
+create or replace function devart_private.approval_decisions_use()
+returns text[] language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '{approve}'::text[]
+$$;
+
+create or replace function devart_private.approval_answers_use(p_approval devart.approvals)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_array(
+        jsonb_build_object('name', 'use_earlier', 'decision', 'reject',
+            'label', 'The action took effect',
+            'effect', 'The action does not run again. The agent continues as if it succeeded.'),
+        jsonb_build_object('name', 'run_again', 'decision', 'approve', 'label', 'Run it again',
+            'effect', 'The action runs. If the earlier attempt completed it, it happens twice.'))
+$$;
+
+create or replace function devart_private.approval_evidence_use(
+    p_approval devart.approvals, p_shows_prompts boolean
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'kind', 'repeats',
+        'text', 'An earlier attempt began this approved action, and its outcome is unknown. '
+            'Should it run again?',
+        'evidence', devart_private.evidence_line('Begun at', (
+                select to_char(u.consumed_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"')
+                from devart.approvals u
+                where u.id = (p_approval.detail ->> 'unfinished_use')::uuid))
+            || devart_private.evidence_line('Last error', (
+                select t.last_error from devart.tasks t where t.id = p_approval.subject_id)))
+$$;
+
+create or replace function devart_private.approval_rejected_use(
+    p_approval devart.approvals, p_why text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.end_undecided_task(p_approval, 'an approved action took effect') then
+        perform devart_private.wake_with_decision(p_approval);
+    end if;
 end
 $$;
 reset role;
@@ -45993,6 +46933,7 @@ begin
     perform devart_private.match_exactly(t.id, t.attempt)
     from devart.tasks t where t.id = p_approval.subject_id;
     -- An attempt that waits in place has built on responses that belong to other work.
+    perform devart_private.keep_slots(array[p_approval.subject_id]);
     update devart.tasks t
     set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null
     where t.id = p_approval.subject_id and t.status = 'IN_PROGRESS';
@@ -46238,8 +47179,8 @@ set search_path = pg_catalog, pg_temp as $$
             '@sdk.tool(effect="pure") above it (TypeScript: wrap it in agent.tool).',
         case when p_change ? 'has_other_prompt'
         then 'If nothing was deployed, the system prompt varies by itself. Read what varies in a '
-            'step: value = sdk.step("value")(read_value) (TypeScript: await task.step("value", '
-            'readValue)).' end)
+            'step: value = sdk.step("value", effect="pure")(read_value) (TypeScript: await '
+            'task.step("value", readValue, { effect: "pure" })).' end)
 $$;
 
 -- The passages that were removed and added in the request that raised the question, or else in the
@@ -46627,9 +47568,9 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Runs of this tool that another conversation of the task or its forks asked for, so that this
--- call's model does not know of them. A run counts if it shares a value with the call, or if this
--- user message contains its own. Only the last 20 messages are read. p_options: as for
--- decide_tool_call.
+-- call's model does not know of them. A run counts if it shares a value with the call and their
+-- requests do not name different items, or if this user message contains its own. Only the last 20
+-- messages are compared. p_options: as for decide_tool_call.
 create or replace function devart_private.runs_of_other_conversations(
     p_call devart.tool_calls, p_options jsonb
 )
@@ -46644,6 +47585,7 @@ declare
     v_known uuid[];
     v_start devart.model_calls;
     v_request text;
+    v_last_request text;
 begin
     if v_runs = '{}' then
         return;
@@ -46665,11 +47607,20 @@ begin
               from devart.tool_calls o join devart_private.tool_contexts x on x.call_id = o.id
               where o.task_id = p_call.task_id)
         order by c.created_at desc);
-    v_request := case when v_runs <> '{}' then devart_private.request_text(v_start) end;
+    if v_runs = '{}' then
+        return;
+    end if;
+    v_request := devart_private.request_text(v_start);
+    select devart_private.request_text(m) into v_last_request
+    from devart.model_calls m where m.id = p_call.asked_by;
     return query
     select c.id from unnest(v_runs) with ordinality as r (id, place)
     join devart.tool_calls c on c.id = r.id
-    where case when devart_private.arguments_share_value(c.arguments, p_call.arguments) then true
+    where case
+        when devart_private.arguments_share_value(c.arguments, p_call.arguments) and (
+            select devart_private.are_different_items(
+                c.arguments, p_call.arguments, devart_private.request_text(m), v_last_request)
+            from devart.model_calls m where m.id = c.asked_by) is not true then true
         when r.place <= 20 then (
             select s.turn -> 'position' = v_start.turn -> 'position'
                 or devart_private.contains_user_message(v_request, devart_private.request_text(s))
@@ -48564,6 +49515,29 @@ begin
 end
 $$;
 
+-- Replaces the error texts in the AI SDK's chunks, which can be a tool's exception. They are stored
+-- whole, because a later turn's model needs them. Other members keep their order and their digits.
+create or replace function devart_private.without_error_texts(p_chunks text[])
+returns text[] language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_chunk json;
+begin
+    for v_index in 1..cardinality(p_chunks) loop
+        continue when strpos(p_chunks[v_index], '"errorText"') = 0;
+        v_chunk := devart_private.decodable_json(p_chunks[v_index]);
+        if v_chunk ->> 'type' in ('error', 'tool-input-error', 'tool-output-error') then
+            p_chunks[v_index] := (
+                select json_object_agg(m.key, case m.key
+                    when 'errorText' then '"An error occurred."' else m.value end
+                    order by m.ordinality)
+                from json_each(v_chunk) with ordinality m);
+        end if;
+    end loop;
+    return p_chunks;
+end
+$$;
+
 -- Polls once for all readers of an API process, which has checked their access. Each reader passes
 -- its stream version, its chunk count (null if it wants no chunks) and its last state. A row is
 -- returned only for readers with changes: about 64 KiB of chunks, from the start if is_reset, and
@@ -48606,7 +49580,8 @@ begin
                     t.status = 'DONE' and h.attempt < t.attempt and t.retry_count > 0 as is_empty) f
             where h.task_id = r.task_id and r.seq is not null offset 0) s on true
     )
-    select r.place, r.new_version, r.is_reset is true, coalesce(c.chunks, '{}'), r.new_state,
+    select r.place, r.new_version, r.is_reset is true,
+        coalesce(devart_private.without_error_texts(c.chunks), '{}'), r.new_state,
         case when r.new_state <> r.state and (c.last < r.length) is not true
             then devart_private.output_of(r.task_id)::text end
     from readers r cross join lateral (
@@ -49060,7 +50035,9 @@ begin
         v_chunks := devart_private.shown_chunks(v_task.id);
         v_items := array_append(v_items, json_build_object(
             'task_id', v_task.id, 'message', coalesce(nullif(v_task.description, ''), v_task.title),
-            'files', devart_private.files_of(v_task.id, 'input'), 'chunks', v_chunks::json[],
+            'files', devart_private.files_of(v_task.id, 'input'),
+            'chunks', case when p_is_for_model then v_chunks
+                else devart_private.without_error_texts(v_chunks) end::json[],
             'output', devart_private.output_of(v_task.id),
             'tool_calls', case when p_is_for_model then array(
                 select to_json(c) from devart_private.calls_of_turn(v_task.id, v_chunks) c) end,
@@ -50027,9 +51004,11 @@ begin
             'name', 'must have 1 to 64 lowercase letters, digits, hyphens or underscores');
     end if;
     perform devart_private.check_length('path', path, 4096);
-    insert into devart_private.workspaces as w (task_id, name, path, first_attempt)
-    values (task_id, name, path, v_attempt)
-    on conflict on constraint workspaces_pkey do update set path = coalesce(w.path, excluded.path)
+    insert into devart_private.workspaces as w (task_id, name, path, first_attempt, secrets_key)
+    values (task_id, name, path, v_attempt, case when name = 'runner' then gen_random_uuid() end)
+    on conflict on constraint workspaces_pkey do update
+        set path = coalesce(w.path, excluded.path),
+            secrets_key = coalesce(w.secrets_key, excluded.secrets_key)
     returning w.* into v_workspace;
     perform devart_private.refuse_argument('name', 'A task can have at most 1000 workspaces.')
     from devart_private.workspaces w where w.task_id = task_id having count(*) > 1000;
@@ -50055,6 +51034,7 @@ begin
             select s.key from devart_private.plain_steps(task_id) s
             where s.status = 'DONE' and s.effect <> 'wait'
               and s.attempt < v_workspace.first_attempt),
+        'secrets_key', v_workspace.secrets_key,
         'room_bytes', greatest(devart_private.room_for_archives(task_id), 0));
 end
 $$;
@@ -51115,7 +52095,8 @@ begin;
 -- The terms under which a passage is indexed and a query is looked up. Postgres' parser takes a
 -- sentence in a script without spaces for one word, so such text is indexed by its characters and
 -- by pairs of adjacent characters. It does the same with a path or a dotted name, which is also
--- indexed by some of its parts.
+-- indexed by some of its parts. A word counts both as it is written and in its plain spelling, so
+-- a query finds it with or without accents, and the same spelling ranks higher.
 
 -- A regular expression for a run of Thai, Lao, Tibetan, Myanmar, Khmer, kana, Han or Hangul.
 create or replace function devart_private.unspaced_run()
@@ -51123,6 +52104,42 @@ returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select '[\u0E00-\u109F\u1780-\u17FF\u3005\u3040-\u30FF\u3400-\u4DBF\u4E00-\u9FFF'
         || '\uAC00-\uD7AF\uF900-\uFAFF\uFF66-\uFF9F\U00020000-\U0003FFFF]+'
+$$;
+
+-- A text without ligatures, full-width forms, invisible characters inside words, and the marks that
+-- people omit when they type: Latin and Greek accents, the dots of the Cyrillic yo, and Hebrew and
+-- Arabic vowel points. Other marks stay, since they make another letter.
+create or replace function devart_private.plain_spelling(p_text text)
+returns text language plpgsql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+declare
+    v_text text := regexp_replace(p_text, '\u00AD\r?\n|[\u00AD\u200C\u200D\u2060\uFEFF]', '', 'g');
+begin
+    -- Superscripts, fractions and trademark signs would decompose into the word before them.
+    v_text := normalize(regexp_replace(
+        v_text, '[\u00B2\u00B3\u00B9\u00BC-\u00BE\u2070-\u207F\u2120\u2122]', ' ', 'g'), nfkd);
+    v_text := translate(v_text, 'øØłŁđĐħĦı', 'oOlLdDhHi');
+    v_text := replace(replace(replace(v_text, 'ß', 'ss'), 'æ', 'ae'), 'Æ', 'AE');
+    v_text := replace(replace(v_text, 'œ', 'oe'), 'Œ', 'OE');
+    return normalize(regexp_replace(v_text,
+        '([A-Za-z\u0391-\u03C9\u0415\u0435])[\u0300-\u036F]+'
+            || '|[\u0591-\u05BD\u05BF\u05C1\u05C2\u05C7\u0640\u064B-\u0652\u0670]', '\1', 'g'));
+end
+$$;
+
+-- The spellings of a text that count: as it is written, and the plain one if that differs.
+create or replace function devart_private.spellings(p_text text)
+returns text[] language plpgsql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_written text;
+begin
+    if octet_length(p_text) = char_length(p_text) then
+        return array[p_text];
+    end if;
+    v_written := normalize(p_text);
+    return v_written || array_remove(array[devart_private.plain_spelling(p_text)], v_written);
+end
 $$;
 
 -- The terms of a text, with its files' names and the capitalized parts of its dotted names:
@@ -51144,7 +52161,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     from to_tsvector('english', p_text) w (terms)
 $$;
 
-create or replace function devart_private.text_search_vector(p_text text)
+create or replace function devart_private.terms_of_spelling(p_text text)
 returns tsvector language plpgsql immutable strict parallel safe
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -51161,6 +52178,18 @@ begin
             cross join generate_series(1, 2) n
             cross join lateral generate_series(1, char_length(r.run[1]) - n + 1) i
         ) g);
+end
+$$;
+
+create or replace function devart_private.text_search_vector(p_text text)
+returns tsvector language plpgsql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_spellings constant text[] := devart_private.spellings(p_text);
+    v_terms constant tsvector := devart_private.terms_of_spelling(v_spellings[1]);
+begin
+    return v_terms || coalesce(ts_delete(
+        devart_private.terms_of_spelling(v_spellings[2]), tsvector_to_array(v_terms)), '');
 end
 $$;
 
@@ -51186,26 +52215,28 @@ create or replace trigger knowledge_before_write
     before insert or update of title, headings, content, position on devart.knowledge_base
     for each row execute function devart_private.knowledge_before_write();
 
--- The terms that a keyword search for this query looks up: at most 32, the longest first.
+-- The terms that a keyword search for this query looks up: the 32 longest of each spelling, the
+-- longest first.
 create or replace function devart.search_terms(query text)
 returns text[] language sql immutable strict parallel safe security definer
 set search_path = pg_catalog, pg_temp as $$
     select array(
-        select t.term from (
-            select unnest(tsvector_to_array(to_tsvector(
-                'english',
-                regexp_replace(left(query, 2000), devart_private.unspaced_run(), ' ', 'g'))))
-            union
-            -- A passage may have the file with more of its folders, or with none.
-            select unnest(tsvector_to_array(to_tsvector('english', r.file[1])))
-            from regexp_matches(left(query, 2000), '/([-_.[:alnum:]]+[.][[:alnum:]]+)', 'g')
-                r (file)
-            union
-            select substr(r.run[1], i, 2)
-            from regexp_matches(left(query, 2000), devart_private.unspaced_run(), 'g') r (run)
-            cross join lateral generate_series(1, greatest(1, char_length(r.run[1]) - 1)) i
-        ) t (term)
-        order by length(t.term) desc, t.term limit 32)
+        select l.term
+        from unnest(devart_private.spellings(left(query, 2000))) s (spelling), lateral (
+            select t.term from (
+                select unnest(tsvector_to_array(to_tsvector('english',
+                    regexp_replace(s.spelling, devart_private.unspaced_run(), ' ', 'g'))))
+                union
+                -- A passage may have the file with more of its folders, or with none.
+                select unnest(tsvector_to_array(to_tsvector('english', r.file[1])))
+                from regexp_matches(s.spelling, '/([-_.[:alnum:]]+[.][[:alnum:]]+)', 'g') r (file)
+                union
+                select substr(r.run[1], i, 2)
+                from regexp_matches(s.spelling, devart_private.unspaced_run(), 'g') r (run)
+                cross join lateral generate_series(1, greatest(1, char_length(r.run[1]) - 1)) i
+            ) t (term)
+            order by length(t.term) desc, t.term limit 32) l
+        group by l.term order by length(l.term) desc, l.term)
 $$;
 
 -- Reindexes passages whose terms an earlier version has built differently.
@@ -52225,6 +53256,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 #variable_conflict use_column
 declare
     v_depth int := greatest(50, max_results);
+    v_terms text[];
     v_words tsquery;
     v_unspaced text;
     v_identifiers text;
@@ -52238,14 +53270,15 @@ begin
             using errcode = '22023', detail = '{"field": "filter"}';
     end if;
     perform devart.prepare_search(search_knowledge.query);
+    v_terms := devart.search_terms(search_knowledge.query);
     -- Use a limited number of distinct terms: ts_headline is slow if a word is repeated many times.
     select coalesce(string_agg(
         '''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''', ' | '), '')::tsquery
     into v_words
-    from unnest(devart.search_terms(search_knowledge.query)) l (lexeme);
+    from unnest(v_terms) l (lexeme);
     -- ts_headline cannot find the terms of scripts without spaces: one or two characters each.
     select string_agg(l.lexeme, '|') into v_unspaced
-    from unnest(devart.search_terms(search_knowledge.query)) l (lexeme)
+    from unnest(v_terms) l (lexeme)
     where l.lexeme ~ '^[\u0E00-\U0003FFFF]{1,2}$';
     -- Identifiers are words such as ADR-142, max_rows, cart.py and 40001. Mixed case counts only in
     -- a query of one word, since the names of products have it too.
@@ -52288,17 +53321,26 @@ begin
         limit max_results
     )
     select k.id, coalesce(k.chunk_of, k.id), k.title, k.headings, k.content,
-        case when k.content ~ v_unspaced then regexp_replace(
-            substr(k.content, greatest(1, regexp_instr(k.content, v_unspaced) - 40), 160),
+        case when n.content ~ v_unspaced then regexp_replace(
+            substr(n.content, greatest(1, regexp_instr(n.content, v_unspaced) - 40), 160),
             '(' || v_unspaced || ')+', '**\&**', 'g')
         else ts_headline(
-            'english', k.content, v_words,
+            'english', n.content,
+            -- A passage that matches only in its plain spelling is marked by its own words.
+            case when b.text_rank is null or to_tsvector('english', n.content) @@ v_words
+                then v_words
+                else coalesce((
+                    select websearch_to_tsquery('english', string_agg(w.word, ' or '))
+                    from (select distinct regexp_split_to_table(n.content, '[\s"-]+')) w (word)
+                    where case when octet_length(w.word) > char_length(w.word)
+                        then devart.search_terms(w.word) && v_terms end), v_words) end,
             'StartSel=**, StopSel=**, MaxFragments=2, MaxWords=30, MinWords=10') end,
         k.metadata::jsonb, coalesce(k.source, d.source), k.trust, b.score::float8, b.text_rank,
         b.vector_rank, b.similarity, b.model
     from best b
     join devart.knowledge_base k on k.id = b.id
     left join devart.knowledge_base d on d.id = k.chunk_of
+    cross join lateral (select normalize(k.content) offset 0) n (content)
     order by b.score desc, least(b.text_rank, b.vector_rank), b.id;
 end
 $$;
@@ -52551,7 +53593,8 @@ create or replace function devart_private.install_workflow(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_definition jsonb := p_item.manifest - 'version' || jsonb_build_object('name', p_item.name);
+    v_definition jsonb := devart_private.with_when_unmet(p_item.manifest) - 'version'
+        || jsonb_build_object('name', p_item.name);
     v_workflow devart.workflows := devart.create_workflow(v_definition, p_overwrite, (
         select n.id from devart_private.newest_version_of(p_item.name) n
         where n.item_id is not null));
@@ -54786,12 +55829,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         union all
         select m.project_id, m.user_id, m.role, 0, 0 from devart.project_members m
         union all
-        select devart.default_project(), i.id, i.role, 0, 0 from devart_private.invitations i
-        where i.role is not null and i.expires_at > now()
-        union all
         select m.project_id, i.id, m.role, 0, 0
-        from devart_private.pending_members m join devart_private.invitations i using (email)
-        where i.expires_at > now()
+        from devart_private.pending_roles() m join devart_private.invitations i using (email)
         union all
         select k.project_id, k.user_id, null, 1, 0 from devart.gateway_keys k
         where k.revoked_at is null and coalesce(k.expires_at > now(), true)
@@ -56637,6 +57676,10 @@ begin
         return 0;
     end if;
     if devart_private.run_erasure(v_id, '300 milliseconds', false) then
+        -- It repeats the earlier erasures of its subject that a restore has undone.
+        delete from devart_private.undone_erasures u using devart_private.erasures e
+        where e.id = v_id and (u.project_id, u.kind) = (e.project_id, e.kind) and u.id < e.id
+          and u.subject_id = coalesce(devart_private.erased_tag_digest(u.id, e.tag), e.subject_id);
         delete from devart_private.erased_tags t where t.erasure_id = v_id;
         delete from devart_private.erasures e where e.id = v_id and e.kind = 'retention';
         update devart_private.erasures e
@@ -56647,13 +57690,6 @@ begin
         from devart_private.erasures e
         where e.id = v_id and e.counts - 'budgets' = '{}'
           and l.table_name = 'erasures' and l.row_id = v_id::text;
-        -- It repeats one that a restore has undone. Which customer or tag that had is not stored.
-        delete from devart_private.undone_erasures d where d.id = (
-            select u.id from devart_private.undone_erasures u
-            join devart_private.erasures e on (e.project_id, e.kind) = (u.project_id, u.kind)
-            where e.id = v_id
-              and coalesce(e.subject_id = u.subject_id, e.counts - 'budgets' <> '{}')
-            order by u.id limit 1);
     end if;
     return 1;
 end
@@ -56736,6 +57772,14 @@ begin
 end
 $$;
 
+-- What remains of an erasure's customer or tag. The erasure's id is the salt.
+create or replace function devart_private.erased_tag_digest(p_erasure_id uuid, p_tag jsonb)
+returns uuid language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select left(encode(
+        sha256(uuid_send(p_erasure_id) || convert_to(p_tag::text, 'UTF8')), 'hex'), 32)::uuid
+$$;
+
 -- Records an erasure and its first ids. Errors: 22023, 42501, P0002.
 create or replace function devart_private.begin_erasure(
     p_customer text, p_task text, p_call text, p_user text, p_tag text, p_keep_tags boolean
@@ -56755,6 +57799,7 @@ begin
     end if;
     perform devart_private.check_length('customer', p_customer, 200);
     perform devart_private.check_length('tag', p_tag, 500);
+    v_new.id := devart.uuid_v7();
     v_new.project_id := devart.current_project();
     if p_customer is not null then
         v_new.kind := 'customer';
@@ -56770,9 +57815,10 @@ begin
         v_new.subject_id := devart_private.id_to_erase(v_new.kind, coalesce(p_task, p_call));
     end if;
     insert into devart_private.erasures as e (
-        project_id, kind, subject_id, tag, quotes, keep_tags, requested_by)
+        id, project_id, kind, subject_id, tag, tag_digest, quotes, keep_tags, requested_by)
     values (
-        v_new.project_id, v_new.kind, v_new.subject_id, jsonb_object(v_pair),
+        v_new.id, v_new.project_id, v_new.kind, v_new.subject_id, jsonb_object(v_pair),
+        devart_private.erased_tag_digest(v_new.id, jsonb_object(v_pair)),
         case when v_new.kind = 'call' then devart_private.quotes_of_call(v_new.subject_id) end,
         p_keep_tags is true, devart_private.actor())
     returning e.* into v_new;
@@ -57216,7 +58262,9 @@ returns text language sql stable as $$
 $$;
 
 -- The queues of the lanes that an agent can serve, as a JSON array.
-create or replace function devart_private.queues_of(p_project_id uuid, p_capabilities text[])
+create or replace function devart_private.queues_of(
+    p_project_id uuid, p_capabilities text[], p_takes_general_tasks boolean
+)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 begin
@@ -57225,7 +58273,8 @@ begin
             'tasks.' || devart_private.lane_key(l.project_id, l.required_capabilities)
             order by l.id)
         from devart_private.lanes l
-        where l.project_id = p_project_id and l.required_capabilities <@ p_capabilities);
+        where l.project_id = p_project_id and l.required_capabilities <@ p_capabilities
+          and (p_takes_general_tasks or l.required_capabilities <> '{}'));
 end
 $$;
 
@@ -59526,7 +60575,7 @@ begin
     where m.message is not null;
     if v_approval.id is not null and v_messages > 0 then
         perform devart.consume_approval(
-            v_approval.id, sha256(convert_to(p_approved, 'UTF8')));
+            v_approval.id, sha256(convert_to(p_approved, 'UTF8')), completes => true);
     end if;
     return v_messages;
 end
@@ -62797,7 +63846,7 @@ commit;
 begin;
 -- A runner's record of the commands that it ran on a proposed tree, and the status that follows.
 
--- Errors: 22023.
+-- An error names a member of `changes` by itself, as check_changes does. Errors: 22023.
 create or replace function devart_private.check_proposed_json(
     p_field text, p_value jsonb, p_schema jsonb
 )
@@ -62805,7 +63854,8 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.check_json(p_value, p_field, 1 << 20);
-    perform devart_private.refuse_argument(p_field || (m ->> 'path'), m ->> 'problem')
+    perform devart_private.refuse_argument(
+        regexp_replace(p_field || (m ->> 'path'), '^changes[.]', ''), m ->> 'problem')
     from devart_private.misfit(p_schema, p_value) m where m is not null;
 end
 $$;
@@ -67077,10 +68127,12 @@ begin
             'why', concat_ws(' ', v_why ->> 'why', devart_private.why_held_back(v_task)));
     end if;
     if v_task.conversation is not null then
-        v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
+        v_why := v_why || coalesce(
+            devart_private.why_later_turn(v_task), devart_private.why_kept_slot(v_task), '{}');
     elsif v_task.concurrency_key is not null
        and v_task.status <> all (devart_private.finished_statuses()) then
-        v_why := v_why || devart_private.why_concurrency(v_task);
+        v_why := v_why || devart_private.why_concurrency(v_task)
+            || coalesce(devart_private.why_kept_slot(v_task), '{}');
     end if;
     if v_task.status = any (devart_private.finished_statuses()) then
         v_why := v_why || jsonb_build_object(
@@ -68228,7 +69280,8 @@ begin
     v_new := devart.create_workflow(jsonb_set(v_old.definition - 'version', '{templates}', (
         select jsonb_agg(case when t.value ->> 'assign' is null then t.value
             else devart_private.revised_template(t.value, changes) end order by t.ordinality)
-        from jsonb_array_elements(v_old.definition -> 'templates') with ordinality t
+        from jsonb_array_elements(devart_private.with_when_unmet(v_old.definition) -> 'templates')
+            with ordinality t
     )), false, v_old.id);
     -- The stored template has the environment in its normal form.
     insert into devart_private.campaign_revisions
@@ -68902,6 +69955,7 @@ begin
     if not found then
         return false;
     end if;
+    perform devart_private.record_decision('telegram link ' || v_user_id);
     delete from devart_private.telegram_links l where l.user_id = v_user_id;
     insert into devart_private.telegram_links (telegram_user_id, user_id)
     values (p_telegram_user_id, v_user_id);
@@ -69084,6 +70138,8 @@ begin
     where l.user_id = p_person and l.chosen_project is not null;
     case p_command
     when 'project' then
+        perform devart_private.record_decision('telegram project ' || p_person)
+        where p_arguments ->> 'name' <> '';
         return devart_private.choose_telegram_project(p_person, p_arguments ->> 'name');
     when 'stop' then
         return devart_private.as_person(p_person, $sql$
@@ -69105,6 +70161,7 @@ begin
     when 'decide' then
         return devart_private.decide_by_telegram(p_person, p_arguments);
     when 'unlink' then
+        perform devart_private.record_decision('telegram link ' || p_person);
         delete from devart_private.telegram_links l
         where l.telegram_user_id = p_telegram_user_id;
         return '{}';
@@ -69174,7 +70231,8 @@ end
 $$;
 
 -- Processes a Telegram update, unless it was processed before. Returns the reply, and queues it for
--- the chat if there is one, in the topic that p_arguments names.
+-- the chat if there is one, in the topic that p_arguments names. Its sent_at is the Unix time of a
+-- message. Telegram gives none for a button press.
 -- Errors: 42501 the caller is not the bridge; transient errors, after which the bridge should
 -- retry.
 create or replace function devart_private.take_telegram_update(
@@ -69193,8 +70251,10 @@ begin
     if not found then
         return null;
     end if;
+    perform set_config('devart.sent_at', coalesce(p_arguments ->> 'sent_at', ''), true);
     v_answer := devart_private.answer_by_telegram(
-        p_telegram_user_id, p_chat_id, p_command, p_arguments);
+        p_telegram_user_id, p_chat_id, p_command, p_arguments - 'sent_at');
+    perform set_config('devart.sent_at', '', true);
     if v_answer is not null and p_chat_id is not null then
         perform devart_private.write_to_telegram('chat ' || p_chat_id, jsonb_build_object(
             'kind', 'answer', 'chat', concat_ws(':', p_chat_id, p_arguments ->> 'topic')
@@ -69223,7 +70283,7 @@ end
 $$;
 
 -- Deletes update ids after three days, when Telegram no longer resends them, the records of
--- unlinked users after a day, and expired link codes.
+-- unlinked users after a day, expired link codes, and old decisions.
 create or replace function devart_private.forget_old_telegram()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -69242,7 +70302,7 @@ begin
         where o.guessing_since < now() - interval '1 day' limit 1000);
     get diagnostics v_strangers = row_count;
     delete from devart_private.telegram_link_codes c where c.expires_at < now();
-    return v_updates + v_strangers;
+    return v_updates + v_strangers + devart_private.forget_old_decisions(1000);
 end
 $$;
 reset role;
@@ -74321,7 +75381,8 @@ begin
         select i.n, a.*, held.task_ids
         from unnest(p_agent_ids, p_details) with ordinality i (id, detail, n)
         cross join lateral (
-            select o.id, o.status, o.active_task_count, o.project_id, o.capabilities
+            select o.id, o.status, o.active_task_count, o.project_id, o.capabilities,
+                o.takes_general_tasks
             from devart.agents o
             where o.id = i.id and o.status not in ('OFFLINE', 'DEACTIVATED')
               and case when jsonb_typeof(i.detail -> 'lease_tokens') = 'array' then
@@ -74347,15 +75408,16 @@ begin
         update devart.agents a set last_heartbeat_at = now()
         where a.id = any (array(select r.id from repeated r))
     ), queues as materialized (
-        select k.*, devart_private.queues_of(k.project_id, k.capabilities) as names
-        from (select distinct r.project_id, r.capabilities from repeated r) k
+        select k.*,
+            devart_private.queues_of(k.project_id, k.capabilities, k.takes_general_tasks) as names
+        from (select distinct r.project_id, r.capabilities, r.takes_general_tasks from repeated r) k
     )
     select array_agg((
         select jsonb_build_object(
             'status', r.status, 'leases_extended', r.active_task_count,
             'active_task_count', r.active_task_count, 'stop', false,
             'stops', devart_private.stops_of_agent(r.id), 'queues', q.names)
-        from repeated r join queues q using (project_id, capabilities)
+        from repeated r join queues q using (project_id, capabilities, takes_general_tasks)
         where r.n = item) order by item)
     into v_answers
     from generate_subscripts(p_agent_ids, 1) item;
@@ -74610,54 +75672,6 @@ begin
         where e.status = 'IN_PROGRESS' and e.lease_expires_at < now()
           and e.id <> all ((select devart_private.put_off('rescue_tasks'))::uuid[])
         order by e.id limit p_limit
-        for no key update skip locked));
-end
-$$;
-
--- Ends attempts that exceeded their task's timeout_seconds, even if the lease is still being
--- renewed. Each counts as a failure, with the backoff of report_task_failure.
-create or replace function devart_private.time_out_tasks(p_ids uuid[])
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_base float8 := devart_private.setting_number('retry_base_seconds');
-    v_max float8 := devart_private.setting_number('retry_max_seconds');
-    v_count int;
-begin
-    perform devart_private.lock_runs_to_complete(array(
-        select t.id from devart.tasks t
-        where t.id = any (p_ids) and t.retry_count >= t.max_retries));
-    update devart.tasks t
-    set status = case when t.retry_count < t.max_retries then 'SCHEDULED' else 'FAILED' end
-            ::devart.task_status,
-        retry_count = t.retry_count + (t.retry_count < t.max_retries)::int,
-        run_at = case
-            when t.retry_count < t.max_retries then clock_timestamp() + make_interval(
-                secs => least(v_max, v_base * 2.0 ^ least(t.retry_count, 60))
-                    * (1 + 0.2 * random()))
-            else t.run_at
-        end,
-        finished_at = case when t.retry_count < t.max_retries then null else now() end,
-        agent_id = case when t.retry_count < t.max_retries then null else t.agent_id end,
-        lease_token = null, lease_expires_at = null,
-        last_error = format('attempt %s ran for longer than timeout_seconds, which is %s',
-                            t.attempt, t.timeout_seconds)
-    where t.id = any (p_ids);
-    get diagnostics v_count = row_count;
-    return v_count;
-end
-$$;
-
-create or replace function devart_private.end_overdue_tasks(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.do_rows('time_out_tasks', array(
-        select o.id from devart.tasks o
-        where o.status = 'IN_PROGRESS' and o.timeout_seconds is not null
-          and o.claimed_at < now() - make_interval(secs => o.timeout_seconds)
-          and o.id <> all ((select devart_private.put_off('time_out_tasks'))::uuid[])
-        order by o.id limit p_limit
         for no key update skip locked));
 end
 $$;
@@ -75160,6 +76174,7 @@ end
 $$;
 
 -- Records an erasure of the replaced database, unless this one has it too or lacks its subject.
+-- For a customer or a tag, p_subject_id is the erasure's tag_digest, or null if it has none.
 create or replace function devart_private.note_undone_erasure(
     p_id uuid, p_project_id uuid, p_kind text, p_subject_id uuid, p_description text
 )
@@ -75978,8 +76993,10 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_misfit jsonb := devart_private.misfit(devart_private.config_format(), p_config);
-    v_problem text := replace(v_misfit ->> 'problem', 'does not match the schema: ', '');
-    v_unknown text := substring(v_problem from '^Additional properties [^'']*''([^'']*)');
+    v_problem text := v_misfit ->> 'problem';
+    v_unknown text := substring(v_problem from '^has an unknown field "([^"]*)');
+    -- The type of a value that is wrong as a whole.
+    v_found text := case when v_problem ~ '^(must be|has none of) ' then v_misfit ->> 'found' end;
 begin
     if p_config -> 'version' is null then
         perform devart_private.refuse_config('{}', 'a configuration begins with `version: 1`');
@@ -75990,17 +77007,16 @@ begin
             case
                 when v_unknown is not null
                     then 'unknown field. `devart config schema` lists the fields'
-                when v_problem like 'null is not %'
+                when v_found = 'null'
                     then 'the value is missing. Remove the key, or give it a value'
-                        || case when v_problem like '%"object"' then ' such as {}' else '' end
-                -- These messages omit the value, which can contain secrets.
-                when v_misfit ->> 'path' like '%.webhooks.%.secret' then 'must be a string'
-                when v_misfit ->> 'path' like '%.policies.%' and v_problem ~ '^[[{].*"boolean"'
+                        || case when v_problem like '%an object' then ' such as {}' else '' end
+                when v_misfit ->> 'path' like '%.policies.%' and v_found in ('array', 'object')
+                     and v_problem like '%true or false%'
                     then 'must be one expression. Join conditions with `and`, and in YAML quote '
                         'an expression that begins with [ or {'
-                when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
-                when v_problem like '{%' then 'must not be a mapping'
-                when v_problem like '% is not of type "object"' then 'must be a mapping'
+                when v_found = 'array' then 'must not be a list. Write entries as NAME: VALUE'
+                when v_found = 'object' then 'must not be a mapping'
+                when v_problem = 'must be an object' then 'must be a mapping'
                     || case when v_misfit ->> 'path' like '%.budget'
                         then ', such as {usd: 500, period: month}' else '' end
                 when v_misfit ->> 'path' like '%period' then 'must be day, week, month or none'
@@ -77356,10 +78372,9 @@ create policy project on devart.service_registry as restrictive for select
     to authenticated, devart_agent
     using (case when shared then (select devart.reads_shared_costs())
         else project_id = (select devart.current_project()) end);
+-- Agents see disabled services too, because a name must lead to the same fallback as its id.
 create policy service_registry_read_usable on devart.service_registry for select to devart_agent
-    using (
-        status <> 'DISABLED'
-        and coalesce((select devart.my_agent_id()), (select devart.my_task_id())) is not null);
+    using (coalesce((select devart.my_agent_id()), (select devart.my_task_id())) is not null);
 
 -- approvals
 create policy approvals_read on devart.approvals for select to authenticated
@@ -77617,6 +78632,9 @@ comment on function devart.report_task_failure is
     'not retryable or has no retries left.';
 comment on function devart.release_task is
     'Requeues a claimed task at once without using a retry.';
+comment on function devart.free_slot is
+    'Reports that the agent has stopped working under a lease that it has lost, as after a '
+    'cancellation. This frees the slot of the task''s concurrency key or conversation.';
 comment on function devart.decline_task is
     'Offers a claimed task to other agents without using a retry. A task with required '
     'capabilities fails instead, unless for_now is true.';
@@ -77657,8 +78675,8 @@ comment on function devart.await_event is
     'Waits for an event with this name and key. Returns the outcome, or null if the task is now '
     'WAITING and its lease has ended. otherwise is the payload on timeout.';
 comment on function devart.await_children is
-    'Waits until all children of the task have ended. Returns up to 1,000 of them, or null if the '
-    'task is now WAITING.';
+    'Waits until all children of the task have ended. Returns up to 1,000 of them with up to 1 MiB '
+    'of results, and is_truncated if there is more. Returns null if the task is now WAITING.';
 comment on function devart.sleep_until is
     'Waits until a time. Returns the outcome, or null if the task is now WAITING.';
 comment on function devart.emit_event is
@@ -77837,8 +78855,8 @@ comment on function devart.decide_approval is
     'Votes on an approval: approve, reject, revise, delegate (with delegate_to) or, for a budget, '
     'substitute (with service_id).';
 comment on function devart.consume_approval is
-    'Uses an approval, once, in the transaction that performs the action. digest is the SHA-256 '
-    'of the bytes about to be sent or run.';
+    'Uses an approval, once, just before its action. digest is the SHA-256 of the bytes about to '
+    'be sent or run. Set completes if the same transaction performs the action.';
 comment on function devart.find_approvals is
     'Returns the ids of visible approvals with a status, newest first.';
 comment on function devart.approval_trust is
@@ -78065,6 +79083,9 @@ comment on function devart.set_user_suspended is
 comment on function devart.user_projects is
     'Lists each user''s role, personal keys and spending this month (UTC), by project. Admins of '
     'the installation get all projects, a project''s admins the current one, and others nothing.';
+comment on function devart.keys_to_rotate is
+    'Lists the active keys whose issuer has lost the role needed to issue them. Admins of the '
+    'installation get all projects, and a project''s admins the current one.';
 comment on function devart.admins_to_ask is
     'For a user without a role: the email addresses of up to three admins of the installation. '
     'Empty with open sign-up or Supabase Auth.';
@@ -78529,7 +79550,8 @@ comment on column devart.agents.active_task_count is
 comment on column devart.agents.item_id is
     'The marketplace item that it was installed from.';
 comment on column devart.agents.takes_general_tasks is
-    'Whether it gets tasks that require no capability, as of the last heartbeat.';
+    'Whether it gets tasks that require no capability: it has none itself, or the detail of its '
+    'last heartbeat has "takes_general_tasks": true.';
 comment on column devart.approval_votes.is_revision is
     'Whether this vote sends the request back for changes.';
 comment on column devart.approvals.decision is
@@ -78610,6 +79632,8 @@ comment on column devart.run_nodes.tasks_of is
     'The run that owns its tasks, which differs when a fork reuses results.';
 comment on column devart.schedule_starts.has_failed is
     'Whether the start failed, as opposed to being skipped.';
+comment on column devart.schedules.reason is
+    'Why it has paused itself or, while it is active, why its last start created no run.';
 comment on column devart.schedules.due_at is
     'next_at plus jitter.';
 comment on column devart.schedules.workflow is
@@ -79096,7 +80120,7 @@ grant execute on function
     devart.invite_user(text, devart.app_role), devart.set_user_role(uuid, devart.app_role),
     devart.remove_user(uuid),
     devart.set_user_suspended(uuid, boolean), devart.suspended_users(),
-    devart.user_projects(), devart.admins_to_ask(),
+    devart.user_projects(), devart.admins_to_ask(), devart.keys_to_rotate(),
     devart.set_group_role(text, text, devart.app_role), devart.group_roles(),
     devart.set_github_rule,
     devart.delete_github_rule(uuid), devart.redeliver_github(text)
@@ -79114,7 +80138,7 @@ grant execute on function
     devart.claim_next_task(uuid), devart.claim_tasks(uuid, int, uuid),
     devart.start_task(uuid, uuid, uuid),
     devart.extend_lease(uuid, uuid, int), devart.release_task(uuid, uuid),
-    devart.decline_task,
+    devart.decline_task, devart.free_slot,
     devart.complete_task(uuid, uuid, jsonb),
     devart.complete_tasks(uuid[], uuid[], jsonb[]),
     devart.report_task_failure,
@@ -79128,7 +80152,7 @@ grant execute on function
     devart.request_approval(
         uuid, uuid, bytea, devart.approval_subject, text, text, numeric, text[], int,
         devart.app_role, uuid[], interval, text),
-    devart.consume_approval(uuid, bytea),
+    devart.consume_approval(uuid, bytea, boolean),
     devart.agent_heartbeat(uuid, jsonb),
     devart.charge_service(uuid, numeric, uuid, text, boolean),
     devart.reserve_charge(uuid, numeric, jsonb, uuid, uuid, text, interval, boolean),

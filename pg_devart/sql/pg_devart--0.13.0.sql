@@ -355,6 +355,16 @@ STRICT STABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'actor_wrapper';
 
+CREATE  FUNCTION devart_private."are_different_items"(
+	"one" TEXT, /* & str */
+	"other" TEXT, /* & str */
+	"request" TEXT, /* & str */
+	"other_request" TEXT /* & str */
+) RETURNS bool /* bool */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'are_different_items_wrapper';
+
 CREATE  FUNCTION devart_private."arguments_are_variant"(
 	"run" TEXT, /* & str */
 	"shown" TEXT, /* & str */

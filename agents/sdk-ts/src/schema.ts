@@ -1360,6 +1360,8 @@ export interface components {
         Usd: number;
         /** @description The action that is about to be carried out. */
         Use: {
+            /** @description This request is the whole action, so nobody is asked about it after a failed attempt. */
+            completes?: boolean;
             /** @description SHA-256, in hexadecimal, of the bytes that are sent or run now. */
             digest: string;
         };

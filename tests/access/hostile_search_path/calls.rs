@@ -192,9 +192,9 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart.claim_tasks(max_tasks => 1) c"),
     ("authenticated", "select devart.acknowledge_failure(t.id) from devart.tasks t where t.status = 'FAILED'"),
     ("authenticated", "select devart.create_task('unknown')"),
-    ("devart_agent", "select devart.free_slot(c.task_id, c.lease_token),
-            devart.decline_task(c.task_id, c.lease_token, 'unknown')
-        from devart.claim_tasks(max_tasks => 1) c"),
+    ("devart_agent", "select devart.decline_task(c.task_id, c.lease_token, 'unknown')
+        from devart.claim_tasks(max_tasks => 1) c
+        where not devart.free_slot(c.task_id, c.lease_token)"),
     ("authenticated", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'unknown'"),
     ("authenticated", "select devart.create_task('by message')"),
     ("devart_agent", "select devart.start_task('{message}')"),

@@ -10690,41 +10690,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/api/users/keys-to-rotate": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** List keys to rotate */
-        get: {
-            parameters: {
-                query?: never;
-                header?: never;
-                path?: never;
-                cookie?: never;
-            };
-            requestBody?: never;
-            responses: {
-                200: {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["KeysToRotate"];
-                    };
-                };
-            };
-        };
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/api/users/{id}": {
         parameters: {
             query?: never;
@@ -10897,6 +10862,41 @@ export interface paths {
                 };
             };
         };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/users/keys-to-rotate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List keys to rotate */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["KeysToRotate"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -15222,6 +15222,20 @@ export interface components {
             /** @example 1.2.0 */
             version: string;
         };
+        /**
+         * @description Whether a version can be installed.
+         * @enum {string}
+         */
+        ItemStatus: "proposed" | "active" | "deprecated" | "yanked";
+        /**
+         * @description The type of an item.
+         * @enum {string}
+         */
+        ItemType: "AGENT" | "WORKFLOW";
+        /** @description The keys to rotate, by project. */
+        KeysToRotate: {
+            items: components["schemas"]["KeyToRotate"][];
+        };
         /** @description An active key whose issuer has lost the role needed to issue it. */
         KeyToRotate: {
             /** @description The name of the agent, application or service account. */
@@ -15238,20 +15252,6 @@ export interface components {
              */
             user_id: string;
         };
-        /** @description The keys to rotate, by project. */
-        KeysToRotate: {
-            items: components["schemas"]["KeyToRotate"][];
-        };
-        /**
-         * @description Whether a version can be installed.
-         * @enum {string}
-         */
-        ItemStatus: "proposed" | "active" | "deprecated" | "yanked";
-        /**
-         * @description The type of an item.
-         * @enum {string}
-         */
-        ItemType: "AGENT" | "WORKFLOW";
         /** @description The cost of one kind of task. */
         KindCosts: {
             average_usd: components["schemas"]["Usd"];
@@ -21221,6 +21221,8 @@ export interface components {
         Usd: number;
         /** @description The action that is about to be carried out. */
         Use: {
+            /** @description This request is the whole action, so nobody is asked about it after a failed attempt. */
+            completes?: boolean;
             /** @description SHA-256, in hexadecimal, of the bytes that are sent or run now. */
             digest: string;
         };
