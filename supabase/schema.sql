@@ -40311,95 +40311,6 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/approvals/unfinished_uses.sql ----
-
-begin;
--- An approved action that was begun, and whose outcome is unknown. When a later attempt requests it
--- again, approvers decide whether it took effect (see approval_answers.sql). The question is a
--- request for the same action, whose detail.unfinished_use has the id of the used approval.
-
--- Whether there is evidence that the agent got past the action of a used approval: the use itself
--- completed it, or its attempt still runs, or the agent ended that attempt with a wait of its own.
--- A wait for budget, a step or a tool call can interrupt the action, so it is no evidence.
-create or replace function devart_private.is_use_finished(p_used devart.approvals)
-returns boolean language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(p_used.detail ? 'completed', false) or coalesce((
-        select e.to_status = 'WAITING' or e.to_status = 'AWAITING_APPROVAL' and (
-            select a.id <> p_used.id and a.action is not null
-                and coalesce(a.detail, '{}') - '{completed,unfinished_use}'::text[] = '{}'
-            from devart.approvals a
-            where a.subject_id = e.task_id and a.created_at <= e.at order by a.id desc limit 1)
-        from devart.task_events e
-        where e.task_id = p_used.subject_id and e.at >= p_used.consumed_at
-          and e.from_status = 'IN_PROGRESS'
-        order by e.id limit 1), true)
-$$;
-
--- The approval with which the task last began this action, if the outcome is unknown. A sandbox
--- ends with its attempt, so it has no such outcome.
-create or replace function devart_private.unfinished_use(p_question devart.approvals)
-returns devart.approvals language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select (l.used).* from (
-        select a as used from devart.approvals a
-        where a.subject_id = p_question.subject_id and a.subject = p_question.subject
-          and a.key = p_question.key and a.digest = p_question.digest
-          and a.consumed_at is not null and a.subject <> 'sandbox'
-        order by a.id desc limit 1) l
-    where not devart_private.is_use_finished(l.used)
-$$;
-
--- A plain rejection could mean that the action took effect or that it must not, so the approver
--- names the answer.
-create or replace function devart_private.approval_decisions_use()
-returns text[] language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select '{approve}'::text[]
-$$;
-
-create or replace function devart_private.approval_answers_use(p_approval devart.approvals)
-returns jsonb language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_array(
-        jsonb_build_object('name', 'use_earlier', 'decision', 'reject',
-            'label', 'The action took effect',
-            'effect', 'The action does not run again. The agent continues as if it succeeded.'),
-        jsonb_build_object('name', 'run_again', 'decision', 'approve', 'label', 'Run it again',
-            'effect', 'The action runs. If the earlier attempt completed it, it happens twice.'))
-$$;
-
-create or replace function devart_private.approval_evidence_use(
-    p_approval devart.approvals, p_shows_prompts boolean
-)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object(
-        'kind', 'repeats',
-        'text', 'An earlier attempt began this approved action, and its outcome is unknown. '
-            'Should it run again?',
-        'evidence', devart_private.evidence_line('Begun at', (
-                select to_char(u.consumed_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"')
-                from devart.approvals u
-                where u.id = (p_approval.detail ->> 'unfinished_use')::uuid))
-            || devart_private.evidence_line('Last error', (
-                select t.last_error from devart.tasks t where t.id = p_approval.subject_id)))
-$$;
-
-create or replace function devart_private.approval_rejected_use(
-    p_approval devart.approvals, p_why text
-)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if not devart_private.end_undecided_task(p_approval, 'an approved action took effect') then
-        perform devart_private.wake_with_decision(p_approval);
-    end if;
-end
-$$;
-reset role;
-commit;
-
 -- ---- sql/idempotent/approvals/approval_summaries.sql ----
 
 begin;
@@ -40978,6 +40889,95 @@ begin
     where t.id = p_approval.subject_id
       and devart_private.has_not_finished_since(t.id, p_approval.created_at);
     return true;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/approvals/unfinished_uses.sql ----
+
+begin;
+-- An approved action that was begun, and whose outcome is unknown. When a later attempt requests it
+-- again, approvers decide whether it took effect (see approval_answers.sql). The question is a
+-- request for the same action, whose detail.unfinished_use has the id of the used approval.
+
+-- Whether there is evidence that the agent got past the action of a used approval: the use itself
+-- completed it, or its attempt still runs, or the agent ended that attempt with a wait of its own.
+-- A wait for budget, a step or a tool call can interrupt the action, so it is no evidence.
+create or replace function devart_private.is_use_finished(p_used devart.approvals)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_used.detail ? 'completed', false) or coalesce((
+        select e.to_status = 'WAITING' or e.to_status = 'AWAITING_APPROVAL' and (
+            select a.id <> p_used.id and a.action is not null
+                and coalesce(a.detail, '{}') - '{completed,unfinished_use}'::text[] = '{}'
+            from devart.approvals a
+            where a.subject_id = e.task_id and a.created_at <= e.at order by a.id desc limit 1)
+        from devart.task_events e
+        where e.task_id = p_used.subject_id and e.at >= p_used.consumed_at
+          and e.from_status = 'IN_PROGRESS'
+        order by e.id limit 1), true)
+$$;
+
+-- The approval with which the task last began this action, if the outcome is unknown. A sandbox
+-- ends with its attempt, so it has no such outcome.
+create or replace function devart_private.unfinished_use(p_question devart.approvals)
+returns devart.approvals language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (l.used).* from (
+        select a as used from devart.approvals a
+        where a.subject_id = p_question.subject_id and a.subject = p_question.subject
+          and a.key = p_question.key and a.digest = p_question.digest
+          and a.consumed_at is not null and a.subject <> 'sandbox'
+        order by a.id desc limit 1) l
+    where not devart_private.is_use_finished(l.used)
+$$;
+
+-- A plain rejection could mean that the action took effect or that it must not, so the approver
+-- names the answer.
+create or replace function devart_private.approval_decisions_use()
+returns text[] language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '{approve}'::text[]
+$$;
+
+create or replace function devart_private.approval_answers_use(p_approval devart.approvals)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_array(
+        jsonb_build_object('name', 'use_earlier', 'decision', 'reject',
+            'label', 'The action took effect',
+            'effect', 'The action does not run again. The agent continues as if it succeeded.'),
+        jsonb_build_object('name', 'run_again', 'decision', 'approve', 'label', 'Run it again',
+            'effect', 'The action runs. If the earlier attempt completed it, it happens twice.'))
+$$;
+
+create or replace function devart_private.approval_evidence_use(
+    p_approval devart.approvals, p_shows_prompts boolean
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'kind', 'repeats',
+        'text', 'An earlier attempt began this approved action, and its outcome is unknown. '
+            'Should it run again?',
+        'evidence', devart_private.evidence_line('Begun at', (
+                select to_char(u.consumed_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"')
+                from devart.approvals u
+                where u.id = (p_approval.detail ->> 'unfinished_use')::uuid))
+            || devart_private.evidence_line('Last error', (
+                select t.last_error from devart.tasks t where t.id = p_approval.subject_id)))
+$$;
+
+create or replace function devart_private.approval_rejected_use(
+    p_approval devart.approvals, p_why text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.end_undecided_task(p_approval, 'an approved action took effect') then
+        perform devart_private.wake_with_decision(p_approval);
+    end if;
 end
 $$;
 reset role;
