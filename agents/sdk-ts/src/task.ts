@@ -338,7 +338,7 @@ export class Task<Payload = unknown> {
    * Marks an approval as used. Perform the action only after this resolves. It rejects if the
    * action or the workspace's files differ, a precondition fails, or the approval is not approved,
    * used or expired. If the attempt then fails, approvers decide whether the action took effect,
-   * unless `completes` says that no action follows.
+   * unless `completes` says that no action follows or that a `once` step records its outcome.
    */
   async useApproval(approval: Approval, action: string, { completes = false } = {}): Promise<Approval> {
     checkFiles(this.#lease, approval, await filesPrecondition(this.#lease));

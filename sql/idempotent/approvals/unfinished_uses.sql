@@ -62,12 +62,14 @@ set search_path = pg_catalog, pg_temp as $$
         'kind', 'repeats',
         'text', 'An earlier attempt began this approved action, and its outcome is unknown. '
             'Should it run again?',
-        'evidence', devart_private.evidence_line('Begun at', (
+        'evidence', devart_private.evidence_line('Summary', p_approval.summary)
+            || devart_private.evidence_line('Begun at', (
                 select to_char(u.consumed_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"')
                 from devart.approvals u
                 where u.id = (p_approval.detail ->> 'unfinished_use')::uuid))
             || devart_private.evidence_line('Last error', (
-                select t.last_error from devart.tasks t where t.id = p_approval.subject_id)))
+                select left(split_part(t.last_error, e'\n', 1), 300)
+                from devart.tasks t where t.id = p_approval.subject_id)))
 $$;
 
 create or replace function devart_private.approval_rejected_use(

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
+use devart_common::warn;
 use devart_masking::{MAX_FINGERPRINTS, MIN_BYTES};
 use serde_json::Value;
 
@@ -19,7 +20,13 @@ pub fn read(options: &VariableOptions) -> Result<(Variables, Vec<String>)> {
     for (name, value) in passed("--env", &options.env)? {
         match is_credential(&name, &value) {
             true => values.extend(lines("--env", &name, &value)?),
-            false => values.extend(secrets_in(&value).into_iter().map(str::to_owned)),
+            false => {
+                let found = secrets_in(&value);
+                if !found.is_empty() {
+                    warn!("{name} is masked as a secret. If it is none, use --plain-env {name}.");
+                }
+                values.extend(found.into_iter().map(str::to_owned));
+            }
         }
         variables.insert(name, value);
     }
@@ -183,6 +190,8 @@ mod tests {
             "REGISTRY=123456789012.dkr.ecr.eu-central-1.amazonaws.com",
             "WEBHOOK_URL=http://localhost:3000/hook",
             "TZ=America/Los_Angeles",
+            "NAMES=acme-s3bucket k8scluster oauth2proxy feature/i18nfixes",
+            "BUILD=1920x1080 20270108T174144Z",
         ];
         assert_eq!(masks(&settings, &[])?, [""; 0]);
         Ok(())

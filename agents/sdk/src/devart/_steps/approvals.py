@@ -183,8 +183,8 @@ class Approvals(Calls):
         Args:
             approval: the result of `request_approval`.
             action: what you are about to send or run. It must equal the approved bytes.
-            completes: True if the approval only records a decision, and no action follows. Nobody
-                is then asked about it after a failed attempt.
+            completes: True if no action follows, or a `once` step records its outcome. Nobody is
+                then asked about this use after a failed attempt.
             task: None for the running handler's task. It is needed only with a workspace.
 
         Raises:

@@ -30,11 +30,13 @@ const SWITCHES: [&str; 7] = ["false", "no", "none", "off", "on", "true", "yes"];
 /// A random part of this length is a secret even without the rest of its value.
 const MIN_PART_BYTES: usize = 16;
 
-/// A word in lower, upper or camel case with a version, or a number with a unit.
+/// A word in lower, upper or camel case with a version, a number with a unit, a name such as
+/// `k8scluster`, a resolution, or a time.
 static WORD: LazyLock<Regex> = LazyLock::new(|| {
     let word = "[a-z]{1,19}|[A-Z]{1,15}|[a-z]{0,15}([A-Z]{1,4}[a-z]{1,15})+([A-Z]{2,3})?";
+    let other = "[a-z]{1,5}[0-9]{1,2}[a-z]{4,12}|[0-9]{3,4}x[0-9]{3,4}|[0-9]{8}T[0-9]{4,6}Z?";
     Regex::new(&format!(
-        "^(({word})[0-9]{{0,4}}|v?[0-9]{{1,14}}[a-zA-Z]{{0,2}})$"
+        "^(({word})[0-9]{{0,4}}|v?[0-9]{{1,14}}[a-zA-Z]{{0,2}}|{other})$"
     ))
     .expect("the pattern is valid")
 });
