@@ -1,5 +1,6 @@
 import { currentContext } from "./context.js";
-import { ApiError } from "./errors.js";
+import { detachedProblem } from "./detached-tools.js";
+import { ApiError, StepRefused } from "./errors.js";
 import { gatewayFetch } from "./gateway-fetch.js";
 import type { GatewayOptions } from "./gateway.js";
 import { errorClasses } from "./no-effect.js";
@@ -112,6 +113,8 @@ export class Agent {
       const call = { ...settings, tool: name, approval: Boolean(decision), question };
       const lease = given ?? currentContext()?.lease;
       if (lease) {
+        const problem = call.replay && detachedProblem(call, self, String(work), this.#volatile);
+        if (problem) throw lease.interrupt(new StepRefused(problem));
         const recorded = new ToolCall(lease, call, args, this.#volatile, receiverOf(self, work));
         return (await recorded.run(() => work.apply(self, args))) as Awaited<Result>;
       }

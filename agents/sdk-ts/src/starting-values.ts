@@ -74,6 +74,13 @@ export function dueChanges(root: object, paths: Path[], start: Start, present: P
   return states.map((it) => it.isDue && !isSaved);
 }
 
+/** Returns the start of some changes, by position. Only the list items on their paths are checked. */
+export function partOf(start: Start, paths: Path[], positions: number[]): Start {
+  const isUsed = ([item]: Item) => positions.some((at) => item.every((key, depth) => key === paths[at]?.[depth]));
+  const values = start.values.filter((_, at) => positions.includes(at));
+  return { values, items: start.items.filter(isUsed), sources: start.sources };
+}
+
 /** Returns whether any of the changes is undone: its place is gone, or has the value that it replaced. */
 export function isUndone(root: object, paths: Path[], { values }: Start, present: Present): boolean {
   return paths.some((path, at) => {

@@ -4,11 +4,11 @@
 // the changes so far become a patch that every running call stores. A replay applies each patch once.
 import { hasCredential } from "./credential-names.js";
 import { isMastra, mastraContext } from "./mastra.js";
-import { show } from "./members.js";
+import { objectAt, show } from "./members.js";
 import { Present } from "./present.js";
 import { dataFilter, type Receiver } from "./receivers.js";
 import { applyChanges, type Change, changedPaths, existingPaths, Snapshot } from "./snapshot.js";
-import { describeStart, dueChanges, isUndone, type Start } from "./starting-values.js";
+import { describeStart, dueChanges, isUndone, partOf, type Start } from "./starting-values.js";
 import { type Class, isObject, type Packed, type Path } from "./values.js";
 
 export interface Patch {
@@ -21,6 +21,12 @@ export interface Patch {
   problem?: string;
   /** The fields of a receiver that it changes. */
   fields?: string[];
+  /** Whether only `pure` tools made these changes to a receiver. */
+  pure?: boolean;
+  /** Whether another task had used the receiver. */
+  shared?: boolean;
+  /** The positions of the changes to a receiver's numbers. */
+  numbers?: number[];
 }
 
 /** A receiver, as one attempt sees it. */
@@ -33,6 +39,7 @@ interface Own {
 interface RunningCall {
   id: string;
   classes: readonly Class[];
+  isPure: boolean;
   patches: Patch[];
 }
 
@@ -100,8 +107,8 @@ export class ToolContext {
   ) {}
 
   /** Starts recording for a call. The returned function stops it and returns the call's patches. */
-  watch(id: string, classes: readonly Class[]): () => Patch[] {
-    const call = { id, classes, patches: [] };
+  watch(id: string, classes: readonly Class[], isPure: boolean): () => Patch[] {
+    const call = { id, classes, isPure, patches: [] };
     this.#between(() => this.#running.add(call));
     return () => {
       this.#between(() => this.#running.delete(call));
@@ -133,10 +140,50 @@ export class ToolContext {
       if (!last || patches.includes(last.patch) || last.calls.some((it) => within.includes(it))) continue;
       if (compare(last.patch, patch) > 0) throw new TypeError(`a later call has changed ${show(path)}`);
     }
-    const due = patch.start && dueChanges(this.root, paths, patch.start, new Present(this.started));
+    const due = patch.start && this.#due(patch, paths, patch.start);
     applyChanges(this.root, patch.changes, classes, due);
     if (patch.start) this.#remember(patch, paths, patch.start);
     this.#add(patch, paths, []);
+  }
+
+  /** Like `dueChanges`, but a receiver's counters, logs and memos may start from other values. */
+  #due(patch: Patch, paths: Path[], start: Start): boolean[] {
+    const present = new Present(this.started);
+    try {
+      return dueChanges(this.root, paths, start, present);
+    } catch (error) {
+      if (!this.own || this.#isNeedless(patch)) throw error;
+    }
+    const isShared = patch.shared === true || this.own.receiver.servesSeveralTasks;
+    const due = paths.map(() => false);
+    // Each number stands alone. A field's other changes go together, or a list would have a hole.
+    const groups = Map.groupBy(paths.keys(), (at) => (patch.numbers?.includes(at) ? at : String(paths[at]?.[1])));
+    for (const [group, positions] of groups) {
+      const [part, places] = [partOf(start, paths, positions), paths.filter((_, at) => positions.includes(at))];
+      const isNumber = typeof group === "number";
+      let found: boolean[];
+      try {
+        found = dueChanges(this.root, places, part, present);
+      } catch (error) {
+        if (isShared && (isNumber || patch.pure) && !places.some((it) => this.#namesTask(it))) continue;
+        if (isShared || !isNumber || !patch.pure) throw error;
+        // A replayed step has not counted, so the number gets the value that the call left.
+        dueChanges(this.root, [], part, present); // Its item of a list must still be in place.
+        found = [true];
+      }
+      for (const [index, at] of positions.entries()) due[at] = found[index] === true;
+    }
+    return due;
+  }
+
+  /** Whether a place has the task's id in its path, and so is the task's even in a shared object. */
+  #namesTask(path: Path): boolean {
+    const id = this.own?.taskId;
+    return id !== undefined && path.some((it) => typeof it === "string" && it.includes(id));
+  }
+
+  #isPure(): boolean {
+    return [...this.#running].every((it) => it.isPure);
   }
 
   /** Whether a receiver has outlived the patch's attempt with its changes, or they are volatile by now. */
@@ -154,7 +201,9 @@ export class ToolContext {
 
   /** Ends the current patch, runs `action`, and starts the next patch. */
   #between(action: () => unknown): void {
-    const changes = this.#snapshot?.changes() ?? [];
+    let changes = this.#snapshot?.changes() ?? [];
+    // What a tool that only reads leaves in an object that other tasks use is a log or a memo.
+    if (this.own?.receiver.isShared(this) && this.#isPure()) changes = changes.filter(([it]) => this.#namesTask(it));
     if (this.#snapshot && changes.length > 0) this.#record(this.#snapshot, changes);
     try {
       action();
@@ -174,10 +223,15 @@ export class ToolContext {
     const paths = changes.map(([path]) => path);
     if (this.own) {
       patch.fields = [...new Set(paths.map(([, field]) => (typeof field === "string" ? field : "#private")))];
+      patch.pure = this.#isPure();
+      patch.shared = this.own.receiver.servesSeveralTasks;
+      patch.numbers = changes.flatMap((it, at) => (setsNumber(this.root, it) ? [at] : []));
       this.#remember(patch, paths, describeStart(snapshot, changes, [], present));
     }
     try {
-      if (this.own?.receiver.isShared(this)) throw new TypeError("another task used the object at the same time");
+      if (this.own?.receiver.isShared(this) && patch.numbers?.length !== changes.length) {
+        throw new TypeError("another task used the object at the same time");
+      }
       const packed = snapshot.pack(changes, classes);
       if (this.own && hasCredential(JSON.stringify(packed.json))) throw new TypeError("a credential is never stored");
       patch.start = describeStart(snapshot, changes, existingPaths(packed, classes), present);
@@ -192,6 +246,17 @@ export class ToolContext {
   #add(patch: Patch, paths: Path[], calls: string[]): void {
     for (const call of this.#running) call.patches.push(patch);
     for (const path of paths) this.#writes.set(show(path), { patch, calls });
+  }
+}
+
+/** Returns whether a change sets a field or a map's entry to a number, as a counter's does. */
+function setsNumber(root: object, [path, value]: Change): boolean {
+  if (typeof value !== "number" && typeof value !== "bigint") return false;
+  try {
+    const holder = objectAt(root, path.slice(0, -1));
+    return !(Array.isArray(holder) || holder instanceof Set);
+  } catch {
+    return false; // The call has also moved its holder.
   }
 }
 

@@ -142,6 +142,7 @@ export class ToolCall {
     const root = call.replay ? contextIn(context) : undefined;
     this.#context = root && lease.contexts.of(root);
     if (call.replay && receiver && receiver.root.this !== root) {
+      receiver.noteTask(lease.task.task_id);
       this.#own = lease.contexts.of(receiver.root, { receiver, taskId: lease.task.task_id, volatile });
     }
     this.#readFields = () =>
@@ -311,7 +312,8 @@ export class ToolCall {
 
   async #execute(work: () => unknown): Promise<unknown> {
     if (this.#context ?? this.#own) this.#lease.throwIfEnded();
-    const [stop, stopOwn] = [this.#context, this.#own].map((it) => it?.watch(this.#work.key, this.#classes));
+    const isPure = this.#request.effect === "pure";
+    const [stop, stopOwn] = [this.#context, this.#own].map((it) => it?.watch(this.#work.key, this.#classes, isPure));
     let value: unknown;
     let error: Error | undefined;
     const files: FileEvent[] = [];

@@ -616,6 +616,112 @@ describe("a tool that is called as a method", SUITE, () => {
     assert.deepEqual([log.lines.length, bodies.filter((it) => it?.includes("private"))], [2, []]);
   });
 
+  /** Runs `work` in two attempts, and returns the task. */
+  async function outcome(work, options) {
+    const { agent, create, run } = await register(options);
+    const id = await create();
+    const handler = async (task) => {
+      const result = await work(agent, task);
+      await task.waitForEvent("test.resume", { key: id });
+      return result;
+    };
+    await run(handler);
+    if ((await admin("GET", `/tasks/${id}`)).status !== "FAILED") {
+      await agent.emitEvent("test.resume", { key: id });
+      await run(handler);
+    }
+    return admin("GET", `/tasks/${id}`);
+  }
+
+  it("replays changes to an instance that only has the name of a client's method", async () => {
+    class Basket {
+      items = [];
+      query(test) {
+        return this.items.filter(test);
+      }
+    }
+    const { result } = await outcome(async (agent) => {
+      const add = agent.tool("add", function () { this.basket.items.push({ name: "tea" }); }, idempotent);
+      const shop = { basket: new Basket(), add };
+      await shop.add({});
+      return shop.basket.items;
+    });
+    assert.deepEqual(result, [{ name: "tea" }]);
+  });
+
+  it("refuses a tool that changes this without its object, but not one that reads it", async () => {
+    class Till {
+      cart = ["gift"];
+      priceCache = new Map();
+      calls = 0;
+      constructor(agent) {
+        this.add = agent.tool("add", () => this.cart.push("tea"), { effect: "pure" });
+        this.count = agent.tool("count", () => ++this.calls, idempotent);
+        this.clear = agent.tool("clear", () => this.empty(), idempotent);
+        this.read = agent.tool("read", () => this.priceCache.set(1, this.calls === 0) && this.cart.join(), idempotent);
+      }
+      empty() {
+        this.cart = [];
+      }
+    }
+    const passed = (name, options) => outcome((agent) => ({ execute: new Till(agent)[name] }).execute({}), options);
+    const [read, listed, ...refused] = await Promise.all([
+      passed("read"),
+      passed("count", { volatile: ["calls"] }),
+      ...["add", "count", "clear"].map((it) => passed(it)),
+      outcome((agent) => new Till(agent).add.call(undefined, {})),
+    ]);
+    assert.deepEqual([read.result, listed.result], ["gift", 1]);
+    for (const { status, last_error } of refused) {
+      assert.match(`${status} ${last_error}`, /^FAILED .*without that object.* Call it as a method.* replay: false/);
+    }
+  });
+
+  it("lets a pure tool count what a step counts too", async () => {
+    const { result } = await outcome(async (agent, task) => {
+      const look = agent.tool("look", function () { this.cart.push(++this.requests); }, { effect: "pure" });
+      const api = { requests: 0, cart: [], look };
+      await task.step("load", () => ++api.requests, { effect: "pure" });
+      await api.look({});
+      return [api.requests, api.cart];
+    });
+    assert.deepEqual(result, [2, [2]]);
+  });
+
+  for (const concurrency of [1, 2]) {
+    it(`lets tasks share a log, a memo and a counter, ${concurrency} at a time`, async () => {
+      const { agent, create, run } = await register();
+      const arrived = { look: 0, count: 0 };
+      const meet = (name) => (arrived[name]++, eventually(() => arrived[name] >= concurrency));
+      const newService = () => ({
+        ...{ log: [], prices: new Map(), calls: 0 },
+        look: agent.tool("look", async function () {
+          await meet("look");
+          this.prices.set(`item ${this.log.push("looked")}`, { usd: 3 });
+        }, { effect: "pure" }),
+        count: agent.tool("count", async function () {
+          await meet("count");
+          this.calls++;
+        }, idempotent),
+      });
+      const [shared, ids] = [newService(), [await create(), await create()]];
+      const handler = async (task) => {
+        const service = task.attempt > 1 ? newService() : shared;
+        await service.look({});
+        await task.waitForEvent("test.count", { key: task.id });
+        await shared.count.call(task.attempt > 2 ? service : shared, {});
+        await task.waitForEvent("test.resume", { key: task.id });
+      };
+      for (const event of ["test.count", "test.resume"]) {
+        await run(handler, { maxTasks: 2, concurrency });
+        for (const key of ids) await agent.emitEvent(event, { key });
+      }
+      await run(handler, { maxTasks: 2 });
+      for (const id of ids) await assertTask(id, { status: "DONE" });
+      assert.deepEqual([shared.log.length, shared.calls], [2, 2]);
+    });
+  }
+
   it("orders the cart of the guide through the AI SDK", async () => {
     const guide = readFileSync(new URL("../../../docs/guides/typescript.md", import.meta.url), "utf8");
     const [, code] = guide.match(/```js\n(class Shop .*?)```/s);

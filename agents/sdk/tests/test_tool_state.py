@@ -279,6 +279,92 @@ def test_clients_pools_and_caches_are_no_change(api: StandIn) -> None:
             client.close()
 
 
+class Wrapper:
+    def __init__(self, url: str, timeout: float = 2.5) -> None:
+        self.http, self.url, self.timeout = httpx.Client(trust_env=False), url, timeout
+        self.headers = {"Accept": "text/plain", "Authorization": f"Bearer {url}"}
+        self.items: list[str] = []
+        self.prices: dict[str, int] = {}
+        self.retries, self.total = 3, 0
+
+
+@pytest.mark.parametrize(
+    "fill",
+    [
+        lambda it: it.items.append("tea"),
+        lambda it: it.prices.update(tea=0),
+        lambda it: setattr(it, "total", 5),
+    ],
+)
+def test_a_new_object_with_a_client_and_data_fails_the_task(
+    fill: Callable[[Wrapper], object],
+) -> None:
+    def change(shop: Shop) -> None:
+        shop.value = Wrapper("http://mock.test")
+        fill(shop.value)
+
+    with pytest.raises(StepRefused, match=r"it changed shop\.value, .*replay=False"):
+        after_approval(change)
+
+
+def test_a_new_object_with_a_client_and_its_settings_is_no_change() -> None:
+    assert after_approval(lambda it: setattr(it, "value", Wrapper("http://mock.test"))) == Shop()
+
+
+def test_a_pure_tool_may_count_what_a_step_counts_too() -> None:
+    harness = Rehearsal()
+
+    def handle(_: Task) -> object:
+        shop = Shop(value=0)
+
+        def get() -> None:
+            shop.value += 1
+            if shop.value > 1:
+                shop.cart.append("tea")
+
+        harness.sdk.step("load", effect="pure")(get)
+        harness.sdk.tool(get, effect="pure")()
+        harness.sdk.request_approval("go on")
+        return [shop.value, shop.cart]
+
+    assert harness.run(handle) == [2, ["tea"]]
+
+
+def test_a_pure_tool_may_keep_a_log_and_a_memo_that_tasks_share() -> None:
+    log: list[str] = []
+    prices: dict[str, dict[str, int]] = {}
+    together = threading.Barrier(2, timeout=60)
+
+    def run(item: str) -> object:
+        harness = Rehearsal()
+
+        def handle(task: Task) -> object:
+            cart: list[str] = []
+
+            @harness.sdk.tool(effect="pure")
+            def look_up() -> None:
+                together.wait()
+                log.append(item)
+                prices[item] = {"usd": 3}
+                cart.append(item)
+                together.wait()
+
+            if task.attempt > 1:
+                together.wait()
+                log.clear()
+                prices.clear()
+                together.wait()
+            look_up()
+            harness.sdk.request_approval("go on")
+            return cart
+
+        return harness.run(handle)
+
+    with TaskThreads(2) as threads:
+        assert list(threads.map(run, ["tea", "jam"])) == [["tea"], ["jam"]]
+    assert (log, prices) == ([], {})
+
+
 def test_an_attempts_objects_are_released() -> None:
     item = weakref.ref(after_approval(lambda it: it.cart.append(Basket())).cart[0])
     for _ in range(2):  # This thread remembers its latest call.
@@ -287,17 +373,18 @@ def test_an_attempts_objects_are_released() -> None:
     assert item() is None
 
 
-def test_a_change_that_another_task_may_have_made_is_not_stored() -> None:
+@pytest.mark.parametrize("effect", ["idempotent", "pure"])
+def test_a_change_that_another_task_may_have_made_is_not_stored(effect: Any) -> None:
     carts: dict[str, list[str]] = {}
     together = threading.Barrier(2, timeout=60)
 
     def run(customer: str) -> None:
         harness = Rehearsal()
 
-        @harness.sdk.tool(effect="idempotent")
-        def add() -> None:
+        @harness.sdk.tool(effect=effect)
+        def add(task_id: str) -> None:
             together.wait()
-            carts[customer] = ["tea"]
+            carts[task_id if effect == "pure" else customer] = ["tea"]
             together.wait()
 
         def handle(task: Task) -> None:
@@ -305,7 +392,7 @@ def test_a_change_that_another_task_may_have_made_is_not_stored() -> None:
                 together.wait()
                 carts.clear()
                 together.wait()
-            add()
+            add(str(task.id))
             harness.sdk.request_approval("go on")
 
         with pytest.raises(StepRefused, match=r"other tasks were running.*replay=False"):

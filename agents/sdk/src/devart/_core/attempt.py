@@ -161,6 +161,7 @@ class Work(_Numbering):
         is_pending: whether it waits in place for an approval.
         is_incomplete: whether something inside it ended the attempt.
         is_replayable: False for a tool with `replay=False`.
+        is_pure: whether it is a call of a `pure` tool.
         changes: the workspace's name and the id of each stored change that it owns.
         on_finish: ends its turn in the workspaces.
     """
@@ -188,6 +189,7 @@ class Work(_Numbering):
         self.is_pending = False
         self.is_incomplete = False
         self.is_replayable = True
+        self.is_pure = False
         self.changes: list[tuple[str, str]] = []
         self.on_finish: Callable[[], None] = lambda: None
 

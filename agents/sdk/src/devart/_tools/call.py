@@ -147,7 +147,7 @@ class ToolCall:
     def _watched(self, function: Callable[..., Any], owner: object) -> Contexts:
         home = self._values.home
         journals = context_journals(self._attempt, self._injected.contexts, home)
-        state = state_journals(self._attempt, function, owner, home, self._volatile)
+        state = state_journals(self._task, function, owner, home, self._volatile)
         return Contexts(self._work, journals | state)
 
     @contextlib.contextmanager

@@ -66,6 +66,7 @@ class Permit:
         self._digest = hashlib.sha256(f"{self.tool} {request['arguments']}".encode()).digest()
         self._request = {**request, "occurrence": self._attempt.next_occurrence(self._digest)}
         self.work = Work(self._attempt, "", self._yield, is_once=self.is_once)
+        self.work.is_pure = request["effect"] == "pure"
         self.work.is_replayable = replay
 
     def begin(self, *, in_place: bool = True) -> bool:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import dis
 import io
 import logging
 import re
 import time
-from collections import deque
-from collections.abc import Iterable
+from collections import UserList, deque
+from collections.abc import Iterable, Mapping
+from types import FunctionType, SimpleNamespace
 
 from devart._tools.changes import Difference
 from devart._tools.objects import attributes, package_of
@@ -22,6 +24,7 @@ _CREDENTIAL = re.compile(
 )
 # Beside a client or a credential, these say whether it is usable.
 _STATUS = re.compile(r"connected|initiali[sz]ed|logged_in|authenticated|expir|until", re.IGNORECASE)
+_URL = re.compile(r"[a-z][a-z0-9+.-]*://\S+")
 _CLIENT_METHODS = ("close", "aclose", "dispose", "acquire", "add_done_callback")
 _HELPERS = ("_thread", "threading", "asyncio", "logging")
 _MAX_DEPTH = 2
@@ -63,7 +66,7 @@ def _is_plumbing(difference: Difference, home: str, since: float) -> bool:
         return True
     if _is_clock(new, since) or _is_client(old if new is None else new, home):
         return True
-    return old is None and _holds_client(new, home)
+    return old is None and _holds_client(new, home) and not _has_data(new, home, since)
 
 
 def _is_clock(value: object, since: float) -> bool:
@@ -85,6 +88,53 @@ def _is_client(value: object, home: str) -> bool:
         if not is_application(base.__module__, home)
         for name in _CLIENT_METHODS
     )
+
+
+def _has_data(wrapper: object, home: str, since: float) -> bool:
+    """Return whether an object has more than clients, what they need, and its initial values."""
+    pending: list[tuple[object, list[object]]] = [(wrapper, [])]
+    seen: set[int] = set()
+    while pending:
+        value, initial = pending.pop()
+        if is_scalar(value):
+            is_initial = any(type(it) is type(value) and it == value for it in initial)
+            is_url = isinstance(value, str) and _URL.fullmatch(value)
+            if value and not (is_initial or is_url or _is_clock(value, since)):
+                return True
+        elif id(value) not in seen and not _is_client(value, home):
+            seen.add(id(value))
+            if isinstance(value, (list, UserList, deque, tuple, set, frozenset)):
+                if not all(_is_client(it, home) or _is_clock(it, since) for it in value):
+                    return True
+            elif isinstance(value, Mapping):
+                # Its keys are data too, whatever their values.
+                found = [it for it in value.items() if not _is_left_out(*it, home)]
+                if not all(key in initial for key, _ in found):
+                    return True
+                pending += [(it, initial) for _, it in found]
+            elif type(value) is SimpleNamespace or is_application(type(value).__module__, home):
+                initial = _initial_values(type(value))
+                members = attributes(value).items()
+                pending += [(it, initial) for key, it in members if not _is_left_out(key, it, home)]
+    return False
+
+
+def _is_left_out(name: object, value: object, home: str) -> bool:
+    return _is_client(value, home) or (
+        isinstance(name, str)
+        and bool(is_cache(name) or _CREDENTIAL.fullmatch(name) or _STATUS.search(name))
+    )
+
+
+def _initial_values(cls: type) -> list[object]:
+    """Return the constants and defaults of a class's constructors, such as a timeout."""
+    found: list[object] = []
+    for base in cls.__mro__:
+        if isinstance(init := vars(base).get("__init__"), FunctionType):
+            found += [*(init.__defaults__ or ()), *(init.__kwdefaults__ or {}).values()]
+            code = dis.get_instructions(init)
+            found += [it.argval for it in code if it.opname in ("LOAD_CONST", "LOAD_SMALL_INT")]
+    return found
 
 
 def _holds_client(value: object, home: str) -> bool:

@@ -19,7 +19,7 @@ from decimal import Decimal
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 
-from devart._core.attempt import Attempt
+from devart._core.models import Task
 from devart._core.text import text_of
 from devart._tools import changes, list_items, long_lived, plumbing
 from devart._tools.changes import Change, Difference, Snapshot
@@ -50,19 +50,20 @@ class StateError(ValueError):
 
 
 def state_journals(
-    attempt: Attempt,
+    task: Task,
     function: Callable[..., Any],
     owner: object,
     home: str,
     volatile: frozenset[str],
 ) -> dict[str, Journal]:
     """Return the attempt's journal of each variable in which a tool can keep data."""
+    attempt = task.attempt_state
     if not attempt.journals:
         long_lived.forget_unused()
     return {
         key: attempt.journals.get(identity_of(root))
         or attempt.journals.setdefault(
-            identity_of(root), _StateJournal(name_of(key), root, home, volatile, attempt)
+            identity_of(root), _StateJournal(name_of(key), root, home, volatile, task)
         )
         for key, root in variables(function, owner, home).items()
         if not is_left_out(name_of(key), volatile) and _is_data(root, home)
@@ -147,19 +148,34 @@ class _Site(NamedTuple):
 
 class _StateJournal(Journal):
     def __init__(
-        self, name: str, root: object, home: str, volatile: frozenset[str], attempt: Attempt
+        self, name: str, root: object, home: str, volatile: frozenset[str], task: Task
     ) -> None:
         # A binding has the last part of the name as its key.
         super().__init__(name.rpartition(".")[0] if type(root) is Binding else name, root, home)
         self._volatile = volatile
-        self._attempt = attempt
-        self._history = long_lived.history(root, attempt)
+        self._task_id = str(task.id)
+        self._attempt = task.attempt_state
+        self._history = long_lived.history(root, self._attempt)
 
     def _look(self) -> Snapshot:
         return _StateSnapshot(self._name, self._root, self._home, self._volatile)
 
+    def _is_recorded(self, difference: Difference, /) -> bool:
+        """Leave out the log or the memo of a tool that only reads, if tasks share it."""
+        if not (self._is_pure() and self._may_be_foreign(difference)):
+            return True
+        return any(self._task_id in str(it) for it in (*difference.path, difference.key))
+
+    def _is_pure(self) -> bool:
+        return all(it.is_pure for it in self._running)
+
+    def _may_be_foreign(self, difference: Difference) -> bool:
+        is_contended = self._history.is_shared and self._attempt.has_company
+        return is_contended and not _is_number(difference.new)
+
     def _entry(self, earlier: Snapshot, differences: list[Difference]) -> Entry:
         entry: Entry = {"id": uuid.uuid4().hex, "changes": [], "sites": [], "items": []}
+        entry["is_pure"] = self._is_pure()
         encoder = earlier.encoder()
         for it in differences:
             try:
@@ -178,8 +194,7 @@ class _StateJournal(Journal):
         return entry
 
     def _why_unsaved(self, difference: Difference, earlier: Snapshot) -> str | None:
-        is_number = isinstance(difference.new, (int, float, Decimal))
-        if self._history.is_shared and self._attempt.has_company and not is_number:
+        if self._may_be_foreign(difference):
             return "other tasks were running that may have made that change"
         text = json.dumps(
             [difference.key, earlier.change(difference, earlier.encoder()).form], default=str
@@ -218,7 +233,7 @@ class _StateJournal(Journal):
         try:
             found = zip(super()._to_make(entry), entry["sites"], is_wanted, strict=True)
             decided = [
-                (self._decide(change, _Site(*site), entry["id"]), operands)
+                (self._decide(change, operands, _Site(*site), entry), operands)
                 for (change, operands), site, wanted in found
                 if wanted
             ]
@@ -228,8 +243,9 @@ class _StateJournal(Journal):
             raise
         return [(change, operands) for change, operands in decided if change is not None]
 
-    def _decide(self, change: Change, site: _Site, entry_id: str) -> Change | None:
+    def _decide(self, change: Change, operands: Any, site: _Site, entry: Entry) -> Change | None:
         """Return the change to make, or None to leave an object that outlives attempts as it is."""
+        entry_id = entry["id"]
         if site.address is None:
             return None if entry_id in self._history.entries else change
         path, keys = Decoder(self._home, lambda _: None).decode(site.address)
@@ -239,7 +255,9 @@ class _StateJournal(Journal):
         has_it = entry_id in history.entries
         if not (has_it or history.is_shared or site.is_shared):
             self._note(target, entry_id)
-            return change
+            # A replayed step has not counted, so a counter gets the value that the call left.
+            is_count = entry.get("is_pure") and change.action == "set" and _is_number(operands[2])
+            return dataclasses.replace(change, before=None) if is_count else change
         if change.action in ("fill", "unsaved"):
             is_at_start = _digest(current) == site.found != site.left
         else:
@@ -252,6 +270,10 @@ class _StateJournal(Journal):
         if change.action != "unsaved":
             self._note(target, entry_id)
         return dataclasses.replace(change, before=None)
+
+
+def _is_number(value: object) -> bool:
+    return isinstance(value, (int, float, Decimal))
 
 
 def _digest(value: object) -> str:
