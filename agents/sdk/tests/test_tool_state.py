@@ -130,7 +130,7 @@ def test_the_whole_cart_is_ordered_after_the_approval(make: Callable[[], Tools])
         add, order = make()
         for item in ("tea", "jam"):
             harness.sdk.tool(add, name="add", effect="idempotent")(item)
-        return [harness.sdk.tool(order, name="order", approval=True)(), list(order())]
+        return [list(harness.sdk.tool(order, name="order", approval=True)()), list(order())]
 
     assert harness.run(handle) == [["tea", "jam"]] * 2
     assert (len(harness.tool_calls), harness.attempts) == (3, 3)
