@@ -127,3 +127,37 @@ async fn pending_roles_end_with_their_invitation_and_with_their_admin() -> Resul
     assert_eq!(join(&db).await?, "admin in team");
     Ok(())
 }
+
+#[tokio::test]
+async fn a_pending_role_does_not_return_with_the_admin_who_chose_it() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let team = Project::create(&db, "team").await?;
+    let lead = team.member(&db, "admin").await?;
+    let id = lead.id().context("an id")?;
+    let lead = api.client(lead);
+    let in_team = |role: &str| {
+        format!(
+            "select devart_private.put_member(id, '{id}', '{role}')
+             from devart.projects where name = 'team';"
+        )
+    };
+    let in_default = |role: &str| format!("select devart_private.give_role('{id}', '{role}');");
+    let remove = format!("delete from devart.project_members where user_id = '{id}';");
+    let (promote, demote) = (in_default("admin"), in_default("viewer"));
+    let mut operator = db.session().await?;
+    for (changes, expected) in [
+        (vec![in_team("viewer")], ""),
+        (vec![remove.clone()], ""),
+        (vec![promote.clone(), remove, demote.clone()], ""),
+        // The user stays an admin of the project by one role or the other.
+        (vec![promote.clone(), demote], "admin in team"),
+        (vec![promote, in_team("viewer")], "admin in team"),
+    ] {
+        set_role(&lead, IN_TEAM, "admin").await?;
+        let changes = changes.concat();
+        run_sql(&mut operator, format!("{changes} {}", in_team("admin"))).await?;
+        assert_eq!(join(&db).await?, expected, "{changes}");
+    }
+    Ok(())
+}

@@ -118,19 +118,24 @@ begin
 end
 $$;
 
--- Withdraws a user's invitations, and the pending roles in "default" that they chose.
+-- Withdraws a user's invitations and the pending roles that they chose, except where the user is
+-- still an admin.
 create or replace function devart_private.withdraw_invitations_of(p_user_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.withdraw_invitation(i.email)
-    from devart_private.invitations i where i.invited_by = p_user_id for update;
+    from devart_private.invitations i
+    where i.invited_by = p_user_id
+      and devart_private.role_in(devart.default_project(), p_user_id) is distinct from 'admin'
+    for update;
     select devart_private.remove_pending_role(m.project_id, m.email)
     from devart_private.pending_members m
-    where m.added_by = p_user_id and m.project_id = devart.default_project();
+    where m.added_by = p_user_id
+      and devart_private.role_in(m.project_id, p_user_id) is distinct from 'admin';
 $$;
 
--- Withdraws the invitations of a user who loses the admin role. Otherwise they could regain it
--- through an invitation to a second address.
+-- Withdraws the invitations and pending roles of a user who loses an admin role. Otherwise they
+-- could regain it through a second address.
 create or replace function devart_private.withdraw_invitations()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -143,6 +148,12 @@ create or replace trigger admin_changed after update of role on devart.user_role
     for each row when (old.role = 'admin' and new.role <> 'admin')
     execute function devart_private.withdraw_invitations();
 create or replace trigger admin_removed after delete on devart.user_roles
+    for each row when (old.role = 'admin')
+    execute function devart_private.withdraw_invitations();
+create or replace trigger admin_changed after update of role on devart.project_members
+    for each row when (old.role = 'admin' and new.role <> 'admin')
+    execute function devart_private.withdraw_invitations();
+create or replace trigger admin_removed after delete on devart.project_members
     for each row when (old.role = 'admin')
     execute function devart_private.withdraw_invitations();
 
