@@ -58,6 +58,14 @@ async fn an_admin_sets_up_a_project_without_the_database() -> Result<()> {
             "--project support user invite bo@example.org",
             "to support as viewer",
         ),
+        (
+            "user invite bo@example.org --role supervisor",
+            "pending role: viewer in the project support",
+        ),
+        (
+            "--project support user invite bo@example.org",
+            "pending role: supervisor in the project default",
+        ),
         ("project member list support", "bo@example.org"),
         (
             "--project support user role bo@example.org none",
@@ -154,6 +162,25 @@ async fn no_command_in_a_clone_ignores_the_project_silently() -> Result<()> {
         let found: String = query.fetch_one(&db.owner).await?;
         assert_eq!(found, expected, "{line}");
     }
+
+    // An invitation to one project keeps the roles in the others, and names them.
+    for (line, other) in [
+        (
+            "user invite b@example.org --role supervisor",
+            "pending role: admin in the project two",
+        ),
+        (
+            "user invite b@example.org --role viewer --project two",
+            "pending role: supervisor in the project default",
+        ),
+    ] {
+        let printed = devart(line)?.ok().stdout;
+        assert!(printed.contains(other), "{line}: {printed}");
+    }
+    let pending = "select string_agg(role::text, '/' order by project_id)
+        from devart_private.pending_roles('b@example.org')";
+    let pending: String = sqlx::query_scalar(pending).fetch_one(&db.owner).await?;
+    assert_eq!(pending, "supervisor/viewer");
 
     const NOTE: &str = "applies to the whole installation";
     for line in [

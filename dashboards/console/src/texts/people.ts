@@ -51,6 +51,8 @@ export const texts = {
   sent: (email: string) => `${email} invited`,
   notMailedTitle: (email: string) => `${email} is invited, but no email was sent`,
   notMailedBody: "No SMTP server is configured. Run this on the server to print an invitation link:",
+  otherRoles: (roles: string) => `They also become ${roles}`,
+  otherRolesBody: "An admin added this address earlier. To change that, open the project's members under Projects.",
   inviteAgain: "Resend invitation",
 
   roleSet: (email: string, role: string) => `${email}: ${role}`,

@@ -1,8 +1,8 @@
 import { useState } from "react";
 import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/people";
-import { Field, FormDialog, Input, Select, toast, useForm } from "@/ui";
-import { roleOptions, useRoleLabel } from "./roles";
+import { Button, Callout, Dialog, Field, FormDialog, Input, Select, toast, useForm } from "@/ui";
+import { otherRolesOf, roleOptions, useRoleLabel } from "./roles";
 import { Unmailed } from "./Unmailed";
 
 type Role = Schemas["AppRole"];
@@ -12,11 +12,16 @@ interface Invited {
   role: Role;
 }
 
+interface Result extends Invited {
+  is_mailed: boolean;
+  otherRoles: string;
+}
+
 const nobody: Invited = { email: "", role: "viewer" };
 
-/** Invites somebody. Where no mail is sent, it says how they get their link. */
+/** Invites somebody. It then names their roles in other projects, and how they get a link that was not mailed. */
 export function InviteForm({ onClose }: { onClose: () => void }) {
-  const [unmailed, setUnmailed] = useState<Invited | null>(null);
+  const [result, setResult] = useState<Result | null>(null);
   const roleLabel = useRoleLabel();
   const form = useForm({
     initial: nobody,
@@ -25,20 +30,21 @@ export function InviteForm({ onClose }: { onClose: () => void }) {
     }),
     submit: async ({ email, role }, key) => {
       const body = { email: email.trim(), role };
-      const { is_mailed } = await api.post("/api/users", { body, key });
-      return { ...body, is_mailed };
+      const { id, is_mailed } = await api.post("/api/users", { body, key });
+      const person = await api.get("/api/users/{id}", { path: { id } });
+      return { ...body, is_mailed, otherRoles: otherRolesOf(person) };
     },
     touches: ["users"],
-    onDone: ({ is_mailed, ...invited }) => {
-      if (is_mailed) {
+    onDone: (invited) => {
+      if (invited.is_mailed && !invited.otherRoles) {
         toast({ title: texts.sent(invited.email) });
         onClose();
       } else {
-        setUnmailed(invited);
+        setResult(invited);
       }
     },
   });
-  if (unmailed) return <Unmailed {...unmailed} onClose={onClose} />;
+  if (result) return <Sent {...result} onClose={onClose} />;
   return (
     <FormDialog
       open
@@ -55,5 +61,34 @@ export function InviteForm({ onClose }: { onClose: () => void }) {
         {(bind) => <Select {...bind} options={roleOptions} />}
       </Field>
     </FormDialog>
+  );
+}
+
+function Sent({ email, role, is_mailed, otherRoles, onClose }: Result & { onClose: () => void }) {
+  const others = otherRoles !== "" && (
+    <Callout tone="info" title={texts.otherRoles(otherRoles)}>
+      {texts.otherRolesBody}
+    </Callout>
+  );
+  if (!is_mailed) {
+    return (
+      <Unmailed email={email} role={role} onClose={onClose}>
+        {others}
+      </Unmailed>
+    );
+  }
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      title={texts.sent(email)}
+      footer={
+        <Button kind="primary" onClick={onClose}>
+          {texts.done}
+        </Button>
+      }
+    >
+      {others}
+    </Dialog>
   );
 }

@@ -1,3 +1,4 @@
+import type { ReactNode } from "react";
 import type { Schemas } from "@/api";
 import { texts } from "@/texts/people";
 import { Button, Code, devartCommand, Dialog } from "@/ui";
@@ -6,10 +7,11 @@ interface UnmailedProps {
   email: string;
   role: Schemas["AppRole"] | null;
   onClose: () => void;
+  children?: ReactNode;
 }
 
 /** How somebody gets their link where no mail is sent. The API gives it to nobody but them. */
-export function Unmailed({ email, role, onClose }: UnmailedProps) {
+export function Unmailed({ email, role, onClose, children }: UnmailedProps) {
   return (
     <Dialog
       open
@@ -23,6 +25,7 @@ export function Unmailed({ email, role, onClose }: UnmailedProps) {
       }
     >
       <Code text={devartCommand("user", "invite", email, "--role", role ?? "none")} />
+      {children && <div className="mt-3">{children}</div>}
     </Dialog>
   );
 }

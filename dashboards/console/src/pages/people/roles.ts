@@ -17,6 +17,14 @@ export function useRoleLabel(): string {
 /** "Admin in sales, Viewer in support", as admins of the installation see it. */
 export function rolesOf({ role, projects }: Schemas["Person"]): string {
   if (role === "admin") return texts.adminOfAll;
-  const roles = projects?.flatMap((it) => (it.role ? texts.grants(texts.roles[it.role] ?? it.role, it.project) : []));
-  return roles?.join(", ") || texts.noRole;
+  return listRoles(projects ?? []) || texts.noRole;
+}
+
+/** The roles outside `default`, or an empty string. */
+export function otherRolesOf({ projects }: Schemas["Person"]): string {
+  return listRoles(projects?.filter(({ project }) => project !== "default") ?? []);
+}
+
+function listRoles(projects: readonly Schemas["UserProject"][]): string {
+  return projects.flatMap((it) => (it.role ? texts.grants(texts.roles[it.role] ?? it.role, it.project) : [])).join(", ");
 }

@@ -239,6 +239,9 @@ pub(super) async fn set_member(
     if added["is_pending"] == true {
         explain_pending(&added, project, email, role);
     }
+    if !added["invited_until"].is_null() {
+        super::user::through_api::print_other_roles(remote, email, project).await?;
+    }
     Ok(())
 }
 

@@ -1,7 +1,7 @@
 //! `devart user`: user accounts. With database access, it works even if the API is down or all
 //! users are locked out.
 
-mod through_api;
+pub(super) mod through_api;
 
 use std::io::{BufRead, IsTerminal, Write};
 
@@ -175,20 +175,40 @@ async fn invite(connection: &mut PgConnection, email: &str, role: Permission) ->
     let link = token.as_ref().map(invitation_link).transpose()?;
     let mailer = if signs_in_elsewhere { None } else { mailer()? };
     let mut change = connection.begin().await.context("beginning")?;
-    let project = project::other_than_default();
+    let project = project::other_than_default().filter(|_| role != Permission::None);
+    let pending: Vec<(String, String)> = sqlx::query_as(
+        "select p.name::text, m.role::text
+         from devart_private.pending_roles($1) m join devart.projects p on p.id = m.project_id
+         order by 1",
+    )
+    .bind(email)
+    .fetch_all(&mut *change)
+    .await
+    .context("reading the pending roles")?;
+    // A role in another project leaves the role in `default` as it is.
+    let kept = pending.iter().find(|(name, _)| name == project::DEFAULT);
+    let role_in_default = match project {
+        Some(_) => kept.map(|(_, role)| role.as_str()),
+        None => role.role(),
+    };
     sqlx::query("select devart_private.invite_user($1, $2::devart.app_role, $3)")
         .bind(email)
-        .bind(role.role().filter(|_| project.is_none()))
+        .bind(role_in_default)
         .bind(token.as_ref().map(|token| token.sha256().to_vec()))
         .execute(&mut *change)
         .await
         .map_err(database::explain)
         .with_context(|| format!("inviting {email}"))?;
-    if let Some(project) = project.filter(|_| role != Permission::None) {
+    if let Some(project) = project {
         set_member(&mut change, project, email, role.role()).await?;
     }
     change.commit().await.context("committing")?;
     print_invited(email, role.role());
+    for (name, role) in &pending {
+        if name != project.unwrap_or(project::DEFAULT) {
+            print_other_role(role, name);
+        }
+    }
     let Some(link) = link else {
         say!("and gets that role once Supabase Auth has confirmed the address: invite them there");
         return Ok(());
@@ -328,6 +348,10 @@ fn print_invited(email: &str, role: Option<&str>) {
         Some(role) => say!("{email} is invited as {role}{}", in_project()),
         None => say!("{email} is invited without a role in the project default"),
     }
+}
+
+fn print_other_role(role: &str, project: &str) {
+    say!("This address also has a pending role: {role} in the project {project}");
 }
 
 fn print_role(email: &str, role: Option<&str>) {

@@ -5,12 +5,12 @@ use anyhow::{Result, bail};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{User, print_invited, print_role, print_suspended};
+use super::{User, print_invited, print_other_role, print_role, print_suspended};
 use crate::commands::project::set_member;
 use crate::given_keys::{self, GivenKey};
 use crate::project;
 use crate::remote::Remote;
-use crate::table::Column;
+use crate::table::{Column, plain};
 
 const COLUMNS: &[Column] = &[
     ("EMAIL", "email"),
@@ -83,6 +83,21 @@ async fn invite(remote: &Remote, email: &str, role: Option<&str>) -> Result<()> 
             "No email was sent. Set SMTP_URL for the API, or run `devart user invite` on the \
              server to print a link. With Supabase Auth, invite the user there."
         ),
+    }
+    print_other_roles(remote, email, project::DEFAULT).await
+}
+
+/// Prints the roles that an invited address has in other projects than `except`.
+pub async fn print_other_roles(remote: &Remote, email: &str, except: &str) -> Result<()> {
+    let filter = json!({"with_projects": true});
+    let users = remote.list("/api/users", &filter).await?;
+    let email = email.to_lowercase();
+    let invited = users.iter().find(|it| it["email"] == email);
+    let projects = invited.and_then(|it| it["projects"].as_array());
+    for it in projects.into_iter().flatten() {
+        if it["project"] != except {
+            print_other_role(&plain(&it["role"]), &plain(&it["project"]));
+        }
     }
     Ok(())
 }
