@@ -126,6 +126,28 @@ async fn tasks_agents_services_and_budgets_are_managed_by_name_and_short_id() ->
 }
 
 #[tokio::test]
+async fn deactivating_an_agent_asks_before_it_deletes_sandboxes() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = Admin::new(&db, &api).await?;
+    admin.ok("agent register coder")?;
+    let request = "
+        insert into devart_private.sandbox_runners (runner, holder, seen_at)
+        values ('local', gen_random_uuid(), now());
+        select devart.request_sandbox(id, 'host') from devart.agents";
+    sqlx::raw_sql(request).execute(&db.owner).await?;
+    admin.ok("agent register idle")?;
+    admin.ok("agent deactivate idle")?;
+
+    let asked = admin.run("agent deactivate coder")?.refused("add --yes");
+    assert!(asked.stderr.contains("1 sandbox and"), "{}", asked.stderr);
+    assert_ne!(admin.json("agent list")?[1]["status"], "DEACTIVATED");
+    admin.ok("agent deactivate coder --yes")?;
+    assert_eq!(admin.json("agent list")?[1]["status"], "DEACTIVATED");
+    Ok(())
+}
+
+#[tokio::test]
 async fn show_and_why_name_a_concurrency_key_and_its_holder() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;

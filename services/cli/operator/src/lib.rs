@@ -19,6 +19,7 @@ pub mod names;
 pub mod people;
 pub mod postgres_tools;
 pub mod project;
+mod question;
 pub mod remote;
 pub mod search;
 pub mod session;

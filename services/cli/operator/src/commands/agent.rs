@@ -6,8 +6,9 @@ use serde_json::json;
 
 use crate::api;
 use crate::ids::GivenId;
+use crate::question::confirm;
 use crate::remote::{Refusal, Remote};
-use crate::table::{Column, Format};
+use crate::table::{Column, Format, counted};
 
 const COLUMNS: &[Column] = &[
     ("ID", "id"),
@@ -23,8 +24,8 @@ const COLUMNS: &[Column] = &[
 pub enum Manage {
     /// List agents, newest first
     List(Format),
-    /// Deactivate an agent, so that it can no longer work
-    Deactivate(Named),
+    /// Deactivate an agent, so that it can no longer work, and delete its sandboxes
+    Deactivate(Deactivate),
     /// Activate a deactivated agent
     Activate(Named),
 }
@@ -37,6 +38,17 @@ pub struct Named {
     agent: GivenId,
 }
 
+/// The arguments of `devart agent deactivate`.
+#[derive(Debug, Args)]
+pub struct Deactivate {
+    /// The agent's name or id
+    #[arg(value_parser = GivenId::or_name)]
+    agent: GivenId,
+    /// Do not ask before deleting its sandboxes
+    #[arg(short, long)]
+    yes: bool,
+}
+
 /// Runs the command through the API.
 pub async fn manage(command: Manage) -> Result<()> {
     match command {
@@ -46,20 +58,35 @@ pub async fn manage(command: Manage) -> Result<()> {
             format.list(agents, COLUMNS, advice);
             Ok(())
         }
-        Manage::Deactivate(it) => set_active(&it.agent, false).await,
-        Manage::Activate(it) => set_active(&it.agent, true).await,
+        Manage::Deactivate(it) => deactivate(&it.agent, it.yes).await,
+        Manage::Activate(it) => activate(&it.agent).await,
     }
 }
 
-async fn set_active(given: &GivenId, active: bool) -> Result<()> {
+async fn deactivate(given: &GivenId, is_agreed: bool) -> Result<()> {
+    let remote = Remote::to_change().await?;
+    let id = remote.resolve(given, &["agent"]).await?;
+    if !is_agreed {
+        let filter = json!({"agent_id": id, "live": true});
+        let count = remote.list("/api/sandboxes", &filter).await?.len();
+        if count > 0 {
+            let sandboxes = counted(count, "sandbox and its", "sandboxes and their");
+            let question = format!("Deactivating {given} deletes {sandboxes} files.");
+            confirm(&question, "the agent was not deactivated")?;
+        }
+    }
+    let path = format!("/api/agents/{id}/activation");
+    remote.put(&path, &json!({"active": false})).await?;
+    say!("Deactivated {given}. To activate it again: devart agent activate {id}");
+    Ok(())
+}
+
+async fn activate(given: &GivenId) -> Result<()> {
     let remote = Remote::to_change().await?;
     let id = remote.resolve(given, &["agent"]).await?;
     let path = format!("/api/agents/{id}/activation");
-    remote.put(&path, &json!({"active": active})).await?;
-    match active {
-        true => say!("Activated {given}."),
-        false => say!("Deactivated {given}. To undo: devart agent activate {id}"),
-    }
+    remote.put(&path, &json!({"active": true})).await?;
+    say!("Activated {given}.");
     Ok(())
 }
 

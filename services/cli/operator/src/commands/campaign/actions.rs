@@ -1,15 +1,15 @@
 //! Marks pull requests as ready, updates, merges and closes them, each in its own request.
 
 use std::collections::BTreeSet;
-use std::io::stdin;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use clap::Args;
 use serde_json::{Value, json};
 
 use super::results::{self, Kind, Outcome};
 use super::row::Row;
 use super::selection::Selection;
+use crate::question::confirm;
 use crate::remote::{Remote, without_nulls};
 use crate::table::counted;
 
@@ -78,14 +78,7 @@ pub async fn ask_and_send(
 }
 
 pub fn ask(question: &str) -> Result<()> {
-    warn!("\n{question} Type yes to continue:");
-    let mut typed = String::new();
-    stdin().read_line(&mut typed)?;
-    ensure!(
-        matches!(typed.trim().to_lowercase().as_str(), "yes" | "y"),
-        "nothing was sent to GitHub. To go on without a question, add --yes"
-    );
-    Ok(())
+    confirm(&format!("\n{question}"), "nothing was sent to GitHub")
 }
 
 fn steps<'a>(
