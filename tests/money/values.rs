@@ -505,6 +505,38 @@ async fn cost_below_a_millionth_is_not_free() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_budget_below_a_millionth_is_refused() -> Result<()> {
+    const REFUSAL: &str = "budget_usd must be 0, or at least 0.000001";
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = api.client(db.person("admin").await?);
+    for (path, mut body) in [
+        ("/api/services", json!({"name": "search"})),
+        ("/api/budgets", json!({"scope": "total"})),
+        ("/api/projects", json!({"name": "team"})),
+        ("/api/keys", json!({"name": "shop", "application": true})),
+    ] {
+        body["budget_usd"] = json!(1e-7);
+        let refused = admin.post(path, body.clone()).await?.expect(422);
+        assert_eq!(refused["detail"], REFUSAL, "{path}");
+        body["budget_usd"] = json!(1e-6);
+        admin.post(path, body).await?.expect(201);
+    }
+    let mut session = db.session().await?;
+    for change in [
+        "select devart.update_service(id, '{\"budget_usd\": {}}') from devart.service_registry",
+        "select devart.update_budget(id, '{\"budget_usd\": {}}') from devart.budgets
+         where scope = 'total'",
+        "select devart.update_budget_defaults('{\"task_budget_usd\": {}}')",
+    ] {
+        let outcome = run_sql(&mut session, change.replace("{}", "0.0000001")).await;
+        assert_eq!(sqlstate(&outcome), "22023", "{change}");
+        run_sql(&mut session, change.replace("{}", "0")).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_estimate_is_rounded_up_also_when_it_is_written_by_hand() -> Result<()> {
     const DOORS: [&str; 4] = [
         "insert into devart.tasks (title, estimated_cost_usd) values ('u', $1::text::numeric)

@@ -62,6 +62,7 @@ begin
     elsif p_old is not null then
         perform devart.update_budget(v_budget.id, v_changes);
     else
+        perform devart_private.check_amount('budget_usd', (p_new ->> 'usd')::numeric, 1e21);
         insert into devart.budgets (
             scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds)
         select p_scope::devart.budget_scope, p_id, n.* from jsonb_to_record(p_new) as n (

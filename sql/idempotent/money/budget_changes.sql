@@ -2,8 +2,8 @@
 -- budgets. Direct writes are governed by privileges/policies.sql and privileges/grants.sql, and
 -- increases by approval are in approvals/approvals.sql.
 
--- Rejects NaN, infinity, and amounts that reach p_too_much when rounded to p_decimals. Table
--- constraints reject negative amounts. Errors: 22023.
+-- Rejects NaN, infinity, amounts that reach p_too_much when rounded to p_decimals, and budgets so
+-- small that they could be stored as 0. Table constraints reject negative amounts. Errors: 22023.
 create or replace function devart_private.check_amount(
     p_field text, p_amount numeric, p_too_much numeric, p_decimals int default 6
 )
@@ -15,6 +15,8 @@ begin
     elsif round(p_amount, p_decimals) >= p_too_much then
         perform devart_private.refuse_argument(
             p_field, format('must be less than %s', trim_scale(p_too_much)));
+    elsif p_field like '%budget_usd' and p_amount <> 0 and abs(p_amount) < 0.000001 then
+        perform devart_private.refuse_argument(p_field, 'must be 0, or at least 0.000001');
     end if;
 end
 $$;

@@ -116,7 +116,7 @@ impl Validate for NewProject {
         if self.period.is_some() && self.budget_usd.is_none() {
             return Err(ApiError::invalid("period", "period requires budget_usd"));
         }
-        Ok(())
+        self.budget_usd.map_or(Ok(()), Usd::check_budget)
     }
 }
 

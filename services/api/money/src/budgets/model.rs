@@ -104,6 +104,7 @@ pub struct BudgetFilter {
 
 impl Validate for NewBudget {
     fn validate(&self) -> ApiResult<()> {
+        self.budget_usd.check_budget()?;
         match self.scope_id.is_some()
             || matches!(
                 self.scope,

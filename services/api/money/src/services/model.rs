@@ -243,6 +243,7 @@ pub struct ChargeOutcome {
 
 impl Validate for NewService {
     fn validate(&self) -> ApiResult<()> {
+        self.budget_usd.map_or(Ok(()), Usd::check_budget)?;
         check_name(&self.name)
     }
 }
