@@ -48,6 +48,8 @@ async fn a_task_with_a_bad_field_is_refused_by_name_and_not_written() -> Result<
         assert!(answer.text.contains(field), "{field}: {}", answer.text);
     }
     for (field, value, expected) in [
+        ("max_retries", json!(101), "must be from 0 to 100"),
+        ("max_retries", json!(-1), "must be from 0 to 100"),
         ("max_retries", json!(1.5), "must be a whole number"),
         ("max_retries", json!(1_u64 << 40), "is too large"),
         ("max_retries", json!(-1_i64 << 40), "is too small"),

@@ -79,6 +79,7 @@ export const texts = {
     more: "More settings",
   },
   missingTitle: "Enter a title.",
+  retriesRange: (most: number) => `Enter a whole number from 0 to ${String(most)}.`,
   missingKey: "Enter the key that the limit applies to.",
 
   edit: "Edit",

@@ -54,7 +54,14 @@ export function valuesOf(task: Task): TaskValues {
 
 /** What must be filled in. */
 export function gapsOf({ title, max_retries }: TaskValues) {
-  return { title: title.trim() ? undefined : texts.missingTitle, max_retries: max_retries === null ? ui.needed : undefined };
+  return { title: title.trim() ? undefined : texts.missingTitle, max_retries: checkRetries(max_retries) };
+}
+
+const MOST_RETRIES = 100;
+
+function checkRetries(count: number | null): string | undefined {
+  if (count === null) return ui.needed;
+  return count < 0 || count > MOST_RETRIES ? texts.retriesRange(MOST_RETRIES) : undefined;
 }
 
 /** A new task; what was left empty is left out. */

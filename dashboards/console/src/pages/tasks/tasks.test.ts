@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Schemas } from "@/api";
 import { attemptErrors } from "./attempt-errors";
-import { changesOf, emptyTask, newTask } from "./fields";
+import { changesOf, emptyTask, gapsOf, newTask } from "./fields";
 import { spansOf } from "./spans";
 import { byColumn, obstacles, type Task } from "./task";
 
@@ -117,4 +117,10 @@ it("each failed attempt has its error, also one that repeats the previous error"
     [3, "timeout"],
     [1, "timeout"],
   ]);
+});
+
+it("the number of retries is from 0 to 100", () => {
+  const errorOf = (max_retries: number) => gapsOf({ ...emptyTask, max_retries }).max_retries;
+  for (const count of [0, 100]) expect(errorOf(count)).toBeUndefined();
+  for (const count of [-1, 101]) expect(errorOf(count)).toBe("Enter a whole number from 0 to 100.");
 });

@@ -37,6 +37,9 @@ impl From<sqlx::Error> for ApiError {
 
 fn from_database(error: &dyn DatabaseError) -> ApiError {
     let code = error.code().unwrap_or_default();
+    if error.constraint() == Some("tasks_max_retries_check") {
+        return invalid(Some("max_retries"), "must be from 0 to 100");
+    }
     let subject = Subject::of(error);
     if code == "42501"
         && subject.argument.is_none()
