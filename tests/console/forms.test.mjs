@@ -81,6 +81,20 @@ test("deactivating an agent asks first", async () => {
   await until("it is deactivated", isDeactivated);
 });
 
+test("Escape closes a confirmation only while nothing is typed in it", async () => {
+  await page.goto(`/agents/${JSON.parse(sql("select devart.register_agent('napper', '{napping}')")).id}`);
+  const question = dialog("Pause napper");
+  await button("Pause agent").click();
+  await question.getByLabel("Reason").fill("It loops");
+  await page.keyboard.press("Escape");
+  assert.equal(await question.getByLabel("Reason").inputValue(), "It loops");
+  await submit("Cancel");
+  await question.waitFor({ state: "detached" });
+  await button("Pause agent").click();
+  await question.getByLabel("Reason").press("Escape");
+  await question.waitFor({ state: "detached" });
+});
+
 test("a dialog returns the focus to what opened it, also through a menu", async () => {
   const hasFocus = (place) => place.and(page.locator(":focus")).waitFor();
   await page.goto("/tasks");

@@ -81,10 +81,27 @@ test("a demoted or removed admin's key is listed until it is rotated, also after
   await page.reload();
   await listed.waitFor();
 
+  const projects = await signedIn("admin", "/projects");
+  const name = projects.getByRole("table", { name: "Keys to rotate" }).getByRole("link", { name: "shop" });
+  const members = projects.getByRole("button", { name: "Add member" });
+  assert.ok((await name.boundingBox()).y < (await members.boundingBox()).y, "the keys are above the members");
+  assert.equal(await name.evaluate((it) => getComputedStyle(it).whiteSpace), "nowrap");
+
   assert.equal((await ask(page, "POST", `/api/keys/${created.body.id}/rotate`, {})).status, 201);
   const refetched = page.waitForResponse(/keys-to-rotate/);
   await goTo(page, "Overview");
   await page.goBack();
   assert.deepEqual(await (await refetched).json(), { items: [] });
   await listed.waitFor({ state: "detached" });
+});
+
+test("an invitation names the roles that its address has in other projects", async () => {
+  sql("select devart.create_project('sales')");
+  sql("select devart.set_project_member('sales', 'added@example.org', 'admin')");
+  const page = await signedIn("admin", "/people");
+  await page.getByRole("button", { name: "Invite user" }).first().click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Email").fill("added@example.org");
+  await dialog.getByRole("button", { name: "Send invitation" }).click();
+  await dialog.getByText("They also become Admin in sales").waitFor();
 });

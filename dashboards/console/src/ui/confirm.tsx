@@ -80,7 +80,7 @@ function ConfirmDialog({ question }: { question: Asked }) {
   return (
     <Dialog
       open
-      closedBy={answer === "" ? "any" : "closerequest"}
+      closedBy={answer === "" && typed === "" ? "any" : "none"}
       onOpenChange={(isOpen) => !isOpen && end(null)}
       title={question.title}
       description={question.body}

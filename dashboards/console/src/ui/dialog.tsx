@@ -17,7 +17,7 @@ export interface DialogProps {
   wide?: boolean | "columns";
   /**
    * Beside its own buttons. `closerequest`: no click outside of it, which would lose what is half written.
-   * `none`: it shows something this once, so people say when they have it.
+   * `none`: it shows something this once, or holds text that only its own buttons may discard.
    */
   closedBy?: "any" | "closerequest" | "none";
   onKeyDown?: (event: KeyboardEvent) => void;

@@ -37,7 +37,7 @@ const columns: Column<Key>[] = [
     width: "auto",
     phone: "title",
     cell: ({ project, kind, holder }) => (
-      <a href={inProject(project, pages[kind] ?? "/")} className="rounded text-accent-ink hover:underline">
+      <a href={inProject(project, pages[kind] ?? "/")} className="rounded whitespace-nowrap text-accent-ink hover:underline">
         {holder}
       </a>
     ),

@@ -32,9 +32,9 @@ export default function ProjectsPage() {
         <Async query={projects} skeleton={<Skeleton height={96} />}>
           {({ items }) => <ProjectTable projects={items} />}
         </Async>
+        <KeysToRotate />
         {current && can("viewer") && <ProjectSettings project={current} />}
         {current && can("admin") && <Members name={current.name} />}
-        <KeysToRotate />
         {can("installation") && <BillingUsers />}
       </div>
       {isCreating && <ProjectForm onClose={() => setCreating(false)} />}
