@@ -9089,6 +9089,26 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1440_removed_models.sql', 'dc5a9f3037b6a046c817b6368045cd4529117fe52ae459d9ac9e63829a15ca46');
 commit;
 
+-- ---- sql/incremental/1441_lapsed_roles.sql ----
+
+begin;
+-- A pending role ends when the user who chose it stops being an admin of its project. Those that
+-- are left would count again if that user became an admin again.
+
+set local role devart_owner;
+
+delete from devart_private.pending_members m
+where m.added_by is not null
+  and (exists (select from devart_private.suspended_users s where s.user_id = m.added_by)
+       or not exists (
+           select from devart.user_roles r where r.user_id = m.added_by and r.role = 'admin'
+           union all
+           select from devart.project_members a
+           where a.project_id = m.project_id and a.user_id = m.added_by and a.role = 'admin'));
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1441_lapsed_roles.sql', 'b078f222e077ba4c0f1fba1da10bf1ea034b19a5171a7461b4ec6848062bdd59');
+commit;
+
 -- ---- sql/incremental/1300_obsolete.drops.sql ----
 
 begin;
@@ -12312,19 +12332,24 @@ begin
 end
 $$;
 
--- Withdraws a user's invitations, and the pending roles in "default" that they chose.
+-- Withdraws a user's invitations and the pending roles that they chose, except where the user is
+-- still an admin.
 create or replace function devart_private.withdraw_invitations_of(p_user_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.withdraw_invitation(i.email)
-    from devart_private.invitations i where i.invited_by = p_user_id for update;
+    from devart_private.invitations i
+    where i.invited_by = p_user_id
+      and devart_private.role_in(devart.default_project(), p_user_id) is distinct from 'admin'
+    for update;
     select devart_private.remove_pending_role(m.project_id, m.email)
     from devart_private.pending_members m
-    where m.added_by = p_user_id and m.project_id = devart.default_project();
+    where m.added_by = p_user_id
+      and devart_private.role_in(m.project_id, p_user_id) is distinct from 'admin';
 $$;
 
--- Withdraws the invitations of a user who loses the admin role. Otherwise they could regain it
--- through an invitation to a second address.
+-- Withdraws the invitations and pending roles of a user who loses an admin role. Otherwise they
+-- could regain it through a second address.
 create or replace function devart_private.withdraw_invitations()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -12337,6 +12362,12 @@ create or replace trigger admin_changed after update of role on devart.user_role
     for each row when (old.role = 'admin' and new.role <> 'admin')
     execute function devart_private.withdraw_invitations();
 create or replace trigger admin_removed after delete on devart.user_roles
+    for each row when (old.role = 'admin')
+    execute function devart_private.withdraw_invitations();
+create or replace trigger admin_changed after update of role on devart.project_members
+    for each row when (old.role = 'admin' and new.role <> 'admin')
+    execute function devart_private.withdraw_invitations();
+create or replace trigger admin_removed after delete on devart.project_members
     for each row when (old.role = 'admin')
     execute function devart_private.withdraw_invitations();
 
@@ -24586,8 +24617,8 @@ begin;
 -- budgets. Direct writes are governed by privileges/policies.sql and privileges/grants.sql, and
 -- increases by approval are in approvals/approvals.sql.
 
--- Rejects NaN, infinity, and amounts that reach p_too_much when rounded to p_decimals. Table
--- constraints reject negative amounts. Errors: 22023.
+-- Rejects NaN, infinity, amounts that reach p_too_much when rounded to p_decimals, and budgets so
+-- small that they could be stored as 0. Table constraints reject negative amounts. Errors: 22023.
 create or replace function devart_private.check_amount(
     p_field text, p_amount numeric, p_too_much numeric, p_decimals int default 6
 )
@@ -24599,6 +24630,8 @@ begin
     elsif round(p_amount, p_decimals) >= p_too_much then
         perform devart_private.refuse_argument(
             p_field, format('must be less than %s', trim_scale(p_too_much)));
+    elsif p_field like '%budget_usd' and p_amount <> 0 and abs(p_amount) < 0.000001 then
+        perform devart_private.refuse_argument(p_field, 'must be 0, or at least 0.000001');
     end if;
 end
 $$;
@@ -40961,12 +40994,14 @@ set search_path = pg_catalog, pg_temp as $$
         'kind', 'repeats',
         'text', 'An earlier attempt began this approved action, and its outcome is unknown. '
             'Should it run again?',
-        'evidence', devart_private.evidence_line('Begun at', (
+        'evidence', devart_private.evidence_line('Summary', p_approval.summary)
+            || devart_private.evidence_line('Begun at', (
                 select to_char(u.consumed_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"')
                 from devart.approvals u
                 where u.id = (p_approval.detail ->> 'unfinished_use')::uuid))
             || devart_private.evidence_line('Last error', (
-                select t.last_error from devart.tasks t where t.id = p_approval.subject_id)))
+                select left(split_part(t.last_error, e'\n', 1), 300)
+                from devart.tasks t where t.id = p_approval.subject_id)))
 $$;
 
 create or replace function devart_private.approval_rejected_use(
@@ -77492,6 +77527,7 @@ begin
     elsif p_old is not null then
         perform devart.update_budget(v_budget.id, v_changes);
     else
+        perform devart_private.check_amount('budget_usd', (p_new ->> 'usd')::numeric, 1e21);
         insert into devart.budgets (
             scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds)
         select p_scope::devart.budget_scope, p_id, n.* from jsonb_to_record(p_new) as n (

@@ -24,7 +24,7 @@ async fn an_admin_needs_no_database_password() -> Result<()> {
     assert!(!admin.ok("settings reset lease_seconds")?.contains("77"));
     admin
         .run("settings set lease_seconds soon")?
-        .refused("soon");
+        .refused("must be a number");
     admin
         .run("settings reset nothing")?
         .refused("no such setting");

@@ -54,7 +54,7 @@ async fn a_customers_task_has_files_and_its_question_is_answered() -> Result<()>
     );
     admin
         .run(&format!("task answer {id} two"))?
-        .refused("integer");
+        .refused("must be a whole number");
     admin.ok(&format!("task answer {question} 2"))?;
     admin
         .run(&format!("task answer {id} 3"))?
