@@ -103,7 +103,7 @@ async fn an_agent_may_read_the_queues_that_its_heartbeats_name_and_nothing_else(
     let heartbeat = client.put("/api/agents/heartbeat", json!({})).await?;
     let queues = heartbeat.expect(200)["queues"].clone();
     let queues: Vec<String> = serde_json::from_value(queues)?;
-    assert_eq!(queues.len(), 3, "{queues:?}");
+    assert_eq!(queues.len(), 2, "{queues:?}");
     let form = |host: &str, resource: &str, name: &str, permission: &str| {
         format!(
             "username={}&vhost={host}&resource={resource}&name={name}&permission={permission}\

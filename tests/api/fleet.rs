@@ -81,7 +81,7 @@ async fn a_locked_task_a_bad_detail_and_a_revoked_key_fail_alone_in_a_batch() ->
 #[tokio::test]
 async fn a_repeated_heartbeat_does_what_agent_heartbeat_does() -> Result<()> {
     let db = Database::create().await?;
-    let agent = db.agent(&["a"]).await?;
+    let agent = db.generalist(&["a"]).await?;
     create_many(&db.owner, 1).await?;
     let task = claim(&db.owner, agent.id).await?.context("a task")?;
     sqlx::query("select devart.pause('agent', $1)")

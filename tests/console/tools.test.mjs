@@ -8,6 +8,7 @@ import { API_URL, ask, isLive, NIGHTLY, signedIn, sql, startRealtime, until } fr
 const { GATEWAY_URL } = process.env;
 
 const agent = JSON.parse(sql("select devart.register_agent('support', capabilities => '{my-laptop}')"));
+sql(`update devart.agents set detail = '{"takes_general_tasks": true}' where id = '${agent.id}'`);
 sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 4)");
 const page = await signedIn("admin", "/tools?tab=servers");
 const timeline = page.getByRole("list", { name: "Task timeline" });

@@ -22,6 +22,7 @@ impl Team {
     pub async fn create(db: &Database, name: &str) -> Result<Self> {
         let project = Project::create(db, name).await?;
         let agent = project.agent(db, "triage", &["triage"]).await?;
+        db.offer_general_tasks(&agent).await?;
         let user = project.member(db, "supervisor").await?;
         Ok(Self {
             project,
@@ -61,7 +62,7 @@ pub async fn value(session: &mut PgConnection, expression: &str) -> sqlx::Result
 #[tokio::test]
 async fn agents_claim_only_the_tasks_of_their_project() -> Result<()> {
     let (db, mut a, mut b) = two_teams().await?;
-    let of_default = db.agent(&["triage"]).await?;
+    let of_default = db.generalist(&["triage"]).await?;
     for capabilities in [json!([]), json!(["triage"])] {
         let task = json!({"title": "t", "required_capabilities": capabilities});
         let id = create(&mut a.user, task).await?;

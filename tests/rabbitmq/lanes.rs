@@ -21,7 +21,10 @@ async fn messages_go_to_the_lanes_that_a_heartbeat_names_and_no_further() -> Res
     }
     let queues_of = async |client: &Http| -> Result<Vec<String>> {
         let answer = client
-            .put("/api/agents/heartbeat", json!({}))
+            .put(
+                "/api/agents/heartbeat",
+                json!({"detail": {"takes_general_tasks": true}}),
+            )
             .await?
             .expect(200);
         Ok(serde_json::from_value(answer["queues"].clone())?)

@@ -253,6 +253,21 @@ impl Database {
         })
     }
 
+    /// A new agent that also takes the tasks that require no capability.
+    pub async fn generalist(&self, capabilities: &[&str]) -> sqlx::Result<Agent> {
+        let agent = self.agent(capabilities).await?;
+        self.offer_general_tasks(&agent).await?;
+        Ok(agent)
+    }
+
+    /// Does what a heartbeat that asks for general tasks does, and leaves the agent offline.
+    pub async fn offer_general_tasks(&self, agent: &Agent) -> sqlx::Result<()> {
+        let ask =
+            r#"update devart.agents set detail = '{"takes_general_tasks": true}' where id = $1"#;
+        sqlx::query(ask).bind(agent.id).execute(&self.owner).await?;
+        Ok(())
+    }
+
     /// A new service account, made by an operator.
     pub async fn account(&self, role: &str, scopes: &[&str]) -> sqlx::Result<Account> {
         Self::new_account(&self.owner, role, scopes).await

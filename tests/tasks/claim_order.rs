@@ -93,6 +93,23 @@ async fn an_agent_gets_only_tasks_whose_capabilities_it_has() -> Result<()> {
 }
 
 #[tokio::test]
+async fn an_agent_with_capabilities_gets_a_general_task_only_if_it_asks() -> Result<()> {
+    let db = Database::create().await?;
+    let translator = db.agent(&["translate"]).await?;
+    let refund = create(&db.owner, json!({"title": "refund"})).await?;
+    assert!(start(&db.owner, refund, translator.id).await?.is_none());
+    for (detail, titles) in [
+        (json!({"pid": 1}), vec![]),
+        (json!({"takes_general_tasks": true}), vec!["refund"]),
+    ] {
+        let beat = sqlx::query("select devart.agent_heartbeat($1, $2)").bind(translator.id);
+        beat.bind(detail).execute(&db.owner).await?;
+        assert_eq!(claimed_titles(&db, &translator).await?, titles);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn starting_a_task_by_id_obeys_the_same_rules() -> Result<()> {
     let db = Database::create().await?;
     let (agent, other) = (db.agent(&["rust"]).await?, db.agent(&[]).await?);

@@ -276,7 +276,7 @@ async fn tasks_that_cannot_start_do_not_block_their_key() -> Result<()> {
     let held = gets(&db, &agent, &["free"]).await?;
     assert_eq!(status(&db.owner, unpaid).await?, "AWAITING_APPROVAL");
 
-    let other = db.agent(&["gpu"]).await?;
+    let other = db.generalist(&["gpu"]).await?;
     assert!(start(&db.owner, gpu, other.id).await?.is_none());
     gets(&db, &other, &[]).await?;
     sql(&db, &format!("select devart.cancel_task('{gpu}')")).await?;

@@ -42,7 +42,7 @@ async fn all_done(session: &mut PgConnection) -> sqlx::Result<bool> {
 /// Creates its share of the tasks and works until all are done. It dies once with a batch that it
 /// has claimed, and once before its claim commits.
 async fn work(db: &Database) -> Result<()> {
-    let agent = db.agent(&["gpu"]).await?;
+    let agent = db.generalist(&["gpu"]).await?;
     let mut session = db.session().await?;
     let (mut created, mut has_died) = (0, false);
     while !all_done(&mut session).await? {

@@ -83,7 +83,7 @@ async fn delivery_creates_a_task_that_is_visibly_untrusted() -> Result<()> {
     .fetch_all(&db.owner)
     .await?;
     assert_eq!(told, [json!("external"), json!("internal")]);
-    let agent = db.agent(&["code-review"]).await?;
+    let agent = db.generalist(&["code-review"]).await?;
     let worker = api.agent(&agent);
     let both = json!({"max_tasks": 2});
     let claimed = worker.post("/api/tasks/claim", both).await?.expect(200);

@@ -129,7 +129,7 @@ async fn over_http_a_repeated_release_is_answered_the_same() -> Result<()> {
 async fn declined_task_is_offered_again_with_backoff() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
-    let agent = db.agent(&["draw"]).await?;
+    let agent = db.generalist(&["draw"]).await?;
     let http = api.agent(&agent);
     let id = create(&db.owner, json!({"title": "t", "max_retries": 0})).await?;
     let mut waits = Vec::new();

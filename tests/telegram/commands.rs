@@ -73,7 +73,7 @@ async fn a_late_command_runs_unless_it_would_undo_a_later_decision() -> Result<(
         let reply = eventually(text, async || {
             it.chat(person.number).into_iter().nth(before)
         });
-        reply.await.text.contains("this was not run")
+        reply.await.text.contains("the command was not run")
     };
     assert!(is_refused("/stop too old to judge", 100).await);
     // A backlog runs in its order.

@@ -182,11 +182,11 @@ async fn errors_name_the_variable_and_optional_variables_may_be_omitted() -> Res
     );
     let workflow_id = apply(json!({"properties": {"note": {"type": "string"}}})).await?;
     let told = refusal(world.trigger(workflow_id, json!({"not": "x"})).await);
-    assert!(told.contains("'not'"), "{told}");
+    assert!(told.contains("\"not\""), "{told}");
     world.trigger(workflow_id, json!({})).await?;
     assert_eq!(world.finish_all().await?, ["Look at null"]);
     let plain = world.apply(json!({"name": "v", "templates": [template("a", json!({}))]}));
     let told = refusal(world.trigger(plain.await?, json!({"n": 1})).await);
-    assert!(told.contains("'n'"), "{told}");
+    assert!(told.contains("\"n\""), "{told}");
     Ok(())
 }

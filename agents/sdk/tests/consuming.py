@@ -34,7 +34,8 @@ class RecordingSDK(AgentSDK):
 @contextmanager
 def consuming(sdk: AgentSDK, handler: Handler, **options: Any) -> Iterator[None]:
     """Consume for the length of a `with` block, then stop as at the first signal."""
-    options = {"wait_seconds": 1, "heartbeat_seconds": 0.5, **options}
+    # The tests publish their messages in the queue of general tasks.
+    options = {"wait_seconds": 1, "heartbeat_seconds": 0.5, "general_tasks": True, **options}
     failures: list[BaseException] = []
 
     def run() -> None:

@@ -84,7 +84,7 @@ def main(api_url: str, api_key: str, kind: str, rabbitmq_url: str | None = None)
         asyncio.run(_consume(api_url, api_key, kind))
         return
     with AgentSDK(api_url, api_key, rabbitmq_url) as sdk:
-        taken = sdk.start_consuming(_HANDLERS.get(kind, work), wait_seconds=2)
+        taken = sdk.start_consuming(_HANDLERS.get(kind, work), wait_seconds=2, general_tasks=True)
     _say(f"stopped after {taken}")
 
 

@@ -58,7 +58,7 @@ def test_async_handlers_work_over_messages(
     async def handle(task: Task) -> int:
         return task.attempt
 
-    assert sdk.start_consuming(handle, max_tasks=1) == 1
+    assert sdk.start_consuming(handle, max_tasks=1, general_tasks=True) == 1
     assert admin.task(task_id)["result"] == 1
 
 
@@ -291,7 +291,7 @@ def test_a_handler_may_report_by_itself(
             sdk.report_failure(task, "busy", retryable=True, retry_after=600)
         return "not reported again"
 
-    sdk.start_consuming(handle, max_tasks=3)
+    sdk.start_consuming(handle, max_tasks=3, general_tasks=True)
 
     assert admin.task(done)["result"] == {"by": "hand"}
     assert (_status(admin, failed), admin.task(failed)["last_error"]) == ("FAILED", "no use")

@@ -68,8 +68,9 @@ def test_a_deactivated_agent_is_told_to_stop(
     assert told == ["stop"]
 
 
-def test_a_heartbeat_names_the_queues_of_the_agent(client: Client) -> None:
-    assert "tasks.todo" in client.heartbeat().queues
+def test_a_heartbeat_names_the_queues_of_the_agent(agent: Agent, client: Client) -> None:
+    assert list(client.heartbeat().queues) == [f"tasks.todo.{agent.capability}"]
+    assert "tasks.todo" in client.heartbeat({"takes_general_tasks": True}).queues
 
 
 def test_answers_are_passed_on(client: Client, eventually: Eventually) -> None:

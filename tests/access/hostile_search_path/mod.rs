@@ -49,7 +49,7 @@ impl World {
             person: db.person("admin").await?,
             second: db.person("admin").await?,
             third: db.person("admin").await?,
-            agent: db.agent(&["sql", "rust"]).await?,
+            agent: db.generalist(&["sql", "rust"]).await?,
             service: service(&db.owner, "first", "100").await?,
             substitute: service(&db.owner, "second", "50").await?,
             db,

@@ -52,7 +52,7 @@ impl World {
 
     async fn of(db: Database) -> Result<Self> {
         db.set("approval_quorum", json!(2)).await?;
-        let agent = db.agent(&["rust"]).await?.caller();
+        let agent = db.generalist(&["rust"]).await?.caller();
         Ok(World {
             author: db.person("supervisor").await?,
             other: db.person("supervisor").await?,

@@ -332,6 +332,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "create_access_token",
             "earlier_transcripts",
             "equip_new_task",
+            "free_slot",
             "model_history",
             "upload_file",
             "write_streams",

@@ -67,7 +67,7 @@ impl World {
             ("API_LOGIN_LIMIT_PER_ADDRESS", "1000000"),
         ];
         let api = Api::start_with(&db.authenticator_url(), &settings).await?;
-        let agent = db.agent(&["hostile"]).await?;
+        let agent = db.generalist(&["hostile"]).await?;
         let things = Things::create(&db, &agent, 200).await?;
         Ok(Self {
             callers: callers(&db, &api, &agent, &things).await?,
@@ -175,7 +175,10 @@ async fn callers(
         (IN_SESSION, api.client(things.in_session(0))),
         ("agent", api.agent(agent)),
         (ON_TASK, api.client(things.on_task(0))),
-        ("another agent", api.agent(&db.agent(&["hostile"]).await?)),
+        (
+            "another agent",
+            api.agent(&db.generalist(&["hostile"]).await?),
+        ),
         ("deactivated agent", api.agent(&deactivated)),
         (
             "deactivated agent with a token",

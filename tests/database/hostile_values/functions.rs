@@ -89,7 +89,7 @@ const GATEWAY: &str = "
 impl World {
     async fn create() -> Result<Self> {
         let db = Database::with_role_dependencies().await?;
-        let agent = db.agent(&["hostile1"]).await?;
+        let agent = db.generalist(&["hostile1"]).await?;
         let things = Things::create(&db, &agent, 40).await?;
         run_sql(&mut db.session().await?, REMEMBERED.to_owned()).await?;
         run_sql(&mut db.session().await?, GATEWAY.to_owned()).await?;

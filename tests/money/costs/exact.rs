@@ -143,7 +143,7 @@ async fn spend(world: &World) -> Result<Uuid> {
 
 async fn world() -> Result<World> {
     let db = Database::create().await?;
-    let agent = db.agent(&["a", "b"]).await?;
+    let agent = db.generalist(&["a", "b"]).await?;
     let service = service(&db.owner, "model", "100").await?;
     Ok(World { db, agent, service })
 }

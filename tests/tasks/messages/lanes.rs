@@ -76,7 +76,7 @@ async fn lane_reports_waiting_tasks_unless_the_outbox_is_as_far_behind() -> Resu
 #[tokio::test]
 async fn a_heartbeat_tells_the_queues_that_the_agent_can_serve() -> Result<()> {
     let db = Database::create().await?;
-    let agent = db.agent(&["a", "b"]).await?;
+    let agent = db.generalist(&["a", "b"]).await?;
     for capabilities in [
         json!(["a"]),
         json!(["b", "a"]),
@@ -107,7 +107,7 @@ async fn agent_learns_its_queues_before_any_task_uses_them() -> Result<()> {
     let agent = db.agent(&["a", "b"]).await?;
     assert_eq!(
         queues(&db, agent.id).await?,
-        ["tasks.todo", "tasks.todo.a", "tasks.todo.b"]
+        ["tasks.todo.a", "tasks.todo.b"]
     );
     sqlx::query("update devart.agents set capabilities = '{b,c}' where id = $1")
         .bind(agent.id)
@@ -115,7 +115,7 @@ async fn agent_learns_its_queues_before_any_task_uses_them() -> Result<()> {
         .await?;
     assert_eq!(
         queues(&db, agent.id).await?,
-        ["tasks.todo", "tasks.todo.b", "tasks.todo.c"]
+        ["tasks.todo.b", "tasks.todo.c"]
     );
     Ok(())
 }

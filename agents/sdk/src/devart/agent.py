@@ -86,7 +86,7 @@ class AgentSDK(Client):
         # A subclass may have a constructor without them.
         return cls(**environment(), **{name: it for name, it in options.items() if it})
 
-    def start_consuming[PayloadT = Any](
+    def start_consuming[PayloadT = Any](  # noqa: PLR0913 - keyword options
         self,
         handler: Callable[[Task[PayloadT]], Any],
         prefetch: int = 1,

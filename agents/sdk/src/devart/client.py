@@ -622,7 +622,7 @@ class Client(
         """
         return self._own_id(_LOGIN_PATIENCE), self._transport.api_key
 
-    def run[PayloadT = Any](
+    def run[PayloadT = Any](  # noqa: PLR0913 - keyword options
         self,
         handler: Callable[[Task[PayloadT]], Any],
         max_tasks: int | None = None,
