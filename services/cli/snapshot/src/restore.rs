@@ -43,7 +43,7 @@ pub fn apply(
     }
     archives.blobs(|sha256, content, is_masked| {
         let files = wanted.remove(sha256).unwrap_or_default();
-        let expected = Some(sha256).filter(|_| !(is_masked && accepts_masks));
+        let expected = (!(is_masked && accepts_masks)).then_some(sha256);
         write(root, &files, expected, content)
     })?;
     if let Some((path, _)) = wanted.values().flatten().next() {
