@@ -19077,7 +19077,7 @@ declare
         to_timestamp(nullif(current_setting('devart.sent_at', true), '')::bigint);
 begin
     if v_sent_at < now() - interval '3 days' then
-        raise exception 'this was not run, because it arrived over three days late'
+        raise exception 'the command was not run, because it arrived over three days late'
             using errcode = '55000';
     end if;
     insert into devart_private.latest_decisions as d (subject, decided_at)
@@ -19085,8 +19085,9 @@ begin
     on conflict (subject) do update set decided_at = greatest(d.decided_at, excluded.decided_at)
         where v_sent_at is null or date_trunc('second', d.decided_at) <= v_sent_at;
     if not found then
-        raise exception 'this was not run, because it arrived late and a newer decision applies. '
-            'Check /status, and send it again if you still want it' using errcode = '55000';
+        raise exception 'the command was not run, because it arrived late and a newer decision '
+            'applies. Check /status, and send it again if you still want it'
+            using errcode = '55000';
     end if;
 end
 $$;
