@@ -49,7 +49,7 @@ async fn a_project_has_queues_that_only_its_agents_read(own: &OwnLogins) -> Resu
         .bind(agent.id)
         .fetch_one(&own.db.owner)
         .await?;
-    assert_eq!(heartbeat["queues"], json!(["tasks.p.support.todo", QUEUE]));
+    assert_eq!(heartbeat["queues"], json!([QUEUE]));
     let member = project.member(&own.db, "supervisor").await?;
     let task = json!({"title": "t", "required_capabilities": ["a"]});
     let id = create(&mut own.db.session_as(member).await?, task).await?;

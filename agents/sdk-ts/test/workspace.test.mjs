@@ -496,7 +496,7 @@ describe("users' decisions in a workspace", OPTIONS, () => {
       const handler = async (task) => {
         await outside(`echo ${versions[task.attempt - 1]} >a`);
         const approval = await task.requestApproval("push");
-        if (!approval.consumed_at) await task.useApproval(approval, "push");
+        if (!approval.consumed_at) await task.useApproval(approval, "push", { completes: true });
       };
       await twice(handler).then(approve);
       await run(handler);

@@ -48,7 +48,7 @@ def test_an_answer_must_fit_its_schema_and_counts_once(create: Create, client: C
 
     task = create("Hello")
     first = asked(task, client, handle)
-    with pytest.raises(InvalidArgument, match="integer"):
+    with pytest.raises(InvalidArgument, match="whole number"):
         task.answer(first, "two")
     task.answer(first, 0)
     second = asked(task, client, handle)

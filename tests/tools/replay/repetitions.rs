@@ -45,6 +45,9 @@ async fn the_effect_of_an_unfinished_turn_is_known_to_the_next_turn() -> Result<
     attempt.next().await?;
     let first = attempt.call("send_email", &refund).await?;
     attempt.value("select devart.cancel_task(TASK)").await?;
+    attempt
+        .value("select devart.free_slot(TASK, LEASE)")
+        .await?;
 
     world.sql(turn).await?;
     attempt.next().await?;
