@@ -97,7 +97,7 @@ def ask(sdk, model, number):
 
 
 def attempt(api_url, key, version, point):
-    with MortalClient(api_url, key) as sdk:
+    with MortalClient(api_url, key, volatile=["mortal"]) as sdk:
         sdk.mortal = Mortal(int(point))
         sdk.run(lambda task: work(sdk.workspace(), version=version, sdk=sdk, **task.payload), 1)
 

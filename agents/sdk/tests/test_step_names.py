@@ -85,7 +85,7 @@ def test_coroutines_beside_the_handler_need_names_of_their_own() -> None:
         pages = [await read(1), await read(2)]
         # These name their steps in threads, but for the handler.
         assert await sdk.wait_for_event("go") != await sdk.wait_for_event("never")
-        await sdk.wait_for_event("go")
+        await sdk.wait_for_event("never")
         return pages
 
     async def at_once(_: Task) -> list[object]:

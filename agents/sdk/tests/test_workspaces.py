@@ -568,7 +568,7 @@ def test_a_used_approval_counts_only_for_its_files(
     def handle(task: Task) -> None:
         sh(client.workspace(), f"echo {versions[task.attempt - 1]} > a")
         if not (approval := client.request_approval("push")).used:
-            client.use_approval(approval, "push")
+            client.use_approval(approval, "push", completes=True)
             client.give_back(task)
 
     attempts.twice(handle)
