@@ -45,7 +45,7 @@ impl World {
     async fn create() -> Result<Self> {
         let db = Database::create().await?;
         db.set("outbox_topics", json!(topics())).await?;
-        let agent = db.agent(&["code-review"]).await?;
+        let agent = db.generalist(&["code-review"]).await?;
         Ok(Self { db, agent })
     }
 

@@ -98,7 +98,7 @@ async fn a_task_fetches_its_own_repository_and_nothing_more() -> Result<()> {
         .github
         .git(CLONE, &["commit-tree", "main^{tree}", "-m", "Private"])?;
     refused(token, format!("-C 2 fetch origin {foreign}")).await;
-    let (other, list) = (work.db.agent(&["coding"]).await?, || {
+    let (other, list) = (work.db.generalist(&["coding"]).await?, || {
         format!("ls-remote {remote}")
     });
     assert_has(refused(&other.key, list()).await, "Only the agent");
