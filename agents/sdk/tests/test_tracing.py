@@ -117,7 +117,9 @@ def test_a_handler_runs_in_the_context_of_its_message(
         await asyncio.sleep(0)
         handle(task)
 
-    sdk.start_consuming(handle if kind == "plain" else handle_async, max_tasks=1, general_tasks=True)
+    sdk.start_consuming(
+        handle if kind == "plain" else handle_async, max_tasks=1, general_tasks=True
+    )
 
     assert traces == [_TRACE]
     assert len(spans.get_finished_spans()) == 1
