@@ -241,13 +241,20 @@ async fn a_token_notices_a_reopening_an_archive_and_a_reused_name() -> Result<()
     .await;
     let assignment = work.until_assignment(id, "needs_attention", true).await;
     assert_eq!(assignment["outcome"], Value::Null);
-    for name in ["acme/app", "acme/new"] {
-        work.read(&format!(
+    let list = |name| {
+        format!(
             "select devart_private.report_repositories(jsonb_build_array(jsonb_build_object(
                  'id', repository::bigint, 'name', '{name}'))) is null from devart_private.coding_conversations"
-        ))
-        .await?;
-    }
+        )
+    };
+    work.read(&list("acme/app")).await?;
+    // A list skips the conversation while a look at its pull request has locked it.
+    eventually("a list brings the new name", async || {
+        work.read(&list("acme/new")).await.expect("a report");
+        let name = work.read("select name from devart_private.coding_conversations");
+        (name.await.expect("a name") == "acme/new").then_some(())
+    })
+    .await;
     let merge = json!({"action": "merge", "repository": "acme/new", "number": 1});
     work.github.act(merge)?;
     let assignment = work.until_assignment(id, "outcome", true).await;
