@@ -62,6 +62,8 @@ async def in_thread[T](
         # Only what is shielded is not taken out of a queue for threads.
         working = asyncio.shield(begin(awaited.run))
         try:
+            if working.done():  # Parallel coroutines get their turn, however quick the call was.
+                await asyncio.sleep(0)
             return await working
         except asyncio.CancelledError:
             if awaited.give_up():
