@@ -35,6 +35,11 @@ export class Snapshot {
   /** Returns an object's members as they were when the snapshot was taken. */
   readonly membersOf = (object: object): Members => this.#members.get(object) ?? membersOf(object);
 
+  /** Returns the value that a member had when the snapshot was taken. */
+  valueAt(path: Path): unknown {
+    return path.reduce<unknown>((object, key) => this.membersOf(object as object).get(key), this.root);
+  }
+
   /** Returns the changes since the snapshot was taken. */
   changes(): Change[] {
     const changes: Change[] = [];

@@ -30,13 +30,11 @@ export function describeStart(
   present: Present,
 ): Start {
   const then = { present, read: snapshot.membersOf };
-  const valueAt = (path: Path) =>
-    path.reduce<unknown>((object, key) => then.read(object as object).get(key), snapshot.root);
 
   function itemsAlong(paths: Path[]): Item[] {
     const prefixes = paths.flatMap((path) => path.map((_, at) => path.slice(0, at + 1)));
     return [...new Map(prefixes.map((it) => [JSON.stringify(it), it])).values()].flatMap((path) => {
-      const [list, item] = [valueAt(path.slice(0, -1)), valueAt(path) as object];
+      const [list, item] = [snapshot.valueAt(path.slice(0, -1)), snapshot.valueAt(path) as object];
       if (!Array.isArray(list)) return [];
       const now = scalarsOf(item, { present });
       const kept = [...scalarsOf(item, then)].filter(([key, it]) => Object.is(now.get(key), it));
@@ -49,7 +47,7 @@ export function describeStart(
   const replaced = new Set(changes.map(([path]) => JSON.stringify(path)));
   return {
     values: changes.map(([path, value]) => [
-      checksums(valueAt(path), then),
+      checksums(snapshot.valueAt(path), then),
       checksums(value, { present }),
     ]),
     items: itemsAlong(changes.map(([path]) => path.slice(0, -1))),

@@ -27,6 +27,8 @@ export interface Patch {
   shared?: boolean;
   /** The positions of the changes to a receiver's numbers. */
   numbers?: number[];
+  /** The positions of the changes that assign a field or a map's entry, and do not count. */
+  assignments?: number[];
 }
 
 /** A receiver, as one attempt sees it. */
@@ -146,28 +148,34 @@ export class ToolContext {
     this.#add(patch, paths, []);
   }
 
-  /** Like `dueChanges`, but a receiver's counters, logs and memos may start from other values. */
+  /** Like `dueChanges`, but a receiver's counters and assigned fields may start from other values. */
   #due(patch: Patch, paths: Path[], start: Start): boolean[] {
     const present = new Present(this.started);
+    const isShared = patch.shared === true || this.own?.receiver.servesSeveralTasks === true;
     try {
       return dueChanges(this.root, paths, start, present);
     } catch (error) {
-      if (!this.own || this.#isNeedless(patch)) throw error;
+      if (!this.own || (isShared ? this.#isVolatile(patch) : this.#isNeedless(patch))) throw error;
     }
-    const isShared = patch.shared === true || this.own.receiver.servesSeveralTasks;
     const due = paths.map(() => false);
-    // Each number stands alone. A field's other changes go together, or a list would have a hole.
-    const groups = Map.groupBy(paths.keys(), (at) => (patch.numbers?.includes(at) ? at : String(paths[at]?.[1])));
+    const [numbers = [], assignments = []] = [patch.numbers, isShared ? patch.assignments : []];
+    // Each of these stands alone. A field's other changes go together, or a list would have a hole.
+    const groups = Map.groupBy(paths.keys(), (at) =>
+      numbers.includes(at) || assignments.includes(at) ? at : String(paths[at]?.[1]),
+    );
     for (const [group, positions] of groups) {
       const [part, places] = [partOf(start, paths, positions), paths.filter((_, at) => positions.includes(at))];
-      const isNumber = typeof group === "number";
+      const isAlone = typeof group === "number";
       let found: boolean[];
       try {
         found = dueChanges(this.root, places, part, present);
       } catch (error) {
-        if (isShared && (isNumber || patch.pure) && !places.some((it) => this.#namesTask(it))) continue;
-        if (isShared || !isNumber || !patch.pure) throw error;
-        // A replayed step has not counted, so the number gets the value that the call left.
+        // Another task's value must not take the place of the one that this call assigned. And a
+        // replayed step has not counted, so a task's own number gets the value that the call left.
+        const isSet = isAlone && (isShared ? assignments.includes(group) : patch.pure);
+        const isSharedCounter = isAlone && isShared && !places.some((it) => this.#namesTask(it));
+        if (!isSet && (isSharedCounter || this.#isNeedless(patch))) continue;
+        if (!isSet) throw error;
         dueChanges(this.root, [], part, present); // Its item of a list must still be in place.
         found = [true];
       }
@@ -182,16 +190,14 @@ export class ToolContext {
     return id !== undefined && path.some((it) => typeof it === "string" && it.includes(id));
   }
 
-  #isPure(): boolean {
-    return [...this.#running].every((it) => it.isPure);
-  }
-
   /** Whether a receiver has outlived the patch's attempt with its changes, or they are volatile by now. */
   #isNeedless(patch: Patch): boolean {
-    if (!this.own) return false;
-    const { receiver, taskId, volatile } = this.own;
-    const isVolatile = (field: string) => ["this", field, `this.${field}`].some((it) => volatile.has(it));
-    return receiver.has(`${taskId} ${idOf(patch)}`) || (patch.fields?.every(isVolatile) ?? false);
+    return this.own?.receiver.has(`${this.own.taskId} ${idOf(patch)}`) === true || this.#isVolatile(patch);
+  }
+
+  #isVolatile({ fields }: Patch): boolean {
+    const isListed = (field: string) => ["this", field, `this.${field}`].some((it) => this.own?.volatile.has(it));
+    return fields?.every(isListed) ?? false;
   }
 
   #remember(patch: Patch, paths: Path[], start: Start): void {
@@ -201,9 +207,7 @@ export class ToolContext {
 
   /** Ends the current patch, runs `action`, and starts the next patch. */
   #between(action: () => unknown): void {
-    let changes = this.#snapshot?.changes() ?? [];
-    // What a tool that only reads leaves in an object that other tasks use is a log or a memo.
-    if (this.own?.receiver.isShared(this) && this.#isPure()) changes = changes.filter(([it]) => this.#namesTask(it));
+    const changes = this.#snapshot?.changes() ?? [];
     if (this.#snapshot && changes.length > 0) this.#record(this.#snapshot, changes);
     try {
       action();
@@ -223,9 +227,12 @@ export class ToolContext {
     const paths = changes.map(([path]) => path);
     if (this.own) {
       patch.fields = [...new Set(paths.map(([, field]) => (typeof field === "string" ? field : "#private")))];
-      patch.pure = this.#isPure();
+      patch.pure = [...this.#running].every((it) => it.isPure);
       patch.shared = this.own.receiver.servesSeveralTasks;
-      patch.numbers = changes.flatMap((it, at) => (setsNumber(this.root, it) ? [at] : []));
+      const positions = (test: (change: Change) => boolean) =>
+        changes.flatMap((it, at) => (setsMember(this.root, it) && test(it) ? [at] : []));
+      patch.numbers = positions(([, value]) => typeof value === "number" || typeof value === "bigint");
+      patch.assignments = this.own.receiver.isShared(this) ? [] : positions((it) => !counts(snapshot, it));
       this.#remember(patch, paths, describeStart(snapshot, changes, [], present));
     }
     try {
@@ -249,9 +256,15 @@ export class ToolContext {
   }
 }
 
-/** Returns whether a change sets a field or a map's entry to a number, as a counter's does. */
-function setsNumber(root: object, [path, value]: Change): boolean {
-  if (typeof value !== "number" && typeof value !== "bigint") return false;
+/** Returns whether a change adds 1 to a number, or takes 1 from it. */
+function counts(snapshot: Snapshot, [path, value]: Change): boolean {
+  const before = snapshot.valueAt(path);
+  const isNumber = [before, value].every((it) => typeof it === "number" || typeof it === "bigint");
+  return isNumber && Math.abs(Number(value) - Number(before)) === 1;
+}
+
+/** Returns whether a change is to a field or a map's entry. */
+function setsMember(root: object, [path]: Change): boolean {
   try {
     const holder = objectAt(root, path.slice(0, -1));
     return !(Array.isArray(holder) || holder instanceof Set);

@@ -689,8 +689,8 @@ describe("a tool that is called as a method", SUITE, () => {
   });
 
   for (const concurrency of [1, 2]) {
-    it(`lets tasks share a log, a memo and a counter, ${concurrency} at a time`, async () => {
-      const { agent, create, run } = await register();
+    it(`lets tasks share a counter and a volatile log and memo, ${concurrency} at a time`, async () => {
+      const { agent, create, run } = await register({ volatile: ["log", "prices"] });
       const arrived = { look: 0, count: 0 };
       const meet = (name) => (arrived[name]++, eventually(() => arrived[name] >= concurrency));
       const newService = () => ({
@@ -719,6 +719,37 @@ describe("a tool that is called as a method", SUITE, () => {
       await run(handler, { maxTasks: 2 });
       for (const id of ids) await assertTask(id, { status: "DONE" });
       assert.deepEqual([shared.log.length, shared.calls], [2, 2]);
+    });
+  }
+
+  for (const [concurrency, isKept] of [[1, true], [2, true], [2, false]]) {
+    it(`gives ${concurrency} tasks at a time their own data from an object that is ${isKept ? "kept" : "lost"}, or fails`, async () => {
+      const { agent, create, run } = await register();
+      let arrived = 0;
+      const newShop = () => ({
+        ...{ carts: new Map(), total: 0 },
+        add: agent.tool("add", async function ({ count }) {
+          arrived++;
+          await eventually(() => arrived >= concurrency);
+          this.carts.set(`items of ${count}`, ["tea"]);
+          this.total = 10 * count;
+        }, { effect: "pure" }),
+      });
+      const [shared, ids] = [newShop(), [await create(), await create()]];
+      const handler = async (task) => {
+        const [shop, count] = [task.attempt > 1 && !isKept ? newShop() : shared, ids.indexOf(task.id) + 1];
+        await shop.add({ count });
+        await task.waitForEvent("test.resume", { key: task.id });
+        return [shop.carts.get(`items of ${count}`), concurrency > 1 || shop.total === 10 * count];
+      };
+      await run(handler, { maxTasks: 2, concurrency });
+      for (const key of ids) await agent.emitEvent("test.resume", { key });
+      await run(handler, { maxTasks: 2 });
+      for (const id of ids) {
+        const { result, last_error } = await assertTask(id, { status: isKept ? "DONE" : "FAILED" });
+        if (isKept) assert.deepEqual(result, [["tea"], true]);
+        else assert.match(last_error, /another task used the object.* volatile/);
+      }
     });
   }
 

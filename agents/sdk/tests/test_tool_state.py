@@ -330,7 +330,7 @@ def test_a_pure_tool_may_count_what_a_step_counts_too() -> None:
     assert harness.run(handle) == [2, ["tea"]]
 
 
-def test_a_pure_tool_may_keep_a_log_and_a_memo_that_tasks_share() -> None:
+def test_parallel_tasks_may_share_a_log_and_a_memo() -> None:
     log: list[str] = []
     prices: dict[str, dict[str, int]] = {}
     together = threading.Barrier(2, timeout=60)
@@ -338,7 +338,7 @@ def test_a_pure_tool_may_keep_a_log_and_a_memo_that_tasks_share() -> None:
     def run(item: str) -> object:
         harness = Rehearsal()
 
-        def handle(task: Task) -> object:
+        def handle(_: Task) -> object:
             cart: list[str] = []
 
             @harness.sdk.tool(effect="pure")
@@ -349,11 +349,6 @@ def test_a_pure_tool_may_keep_a_log_and_a_memo_that_tasks_share() -> None:
                 cart.append(item)
                 together.wait()
 
-            if task.attempt > 1:
-                together.wait()
-                log.clear()
-                prices.clear()
-                together.wait()
             look_up()
             harness.sdk.request_approval("go on")
             return cart
@@ -362,7 +357,29 @@ def test_a_pure_tool_may_keep_a_log_and_a_memo_that_tasks_share() -> None:
 
     with TaskThreads(2) as threads:
         assert list(threads.map(run, ["tea", "jam"])) == [["tea"], ["jam"]]
-    assert (log, prices) == ([], {})
+    assert sorted(log) == sorted(prices) == ["jam", "tea"]
+
+
+def test_a_task_gets_back_what_it_assigned_in_a_shared_object(
+    admin: Admin, agent: Agent, client: Client
+) -> None:
+    shop = Shop(value=0)
+
+    @client.tool(effect="pure")
+    def choose(count: int) -> None:
+        shop.cart, shop.value = ["tea"] * count, 10 * count
+
+    def handle(task: Task) -> object:
+        choose(task.payload["count"])
+        client.request_approval("go on")
+        return [len(shop.cart), shop.value]
+
+    tasks = [Attempts(admin, agent, client, payload={"count": it}) for it in (1, 2, 3)]
+    client.run(handle, max_tasks=3, wait_seconds=1)
+    for task in tasks:
+        task.approve()
+    client.run(handle, max_tasks=3, wait_seconds=1)
+    assert [admin.task(it.id)["result"] for it in tasks] == [[1, 10], [2, 20], [3, 30]]
 
 
 def test_an_attempts_objects_are_released() -> None:
@@ -382,9 +399,9 @@ def test_a_change_that_another_task_may_have_made_is_not_stored(effect: Any) -> 
         harness = Rehearsal()
 
         @harness.sdk.tool(effect=effect)
-        def add(task_id: str) -> None:
+        def add() -> None:
             together.wait()
-            carts[task_id if effect == "pure" else customer] = ["tea"]
+            carts[customer] = ["tea"]
             together.wait()
 
         def handle(task: Task) -> None:
@@ -392,7 +409,7 @@ def test_a_change_that_another_task_may_have_made_is_not_stored(effect: Any) -> 
                 together.wait()
                 carts.clear()
                 together.wait()
-            add(str(task.id))
+            add()
             harness.sdk.request_approval("go on")
 
         with pytest.raises(StepRefused, match=r"other tasks were running.*replay=False"):

@@ -133,19 +133,13 @@ class Journal:
     def _look(self) -> Snapshot:
         return Snapshot(self._name, self._root, self._home)
 
-    def _is_recorded(self, _: Difference, /) -> bool:
-        return True
-
     def _close_entry(self, taken: Container[int] = ()) -> set[int]:
         """Add an entry if anything has changed, and return the ids of the changed objects."""
         if (earlier := self._snapshot) is None:
             return set()
         self._snapshot = self._look()
-        differences = [
-            it
-            for it in earlier.differences(self._snapshot)
-            if id(it.target) not in taken and self._is_recorded(it)
-        ]
+        found = earlier.differences(self._snapshot)
+        differences = [it for it in found if id(it.target) not in taken]
         if not differences:
             return set()
         outer = {it for work in self._running for it in work.enclosing}

@@ -138,12 +138,14 @@ class _Site(NamedTuple):
         address: the form of the changed object's path, and of a list with the member's key, if any.
         found, left: digests of the value before and after the change.
         is_shared: whether another attempt had used the object.
+        is_count: whether it changed a counter, which other tasks go on with.
     """
 
     address: Any
     found: str
     left: str
     is_shared: bool
+    is_count: bool
 
 
 class _StateJournal(Journal):
@@ -153,29 +155,25 @@ class _StateJournal(Journal):
         # A binding has the last part of the name as its key.
         super().__init__(name.rpartition(".")[0] if type(root) is Binding else name, root, home)
         self._volatile = volatile
-        self._task_id = str(task.id)
         self._attempt = task.attempt_state
         self._history = long_lived.history(root, self._attempt)
 
     def _look(self) -> Snapshot:
         return _StateSnapshot(self._name, self._root, self._home, self._volatile)
 
-    def _is_recorded(self, difference: Difference, /) -> bool:
-        """Leave out the log or the memo of a tool that only reads, if tasks share it."""
-        if not (self._is_pure() and self._may_be_foreign(difference)):
-            return True
-        return any(self._task_id in str(it) for it in (*difference.path, difference.key))
+    def _is_contended(self) -> bool:
+        return self._history.is_shared and self._attempt.has_company
 
-    def _is_pure(self) -> bool:
-        return all(it.is_pure for it in self._running)
-
-    def _may_be_foreign(self, difference: Difference) -> bool:
-        is_contended = self._history.is_shared and self._attempt.has_company
-        return is_contended and not _is_number(difference.new)
+    def _is_count(self, difference: Difference) -> bool:
+        """Return whether a number was counted up or down, or other tasks may have changed it."""
+        old, new = difference.old, difference.new
+        return _is_number(new) and (
+            self._is_contended() or (_is_number(old) and new in (old - 1, old + 1))
+        )
 
     def _entry(self, earlier: Snapshot, differences: list[Difference]) -> Entry:
         entry: Entry = {"id": uuid.uuid4().hex, "changes": [], "sites": [], "items": []}
-        entry["is_pure"] = self._is_pure()
+        entry["is_pure"] = all(it.is_pure for it in self._running)
         encoder = earlier.encoder()
         for it in differences:
             try:
@@ -187,14 +185,15 @@ class _StateJournal(Journal):
             change = change or Change(earlier.place(it), "unsaved", reason)
             is_shared = self._note(it.target, entry["id"]).is_shared
             entry["changes"].append(vars(change))
-            entry["sites"].append(_Site(address, _digest(it.old), _digest(it.new), is_shared))
+            site = _Site(address, _digest(it.old), _digest(it.new), is_shared, self._is_count(it))
+            entry["sites"].append(site)
         with contextlib.suppress(TypeError):  # A key cannot be stored, so neither is the change.
             entry["items"] = earlier.changed_items(differences)
         self._note(self._root, entry["id"])
         return entry
 
     def _why_unsaved(self, difference: Difference, earlier: Snapshot) -> str | None:
-        if self._may_be_foreign(difference):
+        if self._is_contended() and not _is_number(difference.new):
             return "other tasks were running that may have made that change"
         text = json.dumps(
             [difference.key, earlier.change(difference, earlier.encoder()).form], default=str
@@ -265,7 +264,9 @@ class _StateJournal(Journal):
         can_join = change.action in ("extend", "unsaved") or (
             change.action == "set" and not current
         )
-        if not (is_at_start or (can_join and not has_it)):
+        # Another task's value must not take the place of the one that this call assigned.
+        is_assignment = change.action == "set" and not site.is_count
+        if not (is_at_start or is_assignment or (can_join and not has_it)):
             return None
         if change.action != "unsaved":
             self._note(target, entry_id)
