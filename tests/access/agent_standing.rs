@@ -68,6 +68,7 @@ const ACTS: &[&str] = &[
     "select devart.gateway_token('{own}', '{token}')",
     "select devart.fail_step('{other}', '{other_token}', 'begun', 'e')",
     "select devart.consume_approval('{approval}', sha256('ls'))",
+    "select devart.finish_approval(a.id) from devart.consume_approval('{approval}', sha256('ls')) a",
     "select devart.defer_service('{service}', now() + interval '1 hour', 'asked to wait')",
     "select devart.github_feedback(null, null, '{\"body\":\"b\"}', null, null, '{own}', '{token}')",
     "select devart.request_sandbox(null, 'host')",

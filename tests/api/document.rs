@@ -199,6 +199,7 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/approvals", "get post"),
         ("/api/approvals/{id}/decision", "post"),
         ("/api/approvals/{id}/use", "post"),
+        ("/api/approvals/{id}/finish", "post"),
         ("/api/inbox", "get"),
         ("/api/inbox/{id}/snooze", "post"),
         ("/api/tasks/{id}/acknowledge", "post"),

@@ -101,5 +101,9 @@ async fn an_action_may_proceed_once_and_only_after_a_user_approved_it() -> Resul
         assert_eq!(decided["status"], "APPROVED");
         assert_eq!(decided["may_proceed"], may_proceed);
     }
+    result(&client, "finish_approval", json!({"approval_id": approval})).await?;
+    let finished = sqlx::query_scalar("select detail ? 'completed' from devart.approvals");
+    let is_finished: bool = finished.fetch_one(&db.owner).await?;
+    assert!(is_finished);
     Ok(())
 }

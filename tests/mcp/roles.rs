@@ -34,6 +34,7 @@ const MAY: [(&str, &str); 17] = [
     ("run_workflow", "-++---"),
     ("create_child_task", "----++"),
     ("request_approval", "----++"),
+    ("finish_approval", "----++"),
     ("create_sandbox", "----+-"),
     ("run_in_sandbox", "----+-"),
 ];

@@ -337,13 +337,21 @@ export class Task<Payload = unknown> {
   /**
    * Marks an approval as used. Perform the action only after this resolves. It rejects if the
    * action or the workspace's files differ, a precondition fails, or the approval is not approved,
-   * used or expired. If the attempt then fails, approvers decide whether the action took effect,
-   * unless `completes` says that no action follows or that a `once` step records its outcome.
+   * used or expired. Call `finishApproval` after the action, unless `completes` says that no action
+   * follows or that a `once` step records its outcome.
    */
   async useApproval(approval: Approval, action: string, { completes = false } = {}): Promise<Approval> {
     checkFiles(this.#lease, approval, await filesPrecondition(this.#lease));
     const body: Api["Use"] = { digest: await sha256(action), completes };
     return this.#lease.api.request("POST", `/api/approvals/${approval.id}/use`, body, withNewKey());
+  }
+
+  /**
+   * Records that the approved action has succeeded. If the attempt ends without this, approvers
+   * decide whether the action took effect.
+   */
+  async finishApproval(approval: Approval): Promise<void> {
+    await this.#lease.api.request("POST", `/api/approvals/${approval.id}/finish`);
   }
 
   async #mayWait<T>(request: () => Promise<T>): Promise<T> {

@@ -86,7 +86,8 @@ def durable(task: Task) -> object:
     event = sdk.wait_for_event("test.reviewed", key=task.id)
     approval = sdk.request_approval(task.title)
     if not approval.used:
-        sdk.use_approval(approval, task.title, completes=True)
+        sdk.use_approval(approval, task.title)
+        sdk.finish_approval(approval)
     try:
         return look_up(8)
     except KeyError as error:

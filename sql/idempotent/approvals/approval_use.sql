@@ -115,10 +115,56 @@ begin
 end
 $$;
 
+-- Locks an approval after its task, for that task's agent or an operator. Errors: P0002, 42501.
+create or replace function devart_private.lock_own_approval(p_approval_id uuid)
+returns devart.approvals language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+begin
+    perform from devart.tasks t
+    where t.id = (select a.subject_id from devart.approvals a where a.id = p_approval_id)
+      and devart_private.in_project(t.project_id)
+    for no key update;
+    select a.* into v_approval from devart.approvals a
+    where a.id = p_approval_id and devart_private.in_project(a.project_id)
+    for update;
+    if not found then
+        perform devart_private.refuse_argument(
+            'approval_id', format('No approval has the id %s.', p_approval_id), 'P0002');
+    end if;
+    if devart_private.is_api_caller()
+       and not devart.is_my_task_in_progress(v_approval.subject_id) then
+        raise exception 'only the agent that works on the task may use its approval'
+            using errcode = '42501';
+    end if;
+    return v_approval;
+end
+$$;
+
+-- Records that the action of a used approval has succeeded, so that later attempts skip it without
+-- a question. It can be repeated. Only the task's agent and operators may call it.
+-- Errors: P0002 no such approval, 42501, 55000 it was not used.
+create or replace function devart.finish_approval(approval_id uuid)
+returns devart.approvals language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals := devart_private.lock_own_approval(approval_id);
+begin
+    if v_approval.consumed_at is null then
+        perform devart_private.refuse_argument(
+            'approval_id', 'The approval has not been used. Use it before its action.', '55000');
+    end if;
+    update devart.approvals a set detail = coalesce(a.detail, '{}') || '{"completed": true}'
+    where a.id = v_approval.id
+    returning a.* into v_approval;
+    return v_approval;
+end
+$$;
+
 -- Marks an approval as used, just before its action. digest is the SHA-256 of the bytes that are
--- about to be sent or run, not of those that were requested. completes says that the action is done
--- once this call commits, as when both are in one transaction. Nobody is then asked about it after
--- a failed attempt. Only the task's agent and operators may call it.
+-- about to be sent or run, not of those that were requested. completes also finishes it, for an
+-- action that is done once this call commits. Only the task's agent and operators may call it.
 -- Errors: P0002 no such approval, 42501, 55000 it is not approved, is for another action, was
 -- already used, has expired or lost its votes, a precondition is false, or the work is stopped.
 create or replace function devart.consume_approval(
@@ -127,28 +173,9 @@ create or replace function devart.consume_approval(
 returns devart.approvals language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_approval devart.approvals;
-    v_agent_id uuid;
+    v_approval devart.approvals := devart_private.lock_own_approval(approval_id);
     v_objection text;
 begin
-    select t.agent_id into v_agent_id from devart.tasks t
-    where t.id = (
-        select a.subject_id from devart.approvals a where a.id = consume_approval.approval_id)
-      and devart_private.in_project(t.project_id)
-    for no key update;
-    select a.* into v_approval from devart.approvals a
-    where a.id = consume_approval.approval_id and devart_private.in_project(a.project_id)
-    for update;
-    if not found then
-        perform devart_private.refuse_argument(
-            'approval_id',
-            format('No approval has the id %s.', consume_approval.approval_id), 'P0002');
-    end if;
-    if devart_private.is_api_caller()
-       and not devart.is_my_task_in_progress(v_approval.subject_id) then
-        raise exception 'only the agent that works on the task may use its approval'
-            using errcode = '42501';
-    end if;
     perform devart_private.require_same_by_now(
         'select devart_private.objection_to_use(a, a.digest) from devart.approvals a
          where a.id = $1', v_approval.id);
@@ -156,7 +183,9 @@ begin
     if v_objection is not null then
         perform devart_private.refuse_argument('approval_id', v_objection, '55000');
     end if;
-    perform devart_private.begin_action(v_agent_id, v_approval.subject_id);
+    perform devart_private.begin_action(
+        (select t.agent_id from devart.tasks t where t.id = v_approval.subject_id),
+        v_approval.subject_id);
     update devart.approvals a
     set consumed_at = clock_timestamp(), consumed_by = devart_private.actor(),
         detail = case when consume_approval.completes

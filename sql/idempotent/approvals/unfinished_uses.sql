@@ -2,22 +2,15 @@
 -- again, approvers decide whether it took effect (see approval_answers.sql). The question is a
 -- request for the same action, whose detail.unfinished_use has the id of the used approval.
 
--- Whether there is evidence that the agent got past the action of a used approval: the use itself
--- completed it, or its attempt still runs, or the agent ended that attempt with a wait of its own.
--- A wait for budget, a step or a tool call can interrupt the action, so it is no evidence.
+-- Whether the agent has reported the end of a used approval's action, or its attempt still runs.
+-- That the attempt went on is no evidence, since its code may have caught the action's error.
 create or replace function devart_private.is_use_finished(p_used devart.approvals)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(p_used.detail ? 'completed', false) or coalesce((
-        select e.to_status = 'WAITING' or e.to_status = 'AWAITING_APPROVAL' and (
-            select a.id <> p_used.id and a.action is not null
-                and coalesce(a.detail, '{}') - '{completed,unfinished_use}'::text[] = '{}'
-            from devart.approvals a
-            where a.subject_id = e.task_id and a.created_at <= e.at order by a.id desc limit 1)
-        from devart.task_events e
+    select coalesce(p_used.detail ? 'completed', false) or not exists (
+        select from devart.task_events e
         where e.task_id = p_used.subject_id and e.at >= p_used.consumed_at
-          and e.from_status = 'IN_PROGRESS'
-        order by e.id limit 1), true)
+          and e.from_status = 'IN_PROGRESS')
 $$;
 
 -- The approval with which the task last began this action, if the outcome is unknown. A sandbox
@@ -69,7 +62,9 @@ set search_path = pg_catalog, pg_temp as $$
                 where u.id = (p_approval.detail ->> 'unfinished_use')::uuid))
             || devart_private.evidence_line('Last error', (
                 select left(split_part(t.last_error, e'\n', 1), 300)
-                from devart.tasks t where t.id = p_approval.subject_id)))
+                from devart.tasks t where t.id = p_approval.subject_id))
+            || devart_private.evidence_line('Cause',
+                'The agent did not call finish_approval after the action.'))
 $$;
 
 create or replace function devart_private.approval_rejected_use(

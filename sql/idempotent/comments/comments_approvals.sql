@@ -16,6 +16,9 @@ comment on function devart.decide_approval is
 comment on function devart.consume_approval is
     'Uses an approval, once, just before its action. digest is the SHA-256 of the bytes about to '
     'be sent or run. Set completes if the same transaction performs the action.';
+comment on function devart.finish_approval is
+    'Records that the action of a used approval has succeeded. Without this, the next attempt asks '
+    'the approvers whether it took effect.';
 comment on function devart.find_approvals is
     'Returns the ids of visible approvals with a status, newest first.';
 comment on function devart.approval_trust is

@@ -226,6 +226,7 @@ grant execute on function
         uuid, uuid, bytea, devart.approval_subject, text, text, numeric, text[], int,
         devart.app_role, uuid[], interval, text),
     devart.consume_approval(uuid, bytea, boolean),
+    devart.finish_approval(uuid),
     devart.agent_heartbeat(uuid, jsonb),
     devart.charge_service(uuid, numeric, uuid, text, boolean),
     devart.reserve_charge(uuid, numeric, jsonb, uuid, uuid, text, interval, boolean),

@@ -626,6 +626,11 @@ pub const MAY: &[(&str, &str)] = &[
         "----+--+---",
     ),
     (
+        "select devart.finish_approval(a.id)
+         from devart.consume_approval('00000000-0000-7000-8000-00000000000a', sha256('x')) a",
+        "----+--+---",
+    ),
+    (
         "select devart.begin_step('{own}', '{token}', 'k')",
         "----+--+---",
     ),

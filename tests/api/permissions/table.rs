@@ -930,6 +930,7 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"digest": "{digest}"}"#,
         "----+--+---",
     ),
+    ("POST", "/api/approvals/{used}/finish", "", "----+--+---"),
     (
         "POST",
         "/api/approval-grants",

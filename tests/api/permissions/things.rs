@@ -144,6 +144,13 @@ const SINGLE: &[(&str, &str)] = &[
          returning approval_id::text",
     ),
     (
+        "{used}",
+        "insert into devart.approvals (
+             subject, subject_id, digest, action, key, status, decision, usable_until, consumed_at)
+         values ('command', $1, sha256('y'), 'y', 'used', 'APPROVED', 'approve', now(), now())
+         returning id::text",
+    ),
+    (
         "{grant}",
         "insert into devart.approval_grants (subject, pattern, max_uses, expires_at, requested_by)
          values ('command', 'ls', 1, now() + interval '1 day', $1) returning id::text",

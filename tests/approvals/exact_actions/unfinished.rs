@@ -69,29 +69,34 @@ async fn approvers_decide_whether_the_action_of_a_failed_attempt_took_effect() -
 }
 
 #[tokio::test]
-async fn an_action_that_the_agent_got_past_raises_no_question() -> Result<()> {
-    for evidence in ["wait", "request", "completes"] {
+async fn only_an_action_that_the_agent_finished_raises_no_question() -> Result<()> {
+    let finish = "select devart.finish_approval(id) from devart.approvals";
+    for report in ["nothing", "finish", "completes"] {
         let work = Work::create().await?;
         let approval = approved(&work).await?;
-        if evidence == "completes" {
+        let mut agent = work.db.session_as(work.agent.caller()).await?;
+        let unused = sqlx::query(finish).execute(&mut agent).await;
+        assert_eq!(sqlstate(&unused), "55000");
+        if report == "completes" {
             let complete = "select devart.consume_approval(id, digest, true) from devart.approvals";
             sql(&work.db, complete).await?;
-            crash(&work).await?;
-        } else if evidence == "wait" {
-            begin(&work, &approval).await?;
-            end_attempt(&work, "await_event", "'checked'").await?;
-            sql(&work.db, "select devart.emit_event('checked')").await?;
         } else {
             begin(&work, &approval).await?;
-            end_attempt(&work, "request_approval", "'announce', key => 'next'").await?;
-            let next = sqlx::query_scalar("select id from devart.approvals where key = 'next'");
-            let next = next.fetch_one(&work.db.owner).await?;
-            decide(&mut work.judge().await?, next, "approve", None).await?;
+        }
+        if report == "finish" {
+            sqlx::query(finish).execute(&mut agent).await?;
+        }
+        // The code may have caught the action's error before it waits.
+        end_attempt(&work, "await_event", "'checked'").await?;
+        sql(&work.db, "select devart.emit_event('checked')").await?;
+        if report == "nothing" {
+            assert_eq!(work.ask(ACTION, json!({})).await?.status, "PENDING");
+            continue;
         }
         // A later attempt that fails has not begun the action.
         for _ in 0..2 {
             let done = work.ask(ACTION, json!({})).await?;
-            assert_eq!((done.id, done.is_used), (approval.id, true), "{evidence}");
+            assert_eq!((done.id, done.is_used), (approval.id, true), "{report}");
             crash(&work).await?;
         }
         assert_eq!(status(&work.db.owner, work.task).await?, "TODO");

@@ -317,6 +317,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "consume_approval",
             "end_grant",
             "fail_step",
+            "finish_approval",
             "finish_tool_call",
             "request_grant",
             "use_unique_names",

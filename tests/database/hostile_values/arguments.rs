@@ -299,6 +299,10 @@ const SENSIBLE: &[(&str, &str)] = &[
     // approvals
     ("consume_approval.approval_id", "<approved action.id>"),
     ("consume_approval.digest", "sha256('ls')"),
+    (
+        "finish_approval.approval_id",
+        "(devart.consume_approval(<approved action.id>, sha256('ls'))).id",
+    ),
     // What was approved: nothing waits while a step runs.
     ("request_approval.action", "'ls'"),
     ("request_approval.key", "'approval'"),

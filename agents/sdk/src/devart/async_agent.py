@@ -249,6 +249,7 @@ class AsyncAgentSDK(Tools):
     emit_event = _in_thread(AgentSDK.emit_event)
     request_approval = _in_thread(AgentSDK.request_approval)
     use_approval = _in_thread(AgentSDK.use_approval)
+    finish_approval = _in_thread(AgentSDK.finish_approval)
     search_knowledge = _in_thread(AgentSDK.search_knowledge)
     add_knowledge = _in_thread(AgentSDK.add_knowledge)
     pull_request_files = _in_thread(AgentSDK.pull_request_files)

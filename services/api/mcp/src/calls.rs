@@ -83,6 +83,12 @@ async fn request(
         "get_budget" => return get_budget(api, caller).await,
         "run_workflow" => return run_workflow(api, arguments).await,
         "request_approval" => return request_approval(api, arguments).await,
+        "finish_approval" => {
+            let id = take_id(api, &mut arguments, "approval").await?;
+            api.post(&format!("/api/approvals/{id}/finish"), arguments)
+                .await?;
+            return Ok(json!({"approval_id": id, "finished": true}));
+        }
         "create_sandbox" => return create_sandbox(api, caller, arguments).await,
         "get_task" => {
             let path = task_path(api, &mut arguments, "").await?;
@@ -177,12 +183,12 @@ async fn request_approval(api: &Loopback, given: Arguments) -> Outcome {
             let digest = arguments([("digest", approval["digest"].clone())]);
             api.post(&format!("/api/approvals/{id}/use"), digest)
                 .await?;
-            (true, "Perform exactly this action, once.")
+            (true, "Perform exactly this action, once. If it succeeds, call finish_approval.")
         }
         Some("APPROVED") => (
             false,
-            "This approval was already used, so the action has probably been performed. Do not \
-             repeat it without a new approval under another key.",
+            "This approval was already used. Do not repeat the action without a new approval \
+             under another key.",
         ),
         _ => (false, "Do not perform this action. The note may say why."),
     };

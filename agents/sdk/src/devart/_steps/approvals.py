@@ -85,9 +85,10 @@ class Approvals(Calls):
         if not approval.used:
             sdk.use_approval(approval, command)
             run(command)
+            sdk.finish_approval(approval)
 
-    If an attempt fails after `use_approval`, approvers decide whether the action took effect.
-    `used` is True if it did, and False if it is to run again.
+    If an attempt ends between `use_approval` and `finish_approval`, approvers decide whether the
+    action took effect. `used` is True if it did, and False if it is to run again.
     """
 
     def request_approval(  # noqa: PLR0913 - what people may want to know and to decide
@@ -183,8 +184,8 @@ class Approvals(Calls):
         Args:
             approval: the result of `request_approval`.
             action: what you are about to send or run. It must equal the approved bytes.
-            completes: True if no action follows, or a `once` step records its outcome. Nobody is
-                then asked about this use after a failed attempt.
+            completes: True if no action follows, or a `once` step records its outcome. The
+                approval then needs no `finish_approval`.
             task: None for the running handler's task. It is needed only with a workspace.
 
         Raises:
@@ -206,6 +207,16 @@ class Approvals(Calls):
         return cast(
             Approval, self._call("POST", path, body, headers=headers, read=Approval.from_json)
         )
+
+    def finish_approval(self, approval: Approval) -> None:
+        """Record that the approved action has succeeded, so that later attempts skip it.
+
+        Raises:
+            Conflict: the approval was not used.
+            Forbidden: the task's lease was lost.
+        """
+        path = f"/api/approvals/{quote(approval.id, safe='')}/finish"
+        self._call("POST", path, None, read=Approval.from_json)
 
 
 def _as_bytes(action: object) -> bytes:

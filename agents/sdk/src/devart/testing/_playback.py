@@ -38,7 +38,7 @@ _NOT_COMPARED = {
 }
 # A record has nothing about these, so they succeed as in a `Rehearsal`.
 _SIMULATED = re.compile(
-    r"/api/(events|tasks|tasks/dispatch|charges/.+|approvals/[^/]+/use"
+    r"/api/(events|tasks|tasks/dispatch|charges/.+|approvals/[^/]+/(use|finish)"
     r"|tasks/[^/]+/(logs|steps/[^/]+/(complete|fail)))"
 )
 

@@ -322,6 +322,11 @@ class Rehearsal:
         asked["consumed_at"] = datetime.now(UTC).isoformat()
         return asked
 
+    def _finish_use(self, _: object, key: str) -> Any:
+        if not self._approvals[key].get("consumed_at"):
+            raise error_from_problem(409, {"detail": "the approval has not been used"})
+        return self._approvals[key]
+
     def _create(self, body: Mapping[str, Any]) -> Any:
         child_id = str(uuid.uuid4())
         row = {"id": child_id, "status": "TODO", "attempt": 0, "priority": "MEDIUM"}
@@ -396,6 +401,7 @@ _ANSWERS: tuple[tuple[re.Pattern[str], _Answer], ...] = tuple(
         (r"/api/events", Rehearsal._emit),
         (r"/api/approvals", Rehearsal._ask),
         (r"/api/approvals/([^/]+)/use", Rehearsal._use),
+        (r"/api/approvals/([^/]+)/finish", Rehearsal._finish_use),
         (r"/api/tasks", Rehearsal._create),
         (r"/api/tasks/[^/]+/pull-request", Rehearsal._pull_request),
         (r"/api/integrations/github/pr-feedback", Rehearsal._feedback),

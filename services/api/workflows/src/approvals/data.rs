@@ -51,6 +51,12 @@ const USE: &str = concat!(
     " from devart.consume_approval($1, $2, $3) a"
 );
 
+const FINISH: &str = concat!(
+    "select ",
+    approval_columns!(),
+    " from devart.finish_approval($1) a"
+);
+
 impl Listed for Approval {
     type Place = Uuid;
 
@@ -183,6 +189,11 @@ pub async fn consume(
         .bind(completes)
         .fetch_one(db)
         .await
+}
+
+/// Records that the action of a used approval has succeeded.
+pub async fn finish(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Approval> {
+    sqlx::query_as(FINISH).bind(id).fetch_one(db).await
 }
 
 /// Records the calling user's vote.

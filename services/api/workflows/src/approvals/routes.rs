@@ -20,7 +20,7 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    routes![list, request, inbox, snooze, acknowledge, decide, consume]
+    routes![list, request, inbox, snooze, acknowledge, decide, consume, finish]
 }
 
 /// List approvals
@@ -118,6 +118,20 @@ async fn acknowledge(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> 
 async fn consume(Id(id): Id, change: Change<Use>) -> ApiResult<Response> {
     change
         .run(async |db, it| Reply::ok(&data::consume(db, id, &it.digest()?, it.completes).await?))
+        .await
+}
+
+/// Finish an approval
+///
+/// The agent running the task calls this after the action has succeeded. Otherwise the task's next
+/// attempt asks the approvers whether the action took effect.
+#[utoipa::path(
+    post, path = "/api/approvals/{id}/finish", tag = "approvals", params(("id" = Uuid, Path)),
+    responses((status = 200, body = Approval), Problems),
+)]
+async fn finish(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
+    change
+        .run(async |db, _| Reply::ok(&data::finish(db, id).await?))
         .await
 }
 
