@@ -39,7 +39,7 @@ begin
     for v_old.server, v_old.tool in
         select distinct c.server, c.tool from devart.tool_calls c
         where c.task_id = p_call.task_id and c.attempt < p_call.attempt and c.effect = 'once'
-          and devart_private.tool_name(c) <> devart_private.tool_name(p_call)
+          and (c.server, c.tool) is distinct from (p_call.server, p_call.tool)
           and p_call.asked_by is not null
     loop
         return query
@@ -143,14 +143,18 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_own devart_private.conversation_turns := devart_private.turn_of_task(p_call.task_id);
     v_turn record;
-    v_ids uuid[] := array(
+    v_ids uuid[];
+begin
+    if v_own.task_id is null then
+        return;
+    end if;
+    v_ids := array(
         select e.task_id from devart_private.conversation_turns e
         where e.key_id = v_own.key_id and e.replaced_by <= v_own.turn and not v_own.is_copy
         union all
         select e.task_id from devart_private.conversation_turns e
         where e.key_id = v_own.key_id and not e.is_copy and e.turn > v_own.turn
           and not v_own.is_copy);
-begin
     for v_turn in
         select e.task_id, (select t.status from devart.tasks t where t.id = e.task_id)
         from devart_private.conversation_turns e
@@ -194,7 +198,7 @@ begin
     for v_old.server, v_old.tool in
         select c.server, c.tool from devart.tool_calls c
         where c.task_id = p_call.task_id and c.effect = 'once'
-          and devart_private.tool_name(c) <> devart_private.tool_name(p_call)
+          and (c.server, c.tool) is distinct from (p_call.server, p_call.tool)
         group by c.server, c.tool having max(c.attempt) < p_call.attempt
     loop
         exit when devart_private.times_requested(p_call) is distinct from 0;
@@ -215,23 +219,37 @@ $$;
 -- p_options is as for decide_tool_call. If the customer confirms the tool, earlier turns are
 -- mentioned in the confirmation instead.
 create or replace function devart_private.suspect_runs(p_call devart.tool_calls, p_options jsonb)
-returns table (id uuid, reason text) language sql stable
+returns table (id uuid, reason text) language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_column
+declare
+    v_has_failure boolean;
+    v_has_other_attempt boolean;
+begin
+    -- These spare most calls the searches that cannot find anything.
+    select bool_or(c.outcome in ('failed', 'unknown')), bool_or(c.attempt <> p_call.attempt)
+    into v_has_failure, v_has_other_attempt
+    from devart.tool_calls c where c.task_id = p_call.task_id;
+    return query
     select distinct on (s.id) s.id, s.reason from (
         select r, 'failed', 1 from devart_private.failed_runs(p_call) r
-        where not devart_private.is_settled(p_call, r)
+        where v_has_failure and not devart_private.is_settled(p_call, r)
         union all
         select r, null, 4 from unnest(devart_private.repeated_runs(p_call, p_options)) r
+        where v_has_other_attempt
         union all
         -- If a response names the tool, the rules for a model's calls take precedence.
         select r, 'by_code',
             case (select devart_private.times_requested(p_call)) when 0 then 3 else 5 end
         from devart_private.runs_repeated_by_code(p_call, p_options) r
+        where v_has_other_attempt
         union all
         select r, 'restarted', 6
         from devart_private.runs_of_other_conversations(p_call, p_options) r
+        where p_call.asked_by is not null
         union all
         select r, 'renamed', 6 from devart_private.runs_under_other_names(p_call, p_options) r
+        where v_has_other_attempt
         union all
         select r, 'earlier_turn', 7 from devart_private.runs_of_earlier_turns(p_call) r
         where not p_options ? 'approver' and not devart_private.is_settled(p_call, r)
@@ -243,6 +261,8 @@ set search_path = pg_catalog, pg_temp as $$
           and not devart_private.is_settled(p_call, c.id)
         union all
         select r, 'by_code', 9 from devart_private.runs_renamed_in_code(p_call, p_options) r
+        where v_has_other_attempt
     ) s (id, reason, rank)
-    order by s.id, s.rank
+    order by s.id, s.rank;
+end
 $$;

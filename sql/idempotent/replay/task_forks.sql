@@ -157,6 +157,9 @@ declare
     v_related uuid[] := devart_private.lock_related_tasks(p_task_id);
     v_run devart.tool_calls;
 begin
+    if v_related = '{}' then
+        return;
+    end if;
     for v_run in
         select c.* from devart.tool_calls c
         where c.task_id = any (v_related) and c.effect = 'once' and c.replay_of is null

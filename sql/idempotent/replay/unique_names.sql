@@ -33,7 +33,8 @@ create or replace function devart.use_unique_names(
     task_id uuid, lease_token uuid, repeated text default null
 )
 returns text language plpgsql security definer
-set search_path = pg_catalog, pg_temp set jit = off as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_variable
 declare
     v_attempt constant int := devart_private.lock_lease(task_id, lease_token);

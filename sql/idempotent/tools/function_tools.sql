@@ -37,7 +37,6 @@ $$;
 --             parallel calls may still be replayed
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
 --   other_files  only if patient: it was recorded with other files, so let parallel calls go first
--- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
 -- Errors: those of begin_step.
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
@@ -52,7 +51,8 @@ returns table (
     task_occurrence int, streamed boolean, denied boolean, by_code boolean
 )
 language plpgsql security definer
-set search_path = pg_catalog, pg_temp set jit = off as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_variable
 declare
     v_call devart.tool_calls;
