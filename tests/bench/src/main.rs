@@ -29,6 +29,7 @@ enum Scenario {
     Peers,
     #[value(alias = "batch")]
     Drain,
+    Durable,
     Steps,
     Create,
     CreateByApi,
@@ -137,6 +138,7 @@ async fn run(
     match scenario {
         Scenario::Peers => scenarios::peers::run(cluster, seconds, report).await,
         Scenario::Drain => scenarios::peers::without_peers(cluster, seconds, report).await,
+        Scenario::Durable => scenarios::peers::durable::run(cluster, report).await,
         Scenario::Steps => scenarios::steps::run(cluster, seconds, report),
         Scenario::Policies => scenarios::policies::run(cluster, report),
         Scenario::Create => scenarios::create::run(cluster, seconds, report).await,

@@ -11,12 +11,22 @@ use devart_stack::setup::node;
 use crate::cluster::BenchCluster;
 
 /// The claims in `sql/peers` use this version's table. 0.18 needs a newer Node.js than devart.
-const NPM_PACKAGE: &str = "graphile-worker@0.17.3";
-const PYPI_PACKAGES: [&str; 2] = ["pgmq==1.1.4", "dbos==3.9.0"];
+const GRAPHILE: &str = "graphile-worker@0.17.3";
+const NPM_PACKAGES: [&str; 3] = [
+    GRAPHILE,
+    "@dbos-inc/dbos-sdk@5.3.0",
+    "@restatedev/restate-server@1.8.1",
+];
+const PYPI_PACKAGES: [&str; 4] = [
+    "pgmq==1.1.4",
+    "dbos==3.9.0",
+    "restate-sdk==1.5.5",
+    "hypercorn==0.19.2",
+];
 
 pub struct Peers {
     layout: Layout,
-    dir: PathBuf,
+    pub dir: PathBuf,
 }
 
 impl Peers {
@@ -33,7 +43,7 @@ impl Peers {
         run(Command::new(dir.join("bin/pip"))
             .arg("install")
             .args(PYPI_PACKAGES))
-        .context("installing pgmq and DBOS")?;
+        .context("installing the peers from PyPI")?;
         run(node::command(&layout, "npm")
             .args([
                 "install",
@@ -41,9 +51,10 @@ impl Peers {
                 "--ignore-scripts",
                 "--no-audit",
             ])
-            .args(["--save-exact", "--prefix=.", NPM_PACKAGE])
+            .args(["--save-exact", "--prefix=."])
+            .args(NPM_PACKAGES)
             .current_dir(&dir))
-        .context("installing graphile-worker; did `devart setup` run?")?;
+        .context("installing the peers from npm; did `devart setup` run?")?;
         Ok(Peers { layout, dir })
     }
 

@@ -1,6 +1,7 @@
 //! devart beside other Postgres queues on the same server. The README says what each one runs.
 
 mod contenders;
+pub mod durable;
 mod install;
 mod sdk;
 mod table;
