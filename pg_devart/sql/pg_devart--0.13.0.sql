@@ -302,6 +302,19 @@ SET search_path TO pg_catalog, pg_temp
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'room_for_tasks_wrapper';
 
+CREATE  FUNCTION "save_steps"(
+	"task_ids" uuid[], /* :: std :: option :: Option < Vec < Option < Uuid > > > */
+	"lease_tokens" uuid[], /* :: std :: option :: Option < Vec < Option < Uuid > > > */
+	"keys" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"effects" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"results" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"seconds" double precision[] /* :: std :: option :: Option < Vec < Option < f64 > > > */
+) RETURNS bool[] /* Result < Vec < bool > , ErrorReport > */
+VOLATILE SECURITY DEFINER PARALLEL UNSAFE
+SET search_path TO pg_catalog, pg_temp
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'save_steps_wrapper';
+
 CREATE  FUNCTION "settle_charge"(
 	"hold_id" uuid, /* Option < Uuid > */
 	"amount_usd" NUMERIC DEFAULT NULL, /* Option < AnyNumeric > */

@@ -109,6 +109,18 @@ pub fn given<T>(field: &'static str, value: Option<T>) -> Result<T, Error> {
     value.ok_or_else(|| Error::invalid(field, "must be given"))
 }
 
+/// Returns the elements of an array argument.
+///
+/// # Errors
+/// [`Error::InvalidArgument`] if the array or one of its elements is null.
+pub fn without_nulls<T>(
+    name: &'static str,
+    values: Option<Vec<Option<T>>>,
+) -> Result<Vec<T>, Error> {
+    let values: Option<Vec<T>> = given(name, values)?.into_iter().collect();
+    values.ok_or_else(|| Error::invalid(name, "must not contain null"))
+}
+
 impl From<ArgumentError> for Error {
     fn from(error: ArgumentError) -> Self {
         Error::InvalidArgument(error)

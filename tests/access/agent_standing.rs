@@ -46,6 +46,8 @@ const ACTS: &[&str] = &[
     "select devart.begin_tool_call('{own}', '{token}', 't')",
     "select devart.finish_tool_call('{own}', '{token}', (devart.begin_tool_call('{own}', '{token}', 't')).call_id)",
     "select devart.use_unique_names('{own}', '{token}')",
+    "select devart.read_steps('{own}', '{token}')",
+    "select devart.save_steps(array['{own}']::uuid[], array['{token}']::uuid[], array['new'], array['pure'], array['1'], array[0.5])",
     "select devart.yield_tool_call('{own}', '{token}', (devart.begin_tool_call('{own}', '{token}', 't')).call_id)",
     "select devart.begin_step('{own}', '{token}', 's')",
     "select devart.sleep_until('{own}', '{token}', now() + interval '1 hour')",

@@ -108,6 +108,8 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/tasks/{id}/release", "post"),
         ("/api/tasks/{id}/decline", "post"),
         ("/api/tasks/{id}/free-slot", "post"),
+        ("/api/steps", "post"),
+        ("/api/tasks/{id}/recorded-steps", "post"),
         ("/api/tasks/{id}/steps", "get"),
         ("/api/tasks/{id}/steps/{key}/begin", "post"),
         ("/api/tasks/{id}/steps/{key}/complete", "post"),

@@ -2,6 +2,7 @@
 
 pub mod frameworks;
 mod own_login;
+mod shared_commits;
 mod suites;
 mod surroundings;
 mod typescript;

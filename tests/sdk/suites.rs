@@ -80,7 +80,7 @@ suites! {
     the_sdk_extends_holds_and_defers_services:
         "sdk" ["tests/test_extend_and_defer.py", "tests/test_money_of_a_task.py", "tests/test_task_threads.py"]
     the_sdk_saves_steps_and_suspends_waiting_tasks:
-        "sdk" ["tests/test_steps.py", "tests/test_killed_steps.py", "tests/test_kept_results.py", "tests/test_step_names.py", "tests/test_children.py"]
+        "sdk" ["tests/test_steps.py", "tests/test_killed_steps.py", "tests/test_kept_results.py", "tests/test_step_names.py", "tests/test_children.py", "tests/test_step_requests.py"]
     the_sdk_works_with_the_openai_and_anthropic_packages:
         "sdk" ["tests/test_model_clients.py", "tests/test_gateway_errors.py", "tests/test_proxies.py"]
     the_sdk_takes_service_names_and_replays_steps_exactly:

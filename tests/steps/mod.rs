@@ -3,6 +3,7 @@
 pub(crate) mod events;
 mod fixtures;
 mod key_order;
+mod unbegun;
 pub(crate) mod waits;
 mod why;
 

@@ -4,6 +4,7 @@ import { ApiError, StepRefused } from "./errors.js";
 import { gatewayFetch } from "./gateway-fetch.js";
 import type { GatewayOptions } from "./gateway.js";
 import { errorClasses } from "./no-effect.js";
+import { nodeFetch } from "./node-http.js";
 import { receiverOf } from "./receivers.js";
 import { type Logger, required, variable } from "./runtime.js";
 import type { Api } from "./schema.js";
@@ -25,7 +26,7 @@ export interface AgentOptions {
   retrySeconds?: number;
   /** The default is `console`. */
   logger?: Logger;
-  /** Replaces the global `fetch`, for example to use a proxy. */
+  /** Sends all requests, for example through a proxy. The default is `node:http` and the global `fetch`. */
   fetch?: typeof fetch;
   /** The fields of tools' contexts, or of their `this`, that differ in each attempt, such as `request_id`. */
   volatile?: readonly string[];
@@ -48,7 +49,8 @@ export class Agent {
     this.#key = options.apiKey ?? required("DEVART_API_KEY", "apiKey", "Agent");
     this.#fetch = options.fetch ?? fetch;
     const project = options.project ?? variable("DEVART_PROJECT");
-    this.#api = new Transport(url, this.#key, options.retrySeconds ?? 30, this.#fetch, project);
+    const sendJson = options.fetch ? undefined : nodeFetch;
+    this.#api = new Transport(url, this.#key, options.retrySeconds ?? 30, this.#fetch, project, sendJson);
     this.#logger = options.logger ?? console;
     const { volatile = [] } = options;
     if (!(volatile instanceof Array && volatile.every((it) => typeof it === "string"))) {

@@ -1,5 +1,6 @@
 import { ApiError, isSuspension, StepRefused, TaskWaits } from "./errors.js";
 import { Parallel } from "./parallel.js";
+import type { RecordedSteps } from "./recorded-steps.js";
 import { backoff, type Logger, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { Names } from "./step-names.js";
@@ -8,7 +9,10 @@ import { LogBuffer } from "./task-log.js";
 import { TaskStream } from "./task-stream.js";
 import { ToolContexts } from "./tool-contexts.js";
 import type { RequestOptions, Transport } from "./transport.js";
+import { UnbegunSteps } from "./unbegun-steps.js";
 import { WorkspaceSlot } from "./workspace/slot.js";
+
+const NEED_NO_STEPS = new Set(["logs", "extend-lease"]);
 
 /** One attempt at a task: the state that the worker, the heartbeat and the handler share. */
 export class Lease {
@@ -28,6 +32,9 @@ export class Lease {
   hasUniqueNames: boolean | undefined;
   /** The request for `hasUniqueNames`, while it is in flight. */
   naming: Promise<void> | undefined;
+  /** The task's steps, once the API has said whether it has any. */
+  recordedSteps: RecordedSteps | undefined;
+  readonly unbegunSteps = new UnbegunSteps(this);
   readonly replayedSteps: string[] = [];
   readonly contexts: ToolContexts;
   /** An error from a tool that ends the attempt, even if a framework catches it. */
@@ -103,7 +110,8 @@ export class Lease {
     const { task_id, lease_token } = this.task;
     const method = action === "status" ? "PUT" : "POST";
     const path = `/api/tasks/${task_id}/${action}`;
-    return this.api.request<T>(method, path, { ...body, lease_token }, options);
+    const request = () => this.api.request<T>(method, path, { ...body, lease_token }, options);
+    return NEED_NO_STEPS.has(action) ? request() : this.unbegunSteps.begun(request, options);
   }
 
   /** Like `send`, but outlasts an outage of the API for as long as the lease does. */
@@ -142,7 +150,7 @@ export class Lease {
     await this.flush();
     this.throwIfEnded();
     try {
-      return await request();
+      return await this.unbegunSteps.begun(request);
     } catch (error) {
       // The task tried to wait inside a step, and so would every retry.
       const isInStep = error instanceof ApiError && error.code === "wrong_state";

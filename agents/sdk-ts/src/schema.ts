@@ -302,6 +302,22 @@ export interface components {
              */
             retryable?: boolean;
         };
+        /** @description A step that ran without having been begun. */
+        FinishedStep: {
+            /** @description `pure` or `idempotent`. */
+            effect: components["schemas"]["StepEffect"];
+            key: string;
+            /** Format: uuid */
+            lease_token: string;
+            /**
+             * Format: int32
+             * @description How long it took.
+             */
+            milliseconds?: number;
+            result?: unknown;
+            /** Format: uuid */
+            task_id: string;
+        };
         /** @description A new folder whose path matches `folder` is left out if it has `file`. */
         FolderMarker: {
             file: string;
@@ -791,6 +807,26 @@ export interface components {
             /** @description The tool of an approval. */
             tool?: string | null;
         };
+        /** @description A step that the task has begun or finished. */
+        RecordedStep: {
+            cost_usd?: components["schemas"]["Usd"] | null;
+            /** @description True: use `result`. False: begin the step. */
+            is_replayable: boolean;
+            key: string;
+            /** @description With the keys in the order in which they were saved. */
+            result?: unknown;
+            /**
+             * Format: int32
+             * @description How many times it started.
+             */
+            tries: number;
+        };
+        /** @description Up to 1,000 steps and waits, by key. */
+        RecordedSteps: {
+            items: components["schemas"]["RecordedStep"][];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor?: string | null;
+        };
         /** @description The tests in the reports of one command, compared with those of the base. */
         ReportedTests: {
             /**
@@ -897,6 +933,11 @@ export interface components {
          * @enum {string}
          */
         RunStatus: "RUNNING" | "PAUSED" | "COMPLETED" | "FAILED" | "CANCELLED";
+        /** @description The outcome of each item, in the order of the request. */
+        SavedSteps: {
+            /** @description False: begin and complete that step by itself. */
+            saved: boolean[];
+        };
         /** @description An earlier turn, shortened. */
         ShortTurn: {
             files: components["schemas"]["ShortTurnFile"][];
@@ -944,6 +985,8 @@ export interface components {
         StepEffect: "pure" | "idempotent" | "once";
         /** @description How a task names its steps. */
         StepNaming: {
+            /** @description Whether `POST /api/tasks/{id}/recorded-steps` has any items. */
+            has_steps: boolean;
             /**
              * @description `unique`: within their enclosing step or tool call. `numbered`: by their order, since an
              *     older SDK began the task. `waiting`: the lease has ended, and the task waits for a user.

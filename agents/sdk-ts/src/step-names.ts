@@ -3,6 +3,7 @@ import { StepRefused } from "./errors.js";
 import { sha256 } from "./json.js";
 import type { Lease } from "./lease.js";
 import type { Work } from "./parallel.js";
+import { RecordedSteps } from "./recorded-steps.js";
 import type { Api } from "./schema.js";
 
 const MAX_NAME_CHARACTERS = 200;
@@ -65,7 +66,8 @@ export async function refuseRepeated(lease: Lease, key: string): Promise<never> 
 }
 
 async function send(lease: Lease, body: { repeated?: string }): Promise<void> {
-  const { naming } = await lease.persist<Api["StepNaming"]>("step-names", body);
+  const { naming, has_steps } = await lease.persist<Api["StepNaming"]>("step-names", body);
   if (naming === "waiting") lease.leave("a user to see what ran before a repeated name");
+  lease.recordedSteps ??= new RecordedSteps(lease, has_steps);
   lease.hasUniqueNames = naming === "unique";
 }

@@ -90,6 +90,8 @@ export class Steps {
   /** If a user may have approved the step for other files, a failed try asks again. */
   async #beginWithFiles(entry: Work, effect: Api["StepEffect"]): Promise<Api["StepPermit"]> {
     await learnNaming(this.lease);
+    const known = await this.#beginWithoutRequest(entry, effect);
+    if (known) return known;
     const once = this.#onceInWorkspace(entry);
     const digest = once && entry.turn?.files().digest;
     if (once && digest && (await once.hasOtherFiles(digest))) {
@@ -98,6 +100,22 @@ export class Steps {
       await this.#fail(entry.key, OTHER_FILES);
     }
     return this.#begin(entry.key, effect);
+  }
+
+  /** Replays a step from the task's record, or lets a new one run, if the API need not be asked. */
+  async #beginWithoutRequest({ key, turn }: Work, effect: Api["StepEffect"]): Promise<Api["StepPermit"] | undefined> {
+    const { lease } = this;
+    const recorded = await lease.recordedSteps?.take(key);
+    // With a key for the gateway, a step may lead to requests that this SDK does not send.
+    if (!recorded || turn || (recorded === "new" && (effect === "once" || lease.gatewayKey))) return undefined;
+    await lease.flush();
+    lease.throwIfEnded();
+    const { task_id } = lease.task;
+    if (recorded === "new") {
+      return lease.unbegunSteps.add(key, effect) ? { task_id, key, status: "RUNNING", tries: 1 } : undefined;
+    }
+    lease.replayedSteps.push(key);
+    return { ...recorded, task_id, status: "DONE" };
   }
 
   async #replay(entry: Work, permit: Api["StepPermit"]): Promise<unknown> {
@@ -146,7 +164,8 @@ export class Steps {
   async #save(name: string, value: unknown, classes: readonly Class[]): Promise<unknown> {
     try {
       const result = recordStepResult(value, classes);
-      await this.lease.persist(route(name, "complete"), { result });
+      const isSaved = await this.lease.unbegunSteps.save(name, result);
+      if (!isSaved) await this.lease.persist(route(name, "complete"), { result });
       return result;
     } catch (error) {
       if (!(error instanceof TypeError || error instanceof RangeError || hasStatus(error, 400, 413, 422))) throw error;

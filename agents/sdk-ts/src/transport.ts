@@ -1,5 +1,6 @@
 import { ApiError } from "./errors.js";
 import { decodeExactly, encode } from "./json.js";
+import type { nodeFetch } from "./node-http.js";
 import { backoff, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { CHECK_PATH, VersionCheck } from "./server-version.js";
@@ -37,9 +38,11 @@ export class Transport {
   readonly #credential: Record<string, string>;
   readonly #retrySeconds: number;
   readonly #fetch: typeof fetch;
+  readonly #sendJson: (url: string, init: RequestInit) => Promise<Response>;
   readonly #versionCheck: VersionCheck | undefined;
 
-  constructor(url: string, key: string, retrySeconds: number, send: typeof fetch, project?: string) {
+  /** @param sendJson sends the requests that have a JSON body, if not `send`. */
+  constructor(url: string, key: string, retrySeconds: number, send: typeof fetch, project?: string, sendJson?: typeof nodeFetch) {
     if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
       throw new TypeError("the API's URL must be like http://127.0.0.1:8080");
     }
@@ -55,6 +58,7 @@ export class Transport {
     }
     this.#retrySeconds = retrySeconds;
     this.#fetch = (...parameters) => send(...parameters);
+    this.#sendJson = sendJson ?? this.#fetch;
     // A browser's token is for one task's routes, and comes from a backend that has checked.
     if (!key.startsWith("dvb_")) this.#versionCheck = new VersionCheck(this.#url);
   }
@@ -148,7 +152,8 @@ export class Transport {
       const body = content?.() as unknown as ReadableStream | undefined;
       // With other settings, `fetch` keeps a copy of the body.
       const streamed = body && ({ body, duplex: "half", redirect: "error", window: null } as const);
-      const response = await this.#fetch(this.#url + path, { ...init, ...streamed, signal: request.signal });
+      const send = typeof init.body === "string" && type === "application/json" ? this.#sendJson : this.#fetch;
+      const response = await send(this.#url + path, { ...init, ...streamed, signal: request.signal });
       const has = (it: string) => response.headers.get("Content-Type")?.startsWith(it);
       if (!type || response.status === 204 || (response.ok && has(type))) return await read(response);
       const text = await response.text();

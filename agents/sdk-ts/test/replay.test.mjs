@@ -255,6 +255,27 @@ describe("steps", SUITE, () => {
     assert.equal(sent, 0);
   });
 
+  it("saves new steps in shared requests, and replays them from one list", async () => {
+    const routes = [];
+    const send = (url, init) => (routes.push(url.split("/").at(-1)), fetch(url, init));
+    const count = (route) => routes.filter((it) => it === route).length;
+    const { seen } = await twice(async (_, task) => {
+      await task.step("first", () => 0, { effect: "once" });
+      return Promise.all(["a", "b", "c"].map((it) => task.step(it, () => ({ z: randomUUID(), a: 1 }), pure)));
+    }, { fetch: send });
+    assert.equal(JSON.stringify(seen[1]), JSON.stringify(seen[0]));
+    assert.deepEqual(["begin", "complete", "steps", "recorded-steps"].map(count), [1, 1, 1, 1]);
+  });
+
+  it("shows a long step as running", async () => {
+    const { create, run } = await register();
+    const id = await create();
+    const isRunning = async () => (await admin("GET", `/tasks/${id}/steps`)).items[0]?.status === "RUNNING";
+    await run((task) => task.step("slow", () => eventually(isRunning), pure));
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual(await storedResults(id), { slow: true });
+  });
+
   it("does not retry a task that passes a call instead of a function", async () => {
     const error = await failure((task) => task.step("send", Promise.resolve("sent"), { effect: "once" }));
     assert.match(error, /step "send" needs a function, as in \(\) => send\(\)/);
@@ -286,8 +307,9 @@ describe("steps", SUITE, () => {
   it("replays a step that an earlier release stored", async () => {
     const stored = { at: "1970-01-01T00:00:00.000Z", 7: null };
     const asBefore = (url, init) => {
-      if (!url.endsWith("/complete")) return fetch(url, init);
-      return fetch(url, { ...init, body: JSON.stringify({ ...JSON.parse(init.body), result: stored }) });
+      if (!/\/(complete|api\/steps)$/.test(url)) return fetch(url, init);
+      const body = JSON.stringify(JSON.parse(init.body), (key, it) => (key === "result" ? stored : it));
+      return fetch(url, { ...init, body });
     };
     const { seen } = await twice((_, task) => task.step("read", () => new Date(0), pure), { fetch: asBefore });
     assert.deepEqual(seen[1], stored);

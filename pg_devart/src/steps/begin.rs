@@ -96,7 +96,8 @@ fn begin_step(
 > {
     let task_id = given("task_id", task_id)?;
     let lease_token = given("lease_token", lease_token)?;
-    let key = check_key(given("key", key)?)?;
+    let key = given("key", key)?;
+    check_key("key", &key)?;
     let effect = read_effect(given("effect", effect)?)?;
     let acting = caller::acting()?;
     let agent = acting.on(Some(task_id))?;
@@ -272,14 +273,14 @@ fn cost_of(found: &Found) -> Option<AnyNumeric> {
     cost.as_ref().and_then(usd::amount).map(usd::datum)
 }
 
-fn check_key(key: String) -> Result<String, Error> {
+pub fn check_key(argument: &'static str, key: &str) -> Result<(), Error> {
     match (1..=MAX_KEY_CHARS).contains(&key.chars().count()) {
-        true => Ok(key),
-        false => Err(Error::invalid("key", "must be 1 to 200 characters long")),
+        true => Ok(()),
+        false => Err(Error::invalid(argument, "must be 1 to 200 characters long")),
     }
 }
 
-fn read_effect(effect: &str) -> Result<StepEffect, Error> {
+pub fn read_effect(effect: &str) -> Result<StepEffect, Error> {
     let effect = effect.parse().ok();
     effect
         .filter(|effect| *effect != StepEffect::Wait)

@@ -92,16 +92,26 @@ fn complete_step(
                 false => Ok(()),
             }
         })?;
-        let agent = acting.whole_agent();
         // An operator's result is always trusted.
-        if acting.on(Some(task_id))?.is_some() && trust::reads_outside(session, agent, &[task_id]) {
-            let arguments = [task_id.into(), key.as_str().into(), agent.into()];
-            MARK.with(|statement| statement.rows(session, &arguments).len());
+        if acting.on(Some(task_id))?.is_some() {
+            mark(session, acting, &[(task_id, key)]);
         }
         let status = StepStatus::Done.as_str().to_owned();
         Ok::<_, Error>((status, lease_expires_at, settlement))
     })?;
     Ok(TableIterator::once(completed))
+}
+
+/// Marks an agent's saved steps as external, if it may have read untrusted input.
+pub fn mark(session: &Session, acting: Acting, steps: &[(Uuid, String)]) {
+    let agent = acting.whole_agent();
+    let task_ids = Vec::from_iter(steps.iter().map(|(task_id, _)| *task_id));
+    if trust::reads_outside(session, agent, &task_ids) {
+        for (task_id, key) in steps {
+            let arguments = [(*task_id).into(), key.as_str().into(), agent.into()];
+            MARK.with(|statement| statement.rows(session, &arguments).len());
+        }
+    }
 }
 
 /// Locks the task and extends its lease. Returns the lease's expiry time.

@@ -7,6 +7,7 @@
 //! Read `begin.rs` first. `begin_step` asks `devart_core::step::verdict` whether to run the step,
 //! return its saved result or request approval. The agent then calls `complete_step`
 //! (`complete.rs`, which settles through `money::settle`) or `fail_step` (`fail.rs`).
+//! A new step that may run twice can skip `begin_step`, and be saved by `save_steps` (`save.rs`).
 //!
 //! Invariants:
 //!
@@ -19,3 +20,4 @@
 mod begin;
 mod complete;
 mod fail;
+mod save;

@@ -15,7 +15,7 @@ use super::outcome::{self, changes_leased_task, outcome_columns};
 use super::runs;
 use super::trust;
 use crate::caller;
-use crate::error::{Error, given};
+use crate::error::{Error, given, without_nulls};
 use crate::json;
 use crate::lease_token;
 use crate::pg::raw_json::RawJsonb;
@@ -117,8 +117,8 @@ fn complete_tasks(
     lease_tokens: Option<Vec<Option<Uuid>>>,
     results: default!(Option<Vec<Option<RawJsonb>>>, "NULL"),
 ) -> Result<TableIterator<'static, (name!(task_id, Uuid), name!(outcome, String))>, ErrorReport> {
-    let task_ids = without_nulls("task_ids", given("task_ids", task_ids)?)?;
-    let lease_tokens = without_nulls("lease_tokens", given("lease_tokens", lease_tokens)?)?;
+    let task_ids = without_nulls("task_ids", task_ids)?;
+    let lease_tokens = without_nulls("lease_tokens", lease_tokens)?;
     let results = results.unwrap_or_else(|| vec![None; task_ids.len()]);
     if lease_tokens.len() != task_ids.len() || results.len() != task_ids.len() {
         let problem = "and results must be as many as task_ids";
@@ -215,11 +215,4 @@ fn asks(
 
 fn can_be_kept(result: Option<&RawJsonb>) -> bool {
     result.is_none_or(|result| result.check(MAX_TASK_BYTES).is_ok())
-}
-
-fn without_nulls<T>(name: &'static str, values: Vec<Option<T>>) -> Result<Vec<T>, Error> {
-    values
-        .into_iter()
-        .collect::<Option<Vec<T>>>()
-        .ok_or_else(|| Error::invalid(name, "must not contain null"))
 }

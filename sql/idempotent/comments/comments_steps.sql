@@ -3,6 +3,12 @@
 comment on function devart.begin_step is
     'Starts a step. Returns RUNNING if the agent should run it, DONE with the saved result, or '
     'ASKED if the task now awaits approval. effect is pure, idempotent or once.';
+comment on function devart.read_steps is
+    'Returns a page of the task''s steps, by key. An attempt may use the result of one that '
+    'is_replayable without begin_step.';
+comment on function devart.save_steps is
+    'Saves pure and idempotent steps that read_steps does not list, without begin_step. Returns '
+    'for each whether it was saved. Begin and complete the others.';
 comment on function devart.use_unique_names is
     'For SDKs, before an attempt''s first step or tool call. Returns unique if the task names '
     'steps within their enclosing work, numbered if an older SDK began it, or waiting if a user '

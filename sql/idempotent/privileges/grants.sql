@@ -271,6 +271,8 @@ grant execute on function
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
     devart_private.release_task_as, devart_private.complete_tasks_as,
     devart_private.begin_step_json_as, devart_private.complete_step_json_as,
+    devart_private.save_steps_as, devart_private.read_steps_as, devart_private.use_unique_names_as,
+    devart_private.begin_tool_call_as, devart_private.finish_tool_call_as,
     devart_private.agent_heartbeat_as, devart_private.charge_service_as,
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
     devart_private.release_charge_as, devart_private.mark_dispatched_as,
@@ -519,7 +521,8 @@ grant select on devart.tool_calls to authenticated, devart_agent;
 grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authenticated;
 grant execute on function devart.begin_tool_call, devart.finish_tool_call, devart.yield_tool_call
     to devart_agent;
-grant execute on function devart.use_unique_names to devart_agent;
+grant execute on function devart.use_unique_names, devart.read_steps, devart.save_steps
+    to devart_agent;
 grant execute on function devart.fork_task, devart.export_task to authenticated;
 grant execute on function devart.call_numbers to authenticated, devart_agent;
 grant execute on function

@@ -92,8 +92,23 @@ begin
 end
 $$;
 
--- Records a replay that policies need to know of (replay/reached_calls.sql): of a step with tool
--- calls, or of the wait that ended the previous attempt. Any replay prolongs wait_for_replays.
+-- Whether policies need to know of a replay (replay/reached_calls.sql): that of a step with tool
+-- calls, or of the wait that ended the previous attempt.
+create or replace function devart_private.is_replay_noted(p_step devart.task_steps, p_attempt int)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return p_step.attempt < p_attempt and exists (
+        select from devart.tool_calls c
+        where c.task_id = p_step.task_id and case p_step.effect
+            when 'wait' then p_step.attempt = p_attempt - 1
+            else p_step.key = any (c.nested_in)
+                or c.created_at between p_step.started_at and p_step.finished_at end);
+end
+$$;
+
+-- Records a replay that policies need to know of. Any replay prolongs wait_for_replays.
 create or replace function devart_private.note_replayed_step(
     p_task_id uuid, p_key text, p_attempt int
 )
@@ -103,13 +118,48 @@ set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 a
 begin
     insert into devart_private.replayed_steps (task_id, key, attempt)
     select s.task_id, s.key, p_attempt from devart.task_steps s
-    where s.task_id = p_task_id and s.key = p_key and s.attempt < p_attempt and exists (
-        select from devart.tool_calls c
-        where c.task_id = p_task_id and case s.effect when 'wait' then s.attempt = p_attempt - 1
-            else p_key = any (c.nested_in) or c.created_at between s.started_at and s.finished_at
-        end)
+    where s.task_id = p_task_id and s.key = p_key and devart_private.is_replay_noted(s, p_attempt)
     on conflict do nothing;
     update devart_private.replay_attempts a set step_replayed_at = clock_timestamp()
     where a.task_id = p_task_id and a.attempt = p_attempt and a.delayed_calls is not null;
+end
+$$;
+
+-- Returns the task's steps and waits whose keys follow after_key, for an attempt that replays them.
+-- is_replayable says that the attempt may use result without calling begin_step: the step is done,
+-- its result has at most 8 KiB, and its replay has no other consequence. The steps of tool calls
+-- are left out. Errors: those of lock_lease, 22023.
+create or replace function devart.read_steps(
+    task_id uuid, lease_token uuid, after_key text default '', max_steps int default 1000
+)
+returns table (key text, is_replayable boolean, result json, tries int, cost_usd numeric)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_attempt constant int := devart_private.lock_lease(task_id, lease_token);
+begin
+    if coalesce(max_steps, 0) not between 1 and 1000 then
+        perform devart_private.refuse_argument('max_steps', 'must be from 1 to 1000');
+    end if;
+    return query
+    select s.key, r.is_replayable, case when r.is_replayable then
+            case when s.result_json::jsonb = s.result then s.result_json else s.result::json end
+        end, s.tries, s.cost_usd
+    from devart.task_steps s, lateral (
+        select case
+            when s.status <> 'DONE' or s.effect = 'wait' or s.trust = 'external' then false
+            when pg_column_size(s.result) > 8192 then false
+            when octet_length(coalesce(s.result_json::text, s.result::text)) > 8192 then false
+            when exists (select from devart.tool_calls c where c.task_id = task_id)
+                and devart_private.is_replay_noted(s, v_attempt) then false
+            when exists (select from devart_private.streams o where o.task_id = task_id)
+                and devart_private.has_streamed(task_id, s.key) then false
+            else true end
+        offset 0) r (is_replayable)
+    where s.task_id = task_id and s.key > coalesce(after_key, '')
+      and s.key !~ '^tool:.*:[0-9a-f]{32}:[0-9]+$'
+    order by s.key limit max_steps;
 end
 $$;

@@ -379,6 +379,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.set_policy('p', '{\"tools\": [\"*\"], \"require\": \"not results.other\",
         \"total\": {\"per\": \"tool\", \"max\": 100}, \"else\": \"ask\"}')"),
     ("devart_agent", "select devart.use_unique_names('{message}', '{token}')"),
+    ("devart_agent", "select devart.save_steps('{{message}}', '{{token}}', '{new}', '{pure}', '{1}', '{0}'), devart.read_steps('{message}', '{token}')"),
     ("devart_agent", "select devart.yield_tool_call('{message}', '{token}', c.call_id), devart.finish_tool_call('{message}', '{token}', c.call_id, '1')
         from devart.begin_tool_call('{message}', '{token}', 't') c"),
     ("authenticated", "select devart.policy_totals(), devart.policy_warnings(), devart.tool_activity(),

@@ -665,6 +665,18 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"lease_token": "{token}"}"#,
         "----+--+---",
     ),
+    (
+        "POST",
+        "/api/tasks/{own}/recorded-steps",
+        r#"{"lease_token": "{token}"}"#,
+        "----+--+---",
+    ),
+    (
+        "POST",
+        "/api/steps",
+        r#"{"items": [{"task_id": "{own}", "lease_token": "{token}", "key": "new", "effect": "pure"}]}"#,
+        "----++-+---",
+    ),
     ("GET", "/api/tool-calls", "", "-+++++++++-"),
     ("GET", "/api/tool-calls/{tool_call}", "", "-++++--+++-"),
     (

@@ -262,6 +262,10 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("await_event.key", "'key 1'"),
     ("emit_event.name", "'told'"),
     ("begin_step.key", "'saved'"),
+    ("save_steps.keys", "array['new']"),
+    ("save_steps.effects", "array['pure']"),
+    ("save_steps.results", "array['1']"),
+    ("save_steps.seconds", "array[0.5]"),
     ("complete_step.key", "'saved'"),
     ("complete_step.usage", "null"),
     (
@@ -299,10 +303,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     // approvals
     ("consume_approval.approval_id", "<approved action.id>"),
     ("consume_approval.digest", "sha256('ls')"),
-    (
-        "finish_approval.approval_id",
-        "(devart.consume_approval(<approved action.id>, sha256('ls'))).id",
-    ),
+    ("finish_approval.approval_id", "<used approval.id>"),
     // What was approved: nothing waits while a step runs.
     ("request_approval.action", "'ls'"),
     ("request_approval.key", "'approval'"),

@@ -112,6 +112,7 @@ with named (kind, thing) as (
     where s.effect <> 'wait'
     union all
     select case when a.subject = 'budget' then 'budget request'
+        when a.consumed_at is not null then 'used approval'
         when a.status = 'PENDING' then 'approval' else 'approved action' end,
         jsonb_build_object(
             'id', a.id, 'digest', encode(a.digest, 'hex'), 'key', a.key, 'task_id', t.id,

@@ -17,6 +17,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/agents", "", "agent"),
     ("/api/approval-grants", "", "grant"),
     ("/api/approvals/", "/decision", "approval"),
+    ("/api/approvals/", "/finish", "used approval"),
     ("/api/approvals", "", "approved action"),
     ("/api/assignments", "", "assignment"),
     ("/api/budgets", "", "budget"),
@@ -131,6 +132,13 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
         "items" if path == "/api/tasks/complete" => {
             let task = things.one("leased task", number);
             json!([{"task_id": task["id"], "lease_token": task["lease_token"], "result": {}}])
+        }
+        "items" if path == "/api/steps" => {
+            let task = things.one("leased task", number);
+            json!([{
+                "task_id": task["id"], "lease_token": task["lease_token"], "key": "new",
+                "effect": "pure", "result": {}, "milliseconds": 1,
+            }])
         }
         "writes" => {
             let task = things.one("leased task", number);

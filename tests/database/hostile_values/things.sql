@@ -48,6 +48,10 @@ with approved as (
 )
 insert into devart.approval_votes (approval_id, voter, approve)
 select a.id, '00000000-0000-0000-0000-000000000000', true from approved a;
+insert into devart.approvals
+    (subject, subject_id, digest, action, key, status, decision, usable_until, consumed_at)
+select 'command', t.id, sha256('ls'), 'ls', 'used', 'APPROVED', 'approve', now(), now()
+from devart.tasks t where t.status = 'IN_PROGRESS';
 insert into devart.approval_grants (subject, pattern, max_uses, expires_at)
 select 'command', 'ls ' || n, 1, now() + interval '1 day' from generate_series(1, 40) n;
 select devart.emit_event('told');

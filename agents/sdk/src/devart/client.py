@@ -36,6 +36,7 @@ from devart._money.money import Money
 from devart._sandbox.sandboxes import Sandboxes
 from devart._steps.approvals import Approvals
 from devart._steps.child_keys import child_without_key
+from devart._steps.unbegun import unbegun_steps
 from devart._streams.streams import Streams, flush_stream_before
 from devart._tools import result_types
 from devart._tools.tools import Tools
@@ -134,6 +135,7 @@ class Client(
         # By process: what ran before a fork runs in the other one.
         self._workers: dict[int, Worker] = {}
         self._completions: dict[int, Completions] = {}
+        self._step_batches = {}
         self._senders = {}
         self._at_work = of_agent(api_url, api_key)
         self._closing = False
@@ -397,10 +399,10 @@ class Client(
         with self._in_use():
             if recorder := recorder_of(task):
                 recorder.complete(self)
-            buffers.flush_before("/status", body)
-            flush_stream_before("/status", body, self._patience)
-            state = self._own_completions().complete(item, self._call, alone)
-        task.reported = True
+            self._flush_before("/status", body)
+            with task.attempt_state.reporting():
+                state = self._own_completions().complete(item, self._call, alone)
+                task.reported = True
         task.attempt_state.note_reported()
         return state
 
@@ -565,6 +567,7 @@ class Client(
             LeaseLost: the task's lease was lost.
         """
         body = {"task_id": task.id, "lease_token": _token(task)}
+        task.attempt_state.has_task_token = True
         return cast(str, self._call("POST", "/api/agents/token", body, read=_access_token))
 
     def needs_approval(self, task: Task, act: str) -> bool:
@@ -752,8 +755,9 @@ class Client(
         body: dict[str, Any],
         headers: dict[str, str] | None,
     ) -> TaskState:
-        state = self._report(task.id, method, action, body, headers)
-        task.reported = True
+        with task.attempt_state.reporting():
+            state = self._report(task.id, method, action, body, headers)
+            task.reported = True
         task.attempt_state.note_reported()
         return state
 
@@ -780,11 +784,14 @@ class Client(
         *,
         read: Callable[[Any], Any] = lambda answer: answer,
     ) -> Any:
+        patience = patience or self._patience
+        self._flush_before(path, body, patience)
+        with unbegun_steps.begun(path, body, patience):
+            return self._transport.request(method, path, body, patience, headers or {}, read)
+
+    def _flush_before(self, path: str, body: object, patience: Patience | None = None) -> None:
         buffers.flush_before(path, body)
         flush_stream_before(path, body, patience or self._patience)
-        return self._transport.request(
-            method, path, body, patience or self._patience, headers or {}, read
-        )
 
 
 def _rows(answer: Mapping[str, Any] | None) -> list[Any]:

@@ -183,7 +183,10 @@ async fn request_approval(api: &Loopback, given: Arguments) -> Outcome {
             let digest = arguments([("digest", approval["digest"].clone())]);
             api.post(&format!("/api/approvals/{id}/use"), digest)
                 .await?;
-            (true, "Perform exactly this action, once. If it succeeds, call finish_approval.")
+            (
+                true,
+                "Perform exactly this action, once. If it succeeds, call finish_approval.",
+            )
         }
         Some("APPROVED") => (
             false,

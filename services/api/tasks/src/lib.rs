@@ -42,6 +42,11 @@ mod records {
     mod model;
     pub mod routes;
 }
+mod step_batches {
+    mod data;
+    mod model;
+    pub mod routes;
+}
 pub mod steps {
     mod data;
     pub mod model;
@@ -88,6 +93,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         records::routes::router,
         claims::routes::router,
         steps::routes::router,
+        step_batches::routes::router,
         files::routes::router,
         questions::routes::router,
         conversations::routes::router,

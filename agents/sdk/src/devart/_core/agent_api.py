@@ -95,6 +95,9 @@ class StepApi(Protocol):
     def begin_step(self, task: Task, key: str, effect: str) -> StepPermit:
         """Ask whether a step is to be done."""
 
+    def _show_steps(self, task: Task) -> None:
+        """Tell the API of the task's running steps that it has not heard of."""
+
     def complete_step(
         self,
         task: Task,

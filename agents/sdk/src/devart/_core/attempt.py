@@ -41,12 +41,15 @@ class Attempt(_Numbering):
         started: when it began, from `time.time`.
         waits: whether the task has started to wait.
         gateway_key: this attempt's key, once it was requested.
+        has_task_token: whether a token for the task was requested.
+        is_reporting: whether the request that ends it is under way.
         missed_heartbeat: whether a heartbeat failed during it.
         running: the steps and tool calls that are starting or running, and have not yielded.
         finished: grows whenever one of them finishes.
         has_unfinished_call: whether a tool call ended without a recorded outcome.
         interruption: an error from a tool that ends the attempt, even if a framework catches it.
         replayed_steps: the keys of the steps that were replayed.
+        recorded_steps: the task's steps, once the API has said whether it has any.
         journals: what tools changed in each context and each variable, by its identity.
         has_company: whether another handler has run in this process at the same time.
         changed_in_owners: the fields of `self` that tools have changed, such as `self.count`.
@@ -64,12 +67,15 @@ class Attempt(_Numbering):
         self.started = time.time()
         self.waits = False
         self.gateway_key: str | None = None
+        self.has_task_token = False
+        self.is_reporting = False
         self.missed_heartbeat = False
         self.running: set[Work] = set()
         self.finished = 0
         self.has_unfinished_call = False
         self.interruption: Exception | None = None
         self.replayed_steps: list[str] = []
+        self.recorded_steps: object = None
         self.journals: dict[object, Any] = {}
         self.has_company = False
         self.changed_in_owners: set[str] = set()
@@ -94,6 +100,19 @@ class Attempt(_Numbering):
         finally:
             _handled.discard(self)
             self.on_end()
+
+    @contextlib.contextmanager
+    def reporting(self) -> Iterator[None]:
+        """Report the attempt's end in this block. Its lease ends before the response arrives."""
+        self.is_reporting = True
+        try:
+            yield
+        finally:
+            self.is_reporting = False
+
+    def is_seen_elsewhere(self) -> bool:
+        """Return whether a step may lead to requests for the task that this SDK does not send."""
+        return bool(self.gateway_key or self.has_task_token or self.files)
 
     def note_reported(self) -> None:
         """End an attempt that has no handler, because its task has left the agent."""

@@ -5,12 +5,13 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import math
+import os
 import uuid
 from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 from decimal import Decimal
 from functools import partial
-from types import NoneType
+from types import MappingProxyType, NoneType
 from typing import Any, NoReturn, cast
 from urllib.parse import quote, urlencode
 
@@ -26,8 +27,11 @@ from devart._core.task_in_hand import given_or_in_hand, task_in_hand
 from devart._core.usd import exact_usd
 from devart._money.usage import Usage, at_known_prices
 from devart._steps.parallel import suspending
+from devart._steps.recorded import RecordedSteps
 from devart._steps.steps import Naming, Step
+from devart._steps.unbegun import unbegun_steps
 from devart._transport.answers import read_answer
+from devart._transport.batches import Batches
 from devart._transport.calls import Calls
 from devart._transport.pages import read_pages
 
@@ -62,6 +66,9 @@ class Durable(Calls):
 
     Code between steps must be deterministic: put the time or a random number into a step.
     """
+
+    # By process.
+    _step_batches: dict[int, Batches]
 
     def step(
         self,
@@ -222,6 +229,15 @@ class Durable(Calls):
         """
         body = {"lease_token": task.lease_token, "effect": effect}
         path = _step_path(task, key, "begin")
+        if (known := self._recorded_step(task, key)) is not None:
+            if known.status == "DONE":
+                return known
+            if effect != "once" and not task.attempt_state.is_seen_elsewhere():
+                self._flush_before(path, body)
+                # `_call` sends nothing ahead of a body that is not a dict.
+                begin = partial(self._call, "POST", path, MappingProxyType(body))
+                if unbegun_steps.add(task, key, effect, begin):
+                    return known
         # Who asks for a lost answer is not another who begins it: the key tells them apart.
         headers = {"Idempotency-Key": str(uuid.uuid4())} if effect == "once" else None
         with _between_steps():
@@ -242,6 +258,17 @@ class Durable(Calls):
             _leave(task, f"for approval of step {key}")
         return permit
 
+    def _recorded_step(self, task: Task[Any], key: str) -> StepPermit | None:
+        """Return what the API would say about a step that may run twice, if that is known."""
+        attempt = task.attempt_state
+        has_ended = task.reported or task.lease_lost.is_set()
+        if attempt.recorded_steps is None or attempt.process_id != os.getpid() or has_ended:
+            return None
+        return cast(RecordedSteps, attempt.recorded_steps).take(self._call, task, key)
+
+    def _show_steps(self, task: Task[Any]) -> None:
+        unbegun_steps.begin_all(task.lease_token, self._patience)
+
     def complete_step(
         self,
         task: Task[Any],
@@ -261,6 +288,8 @@ class Durable(Calls):
             body["hold_id"] = hold_id
             body["amount_usd"] = exact_usd("amount_usd", amount_usd)
         path, read = _step_path(task, key, "complete"), _settlement if hold_id else _nothing
+        if hold_id is None and self._save_unbegun(task, key, body):
+            return None
 
         def send(units: Units | None) -> Settlement | None:
             sent = body if hold_id is None else {**body, "usage": units}
@@ -276,6 +305,14 @@ class Durable(Calls):
                         raise
 
         return at_known_prices(send, usage)
+
+    def _save_unbegun(self, task: Task[Any], key: str, body: Mapping[str, Any]) -> bool:
+        self._flush_before("/complete", body)
+        process = os.getpid()
+        batches = self._step_batches.get(process) or self._step_batches.setdefault(
+            process, Batches()
+        )
+        return unbegun_steps.save(task, key, body["result"], self._call, batches)
 
     def fail_step(self, task: Task[Any], key: str, error: str) -> None:
         """Record a step's error. `Step` calls this for you."""
@@ -328,10 +365,14 @@ def _check_name(client: Calls, task: Task[Any], repeated: str | None) -> None:
 def _send_naming(client: Calls, task: Task[Any], body: Mapping[str, str]) -> None:
     body = {**body, "lease_token": task.lease_token}
     with _between_steps():
-        naming = client._call("POST", f"/api/tasks/{task.id}/step-names", body).get("naming")
-    if naming == "waiting":
+        response = client._call("POST", f"/api/tasks/{task.id}/step-names", body)
+    if response.get("naming") == "waiting":
         _leave(task, "for a user to see what ran before a repeated name")
-    task.attempt_state.has_unique_names = naming == "unique"
+    attempt = task.attempt_state
+    # The test harness does not say, since it must see each step begin.
+    if "has_steps" in response and attempt.recorded_steps is None:
+        attempt.recorded_steps = RecordedSteps(has_steps=response["has_steps"] is not False)
+    attempt.has_unique_names = response.get("naming") == "unique"
 
 
 def _next_key(names: StepNames, key: str) -> str:

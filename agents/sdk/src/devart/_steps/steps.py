@@ -85,7 +85,6 @@ class Step:
     Attributes:
         key: the step's name in its task, such as `pay`, `pay in item 7` or `page#2`.
         result: a copy of its result, or what `read` made of it. It is the same in every attempt.
-        tries: how often it was started.
         saved_usd: dollars that an earlier attempt paid for it.
     """
 
@@ -102,7 +101,7 @@ class Step:
     ) -> None:
         self.key = key
         self.result: Any = None
-        self.tries = 0
+        self._tries = 0
         self.saved_usd: Decimal | None = None
         self._is_done = False
         self._was_checked = False
@@ -124,6 +123,13 @@ class Step:
         """Whether the step is finished and `result` is set."""
         self._was_checked = True
         return self._is_done
+
+    @property
+    def tries(self) -> int:
+        """How often the step was started."""
+        if not self._is_done:  # Code that reads it relies on this try being counted.
+            self._api._show_steps(self._task)
+        return self._tries
 
     def __enter__(self) -> Step:
         self._work.enter()
@@ -151,7 +157,7 @@ class Step:
             self._work.withdraw()
             self._files.release()
             raise
-        self.tries = permit.tries
+        self._tries = permit.tries
         if permit.status == "DONE":
             self.saved_usd = permit.cost_usd
             self._task.attempt_state.replayed_steps.append(self.key)
@@ -191,7 +197,7 @@ class Step:
                 self.save()
             elif not (self._task.reported or _ended_lease(error)):
                 with contextlib.suppress(Exception):  # It ends the attempt by itself.
-                    self._files.save_step(self.tries)
+                    self._files.save_step(self._tries)
                 self._fail(error)
                 if pauses(error, self._work):
                     problem = f"interrupt() cannot wait inside step {self.key}: call it before it"
@@ -213,7 +219,8 @@ class Step:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        await self._in_thread(partial(self.__exit__, kind, error, trace))
+        if not (self._is_done and self._was_checked):
+            await self._in_thread(partial(self.__exit__, kind, error, trace))
 
     def save(
         self,
@@ -263,7 +270,7 @@ class Step:
                 as_json=self._read is not None,
                 is_awaited=self._is_awaited,
             )
-            self._files.save_step(self.tries)
+            self._files.save_step(self._tries)
         except Exception:
             if spend is not None:
                 spend.tell(amount, usage=usage)

@@ -6,7 +6,7 @@ A file there can be said to be of terabytes, with nothing in it, and is sent as 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import cast
 
@@ -46,6 +46,21 @@ def save_limited(response: httpx.Response, deadline: float, path: Path) -> None:
         response.close()
 
 
+def limited(pieces: Iterable[bytes], deadline: float, limit: int | None = None) -> Iterator[bytes]:
+    """Yield the pieces of a body. Raises `TimeoutError` after the deadline."""
+    left = limit = limit or LARGEST_ANSWER
+    for piece in pieces:
+        if time.monotonic() > deadline:
+            raise TimeoutError("the response took too long")
+        left -= len(piece)
+        if left < 0:
+            most = limit // 1024 // 1024
+            raise DevartError(
+                f"the response is larger than {most} MiB: request less data", code="too_large"
+            )
+        yield piece
+
+
 class _Limited(httpx.SyncByteStream):
     def __init__(self, stream: httpx.SyncByteStream, deadline: float, limit: int) -> None:
         self._limit = limit
@@ -53,17 +68,10 @@ class _Limited(httpx.SyncByteStream):
         self._deadline = deadline
 
     def __iter__(self) -> Iterator[bytes]:
-        left = self._limit
-        for piece in self._stream:
-            if time.monotonic() > self._deadline:
-                raise httpx.ReadTimeout("the response took too long")
-            left -= len(piece)
-            if left < 0:
-                most = self._limit // 1024 // 1024
-                raise DevartError(
-                    f"the response is larger than {most} MiB: request less data", code="too_large"
-                )
-            yield piece
+        try:
+            yield from limited(self._stream, self._deadline, self._limit)
+        except TimeoutError as error:
+            raise httpx.ReadTimeout(str(error)) from error
 
     def close(self) -> None:
         self._stream.close()

@@ -31,6 +31,7 @@ class Call(Protocol):
 class Calls:
     """Calls of the API, and threads to wait for them in. A part of `Client`."""
 
+    _patience: Patience
     _volatile: frozenset[str]
     _no_effect_errors: tuple[type[Exception], ...]
 
@@ -69,6 +70,10 @@ class Calls:
         *,
         read: Callable[[Any], Any] = lambda answer: answer,
     ) -> Any:
+        raise NotImplementedError
+
+    def _flush_before(self, path: str, body: object, patience: Patience | None = None) -> None:
+        """Send a lease's log lines and chunks before a request under it."""
         raise NotImplementedError
 
     def _replay_stream(self, task: Task, scope: str) -> None:

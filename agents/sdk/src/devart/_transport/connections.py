@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import os
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
-
-import httpx
 
 from devart._transport.pool import Pool
 
@@ -19,8 +17,8 @@ class Connections:
     speak on one of them.
     """
 
-    def __init__(self, make: Callable[[], httpx.Client]) -> None:
-        self.http = Pool(make)
+    def __init__(self, pool: Pool) -> None:
+        self.http = pool
         self._process_id = os.getpid()
         # Reentrant: a use that nobody ended ends with the garbage, in the midst of anything.
         self._lock = threading.RLock()

@@ -9,20 +9,32 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from http.cookiejar import CookieJar
 
 import httpx
+
+from devart._transport.direct import Direct
 
 _MAX_IDLE = 32
 
 
 class Pool:
-    """Lends out clients that share their cookies. Thread-safe without a lock."""
+    """Lends out clients that share their cookies. Thread-safe without a lock.
 
-    def __init__(self, make: Callable[[], httpx.Client]) -> None:
+    Attributes:
+        direct: sends JSON requests, unless they must go through a proxy.
+    """
+
+    def __init__(
+        self,
+        make: Callable[[], httpx.Client],
+        make_direct: Callable[[CookieJar], Direct | None] = lambda _: None,
+    ) -> None:
         self._make = make
         first = make()
         self._cookies = first.cookies.jar
         self._idle = deque([first])
+        self.direct = make_direct(self._cookies)
 
     @contextmanager
     def borrow(self) -> Iterator[httpx.Client]:
@@ -42,5 +54,6 @@ class Pool:
 
     def close(self) -> None:
         """Close all clients; none may be borrowed. Later requests raise `RuntimeError`."""
-        for http in list(self._idle):
-            http.close()
+        for http in [*self._idle, self.direct]:
+            if http is not None:
+                http.close()

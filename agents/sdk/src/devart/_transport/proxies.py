@@ -28,3 +28,9 @@ def proxy_in_the_way(url: str) -> str | None:
         return None
     applying = (f"{parts.scheme.upper()}_PROXY", "ALL_PROXY")
     return next((name for name in proxy_variables() if name in applying), None)
+
+
+def is_direct(url: str) -> bool:
+    """Return whether requests for the URL need neither a proxy nor a password from it."""
+    host = urlsplit(url).netloc
+    return "@" not in host and (is_loopback(url) or not proxy_variables() or proxy_bypass(host))

@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
+from http.cookiejar import CookieJar
 from typing import Any
 
 import httpx
@@ -21,7 +22,9 @@ from devart._core.version import VERSION
 from devart._transport.answer_size import read_limited, save_limited
 from devart._transport.answers import read_answer
 from devart._transport.connections import Connections
-from devart._transport.proxies import is_loopback, proxy_variables
+from devart._transport.direct import ERRORS, Direct, Response
+from devart._transport.pool import Pool
+from devart._transport.proxies import is_direct, is_loopback, proxy_variables
 from devart._transport.server_version import CHECK_PATH, VersionCheck
 from devart._transport.transfers import Download, Upload
 
@@ -39,6 +42,8 @@ BINARY = "application/octet-stream"
 _FILES = (_ARCHIVE, BINARY, "application/gzip")
 _CONNECT_SECONDS = 5.0
 
+type _Response = httpx.Response | Response
+
 
 @dataclass(frozen=True)
 class Patience:
@@ -52,6 +57,9 @@ class Patience:
 
     answer_seconds: float = 15.0
     retry_seconds: float = 30.0
+
+
+ONE_ATTEMPT = Patience(retry_seconds=0.0)
 
 
 class Transport:
@@ -83,7 +91,7 @@ class Transport:
         self.version_check = VersionCheck(api_url)
         self._hook = hook
         self._closed = False
-        self._connections = Connections(self._connect)
+        self._connections = self._open()
         # Of the process that this one was forked from. Only to keep them from being collected,
         # which would close them.
         self._inherited: list[Connections] = []
@@ -113,6 +121,13 @@ class Transport:
             "trust_env": not is_loopback(self.api_url),
         }
 
+    def _open(self) -> Connections:
+        def direct(cookies: CookieJar) -> Direct | None:
+            url = self.api_url
+            return Direct(url, self._headers, _tls(), cookies) if is_direct(url) else None
+
+        return Connections(Pool(self._connect, direct))
+
     def _connect(self) -> httpx.Client:
         try:
             return httpx.Client(**self.client_options())
@@ -127,7 +142,7 @@ class Transport:
             if self._closed:
                 raise RuntimeError("this client is closed")
             self._inherited.append(self._connections)
-            self._connections = Connections(self._connect)
+            self._connections = self._open()
         return self._connections
 
     def encode(self, body: object) -> bytes:
@@ -166,8 +181,16 @@ class Transport:
             "content": body if is_archive else self.encode(body),
             "headers": {"Content-Type": _ARCHIVE, **headers} if is_archive else headers,
         }
-        with self._of_this_process().in_use() as pool, pool.borrow() as http:
-            return self._until_answered(http, request, patience, read, download)
+        with self._of_this_process().in_use() as pool:
+            is_json = not (is_archive or download or "Accept" in headers or method == "GET")
+
+            def attempt() -> Any:
+                if is_json and pool.direct is not None:
+                    return _attempt_directly(pool.direct, request, patience.answer_seconds)
+                with pool.borrow() as http:
+                    return _attempt(http, request, patience.answer_seconds, download)
+
+            return self._until_answered(pool, request, patience, read, attempt)
 
     def check_version(self) -> None:
         """Try the version check once, before a request that does not go through `request`."""
@@ -189,21 +212,22 @@ class Transport:
 
     def _until_answered(
         self,
-        http: httpx.Client,
+        pool: Pool,
         request: dict[str, Any],
         patience: Patience,
         read: Callable[[Any], Any],
-        download: Download | None,
+        send: Callable[[], Any],
     ) -> Any:
         give_up_at = time.monotonic() + patience.retry_seconds
         attempt = 0
         while True:
             try:
                 if self.version_check.is_due:
-                    # A request that cannot be sent must fail at once, also during an outage.
-                    _built(http, request, http.timeout)
-                    self._check_version(http, patience.answer_seconds)
-                answer = _attempt(http, request, patience.answer_seconds, download)
+                    with pool.borrow() as http:
+                        # A request that cannot be sent must fail at once, also during an outage.
+                        _built(http, request, http.timeout)
+                        self._check_version(http, patience.answer_seconds)
+                answer = send()
                 self.version_check.accept()
                 return read_answer(read, answer)
             except DevartError as error:
@@ -254,8 +278,26 @@ def _attempt(
     return _decoded(response)
 
 
+def _attempt_directly(direct: Direct, request: dict[str, Any], answer_seconds: float) -> Any:
+    _check_headers(request)
+    try:
+        response = direct.send(
+            request["method"],
+            request["url"],
+            request["content"],
+            request["headers"],
+            connect_seconds=_CONNECT_SECONDS,
+            answer_seconds=answer_seconds,
+        )
+    except ERRORS as error:
+        raise no_response(error) from error
+    if not response.is_success:
+        raise _refusal(response)
+    return _decoded(response)
+
+
 def no_response(error: Exception) -> Unavailable:
-    """Return the SDK's error for one of httpx."""
+    """Return the SDK's error for one of an HTTP client."""
     cause = str(error) or type(error).__name__
     return Unavailable(f"no response from the API: {cause}", code="no_answer")
 
@@ -270,16 +312,20 @@ def check_response(response: httpx.Response, media_type: str) -> None:
 
 def _built(http: httpx.Client, request: dict[str, Any], timeout: httpx.Timeout) -> httpx.Request:
     """Build a request. One that cannot be sent is the caller's fault: no patience would help."""
-    # httpx looks at them only once it is connected.
-    for name, value in request["headers"].items():
-        arguments.header(f"the header {name}", value)
+    _check_headers(request)
     try:
         return http.build_request(**request, timeout=timeout)
     except httpx.InvalidURL as error:
         raise ValueError(f"the request cannot be sent: {error}") from error
 
 
-def _decoded(response: httpx.Response) -> Any:
+def _check_headers(request: dict[str, Any]) -> None:
+    # An HTTP client looks at them only once it is connected.
+    for name, value in request["headers"].items():
+        arguments.header(f"the header {name}", value)
+
+
+def _decoded(response: _Response) -> Any:
     if response.status_code == httpx.codes.NO_CONTENT:
         return None
     if _is_of_type(response, _ARCHIVE):
@@ -294,7 +340,7 @@ def _decoded(response: httpx.Response) -> Any:
         ) from error
 
 
-def _refusal(response: httpx.Response) -> DevartError:
+def _refusal(response: _Response) -> DevartError:
     if response.status_code in _TOO_LARGE:
         error = error_from_problem(response.status_code, _problem(response))
     elif "code" in (problem := _problem(response)):
@@ -305,7 +351,7 @@ def _refusal(response: httpx.Response) -> DevartError:
     return error
 
 
-def _problem(response: httpx.Response) -> Mapping[str, Any]:
+def _problem(response: _Response) -> Mapping[str, Any]:
     """Read devart's own words; nothing when the answer is somebody else's."""
     if not _is_of_type(response, _PROBLEM):
         return {}
@@ -316,7 +362,7 @@ def _problem(response: httpx.Response) -> Mapping[str, Any]:
     return problem if isinstance(problem, Mapping) else {}
 
 
-def _not_devart(response: httpx.Response) -> Unavailable:
+def _not_devart(response: _Response) -> Unavailable:
     return Unavailable(
         f"status {response.status_code} came from a proxy or another server, not from devart: "
         "check the API's URL",
@@ -325,7 +371,7 @@ def _not_devart(response: httpx.Response) -> Unavailable:
     )
 
 
-def _is_of_type(response: httpx.Response, media_type: str) -> bool:
+def _is_of_type(response: _Response, media_type: str) -> bool:
     given: str = response.headers.get("Content-Type", "")
     return given.split(";", maxsplit=1)[0].strip().lower() == media_type
 

@@ -240,7 +240,8 @@ class Heartbeat:
             try:
                 self._client.extend_lease(task, seconds, retry_seconds=0)
             except (Conflict, Forbidden, NotFound) as error:
-                if task in self.held() and not task.reported:
+                # In this order, since a report sets `reported` before it ends.
+                if not (task.attempt_state.is_reporting or task.reported) and task in self.held():
                     if not is_suspended(self._client, task):
                         _log.warning(
                             "lost the lease of task %s (attempt %d): %s",

@@ -178,9 +178,13 @@ fn authenticate<'a>(parts: &'a Parts, state: &'a AppState) -> BoxFuture<'a, ApiR
             Credential::ServiceKey(key) => by_service_key(key, state).await?,
             Credential::Token(token) => by_token(token, state).await?,
         };
-        state
-            .limits
-            .count_principal(session.identity.counted_as())?;
+        // An agent's concurrency limit bounds these requests, of which fast code makes thousands.
+        let is_work = parts.extensions.get::<IsWork>().is_some()
+            && matches!(session.identity, Identity::Agent { .. });
+        if !is_work {
+            let principal = session.identity.counted_as();
+            state.limits.count_principal(principal)?;
+        }
         session.take_turn(state).await?;
         session.require_lease().await?;
         session.enter_project(&parts.headers).await?;
@@ -202,6 +206,10 @@ impl FromRequestParts<AppState> for KeyCheckedLater {
         Ok(Self)
     }
 }
+
+/// Marks a request for a step or a tool call, which does not count against an agent's rate limit.
+#[derive(Clone)]
+pub(crate) struct IsWork;
 
 /// The credential that a request presents.
 #[derive(Debug, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::extract::{FromRequest, FromRequestParts, Request};
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use devart_kit::db::{self, AsCaller, OneTrip, Transaction};
 use futures::future::BoxFuture;
@@ -11,10 +11,11 @@ use serde::de::DeserializeOwned;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
-use super::idempotency_key::{IdempotencyKey, Reservation, Reserved};
+use super::idempotency_key::{IDEMPOTENCY_KEY, IdempotencyKey, Reservation, Reserved};
 use super::reply::Reply;
 use super::{nul, service_name};
-use crate::auth::Session;
+use crate::auth::session::IsWork;
+use crate::auth::{KeyCheckedLater, Session};
 use crate::error::{ApiError, ApiResult};
 use crate::intake::body::{self, Bounds};
 use crate::model::Validate;
@@ -114,26 +115,75 @@ impl<T> Change<T> {
     where
         F: AsyncFnOnce(AsCaller<'_>, T) -> ApiResult<Reply>,
     {
-        let head = *self.head;
-        let caller = &head.session.caller;
-        let Some(key) = head.key else {
-            let connection = OneTrip::Alone(&head.session.pool);
-            let reply = work(AsCaller { connection, caller }, self.body).await;
-            let reply = reply.map_err(|error| nul::name_member(error, head.member_with_nul))?;
-            return Ok(reply.into_response());
-        };
-        let mut reserved = match key.reserve(&head.session).await? {
-            Reservation::New(reserved) => reserved,
-            Reservation::Done(answer) => return Ok(answer),
-        };
-        let connection = OneTrip::Within(&mut reserved.transaction);
-        let reply = work(AsCaller { connection, caller }, self.body).await;
-        let reply = reply.map_err(|error| nul::name_member(error, head.member_with_nul))?;
-        reserved.commit(reply).await
+        let Self { mut head, body } = self;
+        head.call(async |db| work(db, body).await).await
+    }
+}
+
+/// A [`Change`] that an agent makes for each step or tool call. Its one statement checks the key.
+pub struct Work<T> {
+    change: Change<T>,
+    state: AppState,
+}
+
+impl<T: DeserializeOwned + Validate + Send> FromRequest<AppState> for Work<T> {
+    type Rejection = ApiError;
+
+    async fn from_request(mut request: Request, state: &AppState) -> ApiResult<Self> {
+        request.extensions_mut().insert(IsWork);
+        // A stored response is returned without that statement.
+        if !request.headers().contains_key(IDEMPOTENCY_KEY) {
+            request.extensions_mut().insert(KeyCheckedLater);
+        }
+        Ok(Self {
+            change: Change::from_request(request, state).await?,
+            state: state.clone(),
+        })
+    }
+}
+
+impl<T> Work<T> {
+    /// Like [`Change::call`].
+    ///
+    /// # Errors
+    /// Those of [`Change::call`], or 401 for a key that is no longer valid.
+    pub async fn call<F>(self, work: F) -> ApiResult<Response>
+    where
+        F: AsyncFnOnce(AsCaller<'_>, T) -> ApiResult<Reply>,
+    {
+        let Change { mut head, body } = self.change;
+        let response = head.call(async |db| work(db, body).await).await;
+        match &response {
+            Ok(_) => head.session.remember_key(&self.state),
+            Err(error) if error.status() == StatusCode::FORBIDDEN => head.session.recheck().await?,
+            Err(_) => {}
+        }
+        response
     }
 }
 
 impl Head {
+    async fn call<F>(&mut self, work: F) -> ApiResult<Response>
+    where
+        F: AsyncFnOnce(AsCaller<'_>) -> ApiResult<Reply>,
+    {
+        let (caller, member_with_nul) = (&self.session.caller, self.member_with_nul.take());
+        let Some(key) = self.key.take() else {
+            let connection = OneTrip::Alone(&self.session.pool);
+            let reply = work(AsCaller { connection, caller }).await;
+            let reply = reply.map_err(|error| nul::name_member(error, member_with_nul))?;
+            return Ok(reply.into_response());
+        };
+        let mut reserved = match key.reserve(&self.session).await? {
+            Reservation::New(reserved) => reserved,
+            Reservation::Done(answer) => return Ok(answer),
+        };
+        let connection = OneTrip::Within(&mut reserved.transaction);
+        let reply = work(AsCaller { connection, caller }).await;
+        let reply = reply.map_err(|error| nul::name_member(error, member_with_nul))?;
+        reserved.commit(reply).await
+    }
+
     fn read<'a>(
         request: Request,
         state: &'a AppState,

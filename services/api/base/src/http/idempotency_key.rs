@@ -13,7 +13,7 @@ use crate::auth::Session;
 use crate::data::idempotency::{self, Request};
 use crate::error::{ApiError, ApiResult};
 
-const IDEMPOTENCY_KEY: &str = "idempotency-key";
+pub(super) const IDEMPOTENCY_KEY: &str = "idempotency-key";
 const KEY_MAX_CHARS: usize = 200;
 
 /// An idempotency key, and the request that it was sent with.

@@ -1,6 +1,7 @@
 //! Calls of function tools and of tool servers.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
+use devart_kit::db::AsCaller;
 use sqlx::types::Json;
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
@@ -86,14 +87,17 @@ async fn with_approvers(
 }
 
 pub async fn begin(
-    db: &mut PgConnection,
+    db: AsCaller<'_>,
     task_id: Uuid,
     call: &NewToolCall,
 ) -> sqlx::Result<ToolCallPermit> {
     sqlx::query_as(
-        "select * from devart.begin_tool_call(
-             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18)",
+        "select * from devart_private.begin_tool_call_as(
+             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19,
+             $20)",
     )
+    .bind(db.caller.role())
+    .bind(db.caller.claims())
     .bind(task_id)
     .bind(call.lease_token)
     .bind(&call.tool)
@@ -112,28 +116,32 @@ pub async fn begin(
     .bind(&call.full_arguments)
     .bind(call.files.as_ref().map(Json))
     .bind(&call.identified_by)
-    .fetch_one(db)
+    .fetch_one(db.connection)
     .await
 }
 
 pub async fn finish(
-    db: &mut PgConnection,
+    db: AsCaller<'_>,
     task_id: Uuid,
     call_id: Uuid,
     end: &ToolCallEnd,
 ) -> sqlx::Result<()> {
-    sqlx::query("select devart.finish_tool_call($1, $2, $3, $4, $5, $6, $7, $8)")
-        .bind(task_id)
-        .bind(end.lease_token)
-        .bind(call_id)
-        .bind(&end.result)
-        .bind(end.error.as_ref().map(|text| &text.0))
-        .bind(&end.extra)
-        .bind(end.context.as_ref().map(Json))
-        .bind(end.had_no_effect)
-        .execute(db)
-        .await
-        .map(drop)
+    sqlx::query(
+        "select devart_private.finish_tool_call_as($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
+    )
+    .bind(db.caller.role())
+    .bind(db.caller.claims())
+    .bind(task_id)
+    .bind(end.lease_token)
+    .bind(call_id)
+    .bind(&end.result)
+    .bind(end.error.as_ref().map(|text| &text.0))
+    .bind(&end.extra)
+    .bind(end.context.as_ref().map(Json))
+    .bind(end.had_no_effect)
+    .execute(db.connection)
+    .await
+    .map(drop)
 }
 
 pub async fn yield_call(

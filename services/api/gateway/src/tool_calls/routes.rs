@@ -5,7 +5,7 @@ use axum::response::Response;
 use devart_api_base::auth::Session;
 use devart_api_base::data::page::{Limit, Page};
 use devart_api_base::error::{ApiError, ApiResult};
-use devart_api_base::http::change::Change;
+use devart_api_base::http::change::{Change, Work};
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{CallId, Id, UrlQuery};
 use devart_api_base::openapi::{Problems, Stopped};
@@ -60,9 +60,9 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<ToolCall>> {
     post, path = "/api/tasks/{id}/tool-calls", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = NewToolCall, responses((status = 200, body = ToolCallPermit), Stopped, Problems),
 )]
-async fn begin(Id(id): Id, change: Change<NewToolCall>) -> ApiResult<Response> {
+async fn begin(Id(id): Id, change: Work<NewToolCall>) -> ApiResult<Response> {
     change
-        .run(async |db, call| {
+        .call(async |db, call| {
             let permit = data::begin(db, id, &call).await?;
             if permit.denied {
                 telemetry::count_denied_tool_call();
@@ -83,10 +83,10 @@ async fn begin(Id(id): Id, change: Change<NewToolCall>) -> ApiResult<Response> {
 async fn finish(
     Id(id): Id,
     CallId(call_id): CallId,
-    change: Change<ToolCallEnd>,
+    change: Work<ToolCallEnd>,
 ) -> ApiResult<Response> {
     change
-        .run(async |db, end| {
+        .call(async |db, end| {
             data::finish(db, id, call_id, &end).await?;
             Ok(Reply::no_content())
         })

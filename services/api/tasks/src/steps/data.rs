@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use super::model::{
     EmittedEvent, NewEvent, NewWait, SavedStep, Step, StepBegin, StepCompletion, StepFailure,
-    StepJson, StepNames, StepPermit, Wait, Why,
+    StepJson, StepNames, StepNaming, StepPermit, Wait, Why,
 };
 
 macro_rules! step_columns {
@@ -140,15 +140,17 @@ pub async fn fail(
 
 /// Returns how the task names its steps.
 pub async fn naming(
-    db: &mut PgConnection,
+    db: AsCaller<'_>,
     task_id: Uuid,
     names: &StepNames,
-) -> sqlx::Result<String> {
-    sqlx::query_scalar("select devart.use_unique_names($1, $2, $3)")
+) -> sqlx::Result<StepNaming> {
+    sqlx::query_as("select * from devart_private.use_unique_names_as($1, $2, $3, $4, $5)")
+        .bind(db.caller.role())
+        .bind(db.caller.claims())
         .bind(task_id)
         .bind(names.lease_token)
         .bind(&names.repeated)
-        .fetch_one(db)
+        .fetch_one(db.connection)
         .await
 }
 

@@ -90,11 +90,13 @@ pub struct StepNames {
 }
 
 /// How a task names its steps.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct StepNaming {
     /// `unique`: within their enclosing step or tool call. `numbered`: by their order, since an
     /// older SDK began the task. `waiting`: the lease has ended, and the task waits for a user.
     pub naming: String,
+    /// Whether `POST /api/tasks/{id}/recorded-steps` has any items.
+    pub has_steps: bool,
 }
 
 /// A failed step.

@@ -5,7 +5,7 @@ use axum::response::Response;
 use devart_api_base::auth::Session;
 use devart_api_base::data::page::{Limit, Page};
 use devart_api_base::error::ApiResult;
-use devart_api_base::http::change::Change;
+use devart_api_base::http::change::{Change, Work};
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, Key, UrlQuery};
 use devart_api_base::openapi::{Problems, Stopped};
@@ -53,12 +53,9 @@ async fn list(
     post, path = "/api/tasks/{id}/step-names", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = StepNames, responses((status = 200, body = StepNaming), Problems),
 )]
-async fn naming(Id(id): Id, change: Change<StepNames>) -> ApiResult<Response> {
+async fn naming(Id(id): Id, change: Work<StepNames>) -> ApiResult<Response> {
     change
-        .run(async |db, names| {
-            let naming = data::naming(db, id, &names).await?;
-            Reply::ok(&StepNaming { naming })
-        })
+        .call(async |db, names| Reply::ok(&data::naming(db, id, &names).await?))
         .await
 }
 
@@ -76,7 +73,7 @@ async fn naming(Id(id): Id, change: Change<StepNames>) -> ApiResult<Response> {
         Problems,
     ),
 )]
-async fn begin(Id(id): Id, Key(key): Key, change: Change<StepBegin>) -> ApiResult<Response> {
+async fn begin(Id(id): Id, Key(key): Key, change: Work<StepBegin>) -> ApiResult<Response> {
     change
         .call(async |db, step| Reply::ok(&data::begin(db, id, &key, &step).await?))
         .await
@@ -91,11 +88,7 @@ async fn begin(Id(id): Id, Key(key): Key, change: Change<StepBegin>) -> ApiResul
     params(("id" = Uuid, Path), ("key" = String, Path)), request_body = StepCompletion,
     responses((status = 200, body = SavedStep), Problems),
 )]
-async fn complete(
-    Id(id): Id,
-    Key(key): Key,
-    change: Change<StepCompletion>,
-) -> ApiResult<Response> {
+async fn complete(Id(id): Id, Key(key): Key, change: Work<StepCompletion>) -> ApiResult<Response> {
     change
         .call(async |db, step| Reply::ok(&data::complete(db, id, &key, &step).await?))
         .await

@@ -20,7 +20,16 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    routes![list, request, inbox, snooze, acknowledge, decide, consume, finish]
+    routes![
+        list,
+        request,
+        inbox,
+        snooze,
+        acknowledge,
+        decide,
+        consume,
+        finish
+    ]
 }
 
 /// List approvals
