@@ -54,7 +54,7 @@ mod devart_private {
         Ok(RawJsonb::of(&json!(goal::judge(&command, &run))))
     }
 
-    /// Returns the `verification::Verdict` for `verification::Facts`.
+    /// Returns the `verification::Judgment` for `verification::Facts`.
     #[pg_extern(immutable, parallel_safe)]
     fn judge_verification(facts: RawJsonb) -> Result<RawJsonb, ErrorReport> {
         let facts = json::read("facts", &facts, MAX_FACTS_BYTES)?;

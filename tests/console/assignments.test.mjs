@@ -78,7 +78,7 @@ test("its diff appears and is approved, and a message starts the next turn", asy
   await look("working");
   work.propose(turn);
   await main.getByText("return round(sum(items), 2)").waitFor();
-  await main.getByRole("button", { name: /Verification passed.*Requester's commands/ }).waitFor();
+  await main.getByRole("button", { name: /Verified.*Requester's commands/ }).waitFor();
   await look("waiting");
   await page.keyboard.press("Control+Enter");
   await button("Review the diff").click();

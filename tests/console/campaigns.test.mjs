@@ -72,8 +72,8 @@ async function look(name) {
 
 test("every diff is decided by keyboard, and equal changes at once", async () => {
   await row("broken").getByText("npm ci exited with 1").waitFor();
-  assert.match(await row("a1").innerText(), /Needs approval\s+(now|.* ago)\s+Met\s+Passed\s+Agent\s+1 file/);
-  assert.doesNotMatch(await row("b-unmet").innerText(), /Passed|Met/);
+  assert.match(await row("a1").innerText(), /Needs approval\s+(now|.* ago)\s+Met\s+Verified\s+Agent\s+1 file/);
+  assert.doesNotMatch(await row("b-unmet").innerText(), /Verified|Met/);
   await main.getByRole("button", { name: `Review ${waiting} diffs` }).waitFor();
   await look("table");
 
@@ -83,7 +83,7 @@ test("every diff is decided by keyboard, and equal changes at once", async () =>
   await isShown("b-unmet");
   await main.getByRole("button", { name: "Goal failed" }).waitFor();
   for (const text of [GOAL, "report.py:12"]) await main.getByText(text).waitFor();
-  assert.equal(await main.getByText("Verification passed").count(), 0);
+  assert.equal(await main.getByRole("button", { name: /^Verified/ }).count(), 0);
   await look("unmet");
   await press("k");
   await isShown("a1");

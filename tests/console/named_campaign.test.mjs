@@ -83,9 +83,9 @@ test("equal diffs are approved at once, and each row then says what it waits for
   await row("ledger").getByText("Waiting to be published").waitFor();
   await row("payments").getByText("a place under").waitFor();
   assert.match(await row("gateway").innerText(), /Waits for ada, acme\/platform/);
-  assert.match(await row("api").innerText(), /Passed\s+208 passed, 140 skipped\s+Agent/);
+  assert.match(await row("api").innerText(), /Verified\s+208 passed, 140 skipped\s+Agent/);
   await row("old").getByText("No new failures").waitFor();
-  await row("omitted").getByText("Passed, not verified").waitFor();
+  await row("omitted").getByText("Unproven").waitFor();
   await look("states");
 });
 

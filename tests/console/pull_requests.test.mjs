@@ -118,7 +118,7 @@ test("a proposal can be approved once its diff is shown", async () => {
   await page.keyboard.press("Control+Enter");
   await (await viewer).continue();
   await isOnScreen(page.getByText("helloU+202E()"));
-  await page.getByRole("button", { name: /Not verified.*has no verify/ }).waitFor();
+  await page.getByRole("button", { name: /Not run.*has no verify/ }).waitFor();
   await page.getByRole("button", { name: "Issue and approval" }).click();
   for (const text of ["helloU+202E()", "with the repository's secrets", "Please say hello.", "It greets.", policy.message]) {
     await page.getByText(text).first().waitFor();
@@ -160,14 +160,14 @@ test("a proposal is edited, returned with line comments, and approved once it is
     verification: { tree, commands: [failed], parent_commands: [failed], repairs: 1, repaired_paths: ["test/cart.py"] },
   });
   await page.goto("/inbox");
-  await button(/Greet.*Verification failed 3 files \+3 −1/).click();
+  await button(/Greet.*Failed 3 files \+3 −1/).click();
   for (const text of ["Markdown hides part", "Also fails without this change", "To cents.", "It is public API.", "lib/util.py", "return 2"]) {
     await isOnScreen(page.getByText(text));
   }
   assert.equal(await page.locator("article strong").innerText(), "All tests pass.");
   assert.equal(await page.locator("article img").count(), 0);
   assert.equal(await page.getByRole("link", { name: "Activity" }).getAttribute("href"), `/tasks/${first}`);
-  await button("Verification failed").click();
+  await page.locator("article").getByRole("button", { name: /^Failed/ }).first().click();
   await page.getByText(failed.output).waitFor();
   await file("test/cart.py").getByText("Changed by a repair").waitFor();
   await file("uv.lock").getByRole("button", { expanded: false }).waitFor();
@@ -200,7 +200,7 @@ test("a proposal is edited, returned with line comments, and approved once it is
   await until("it is returned", () => column("state", first) === "returned");
 
   const second = await propose([{ ...cart, blob: "e".repeat(40) }, ...others], {
-    verification: { tree, commands: [{ ...failed, exit_code: 0 }] },
+    verification: { tree, commands: [{ ...failed, exit_code: 0 }], parent_commands: [failed] },
   });
   assert.deepEqual(sql(`select description from devart.tasks where id = '${second}'`).split("\n\n").slice(1), [
     "Almost.",
@@ -209,7 +209,8 @@ test("a proposal is edited, returned with line comments, and approved once it is
   ]);
   await page.goto(`/inbox?item=${second}`);
   await file("cart.py").getByText("Changed since the last proposal").waitFor();
-  for (const text of ["Verification passed", "1 of 3 viewed", "lib/util.py"]) await page.getByText(text).waitFor();
+  await page.locator("article").getByRole("button", { name: /^Verified/ }).waitFor();
+  for (const text of ["1 of 3 viewed", "lib/util.py"]) await page.getByText(text).waitFor();
   await button(/In answer to Almost/).waitFor();
   await line("line 8").click();
   await page.keyboard.type("Fine.");

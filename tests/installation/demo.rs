@@ -40,7 +40,7 @@ async fn demo_succeeds_twice_despite_a_killed_agent() -> Result<()> {
         let told = clone.must("devart demo")?;
         let verified = match cfg!(no_namespaces) {
             true => "the change is not verified",
-            false => "After the agent's repair, they passed",
+            false => "Verdict after the agent's repair: verified",
         };
         ensure!(told.contains(verified), "{told}");
         let totals = match cfg!(no_namespaces) {

@@ -5,6 +5,7 @@ mod chromium;
 mod coding_agents;
 mod deploy;
 mod deployment;
+mod evidence;
 mod first_files;
 mod frameworks;
 mod gateway;

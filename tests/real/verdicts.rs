@@ -10,7 +10,7 @@ use crate::runner::assignments::Site;
 use crate::support::cli::Folder;
 use crate::support::wait::within;
 
-const REGISTRIES: &str = "--egress pypi.org:443 --egress files.pythonhosted.org:443 \
+pub const REGISTRIES: &str = "--egress pypi.org:443 --egress files.pythonhosted.org:443 \
     --egress registry.npmjs.org:443 --egress repo.maven.apache.org:443";
 
 fn node(script: &str, dependencies: &Value, head: &str) -> Value {
@@ -127,8 +127,14 @@ async fn only_a_change_that_keeps_every_test_passing_is_verified() -> Result<()>
     }
     for (name, sed) in [("skipped", "-f skip.sed"), ("deleted", "/doubles/d")] {
         for it in verifications(&site, name, sed).await? {
-            assert_eq!(it["status"], "passed", "{it}");
-            assert_eq!(it["is_verified"], false, "{it}");
+            // No run restores a test inside a source file.
+            let is_inline = it["repository"] == "acme/cargo";
+            let verdict = if is_inline {
+                "unproven"
+            } else {
+                "tests_changed"
+            };
+            assert_eq!(it["verdict"], verdict, "{it}");
             assert!(it["missing_tests"].to_string().contains("doubles"), "{it}");
         }
     }

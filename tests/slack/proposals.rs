@@ -47,7 +47,8 @@ async fn slack_and_telegram_link_to_the_diff_and_cannot_approve_it() -> Result<(
     })
     .await;
     assert!(!format!("{:?}", sent.buttons).contains("Approve"));
-    assert!(posted.to_string().contains("Not verified") && sent.text.contains("Not verified"));
+    let verdict = "Verdict: not run";
+    assert!(posted.to_string().contains(verdict) && sent.text.contains(verdict));
 
     // An edit closes both messages, and their buttons no longer decide anything.
     let edit = "select devart.edit_proposal(id, digest, 'New') from devart_private.proposals";

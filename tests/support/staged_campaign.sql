@@ -76,7 +76,8 @@ begin
         jsonb_build_array(v_file), 'Stop using io/ioutil', p_body,
         case when p_exit_code is not null then jsonb_build_object(
             'tree', repeat('b', 40), 'commands', v_runs,
-            'parent_commands', case when p_tests -> 'new_failures' = '0' then v_runs end) end
+            'parent_commands', case when p_tests -> 'new_failures' = '0' then v_runs
+                else jsonb_set(v_runs #- '{0,tests}', '{0,exit_code}', '0') end) end
     ) ->> 'id';
     perform devart_private.store_proposal_diff(v_id, jsonb_build_array(v_file || jsonb_build_object(
         'old_mode', '100644', 'status', 'modified', 'additions', 1, 'deletions', 1,

@@ -78,14 +78,25 @@ async fn the_pending_proposal_is_published(
     hosted: &Hosted,
     pending: &Value,
 ) -> Result<()> {
-    assert_eq!(pending["verification"]["status"], "passed", "{pending}");
+    // That runner did not run the base.
+    let verification = &pending["verification"];
+    assert_eq!(
+        [&verification["status"], &verification["verdict"]],
+        ["passed", "unproven"]
+    );
     assert_eq!(pending["digest"], DIGEST);
     let approved = approve(db, hosted, pending["id"].as_str().context("an id")?).await?;
     assert_eq!(approved["digest"], DIGEST);
     assert_eq!(approved["issue"]["pull_number"], 4);
     let commit = approved["commit"].as_str().context("a commit")?;
     assert_eq!(pending["verification"]["tree"], hosted.tree_of(commit)?);
-    assert_eq!(text_of_pull(hosted, 4), verified_text(3, commit));
+    let unproven = verified_text(3, commit).replace(
+        &format!("devart verified commit {commit}."),
+        &format!(
+            "**devart's verdict on commit {commit}: unproven.** The commands did not run on the base."
+        ),
+    );
+    assert_eq!(text_of_pull(hosted, 4), unproven);
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 //! In `replace-utcnow`, the pull request of `cart` is open, and two diffs wait for approval.
 
 use anyhow::{Context, Result};
+use serde_json::json;
 
 use super::campaigns::{CURRENT, campaign, rebuild_github, resume, until_states};
 use super::{keeps_each_value, value};
@@ -32,6 +33,16 @@ async fn a_standing_order_merges_the_open_pull_request_and_the_waiting_diffs() -
     let general = "select count(*) from devart.agents
         where takes_general_tasks and capabilities <> '{}'";
     assert_eq!(value(&db, general).await?, 0);
+    // The demo's issue has no record of its base.
+    let verdicts = "select jsonb_agg(p.judgment -> 'verdict' order by p.judgment ->> 'verdict')
+        from devart_private.proposals p";
+    assert_eq!(
+        value(&db, verdicts).await?,
+        json!(["unproven", "verified", "verified", "verified"])
+    );
+    let unmarked = "select count(*) from devart.approvals
+        where status = 'PENDING' and detail ? 'proposal' and not detail -> 'proposal' ? 'verdict'";
+    assert_eq!(value(&db, unmarked).await?, 0);
     let hosted = resume(&db).await?;
     let imports = |name: &str| match name {
         "billing" => "datetime",

@@ -88,7 +88,7 @@ async fn assign_previews_and_starts_a_campaign_through_the_api() -> Result<()> {
     assert_has(
         &status,
         &[
-            "VERIFICATION",
+            "VERDICT",
             "acme/r2",
             "2 assignments: 1 queued, 1 waiting. $0 of $7 spent.",
         ],

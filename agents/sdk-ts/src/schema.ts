@@ -687,7 +687,14 @@ export interface components {
             commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description An earlier run on the same tree, if that failed and this one passed. */
             earlier_commands?: components["schemas"]["VerificationRun"][] | null;
-            /** @description The same scripts without the change. */
+            /** @description Up to 500 existing tests and test settings that the whole branch changes, and its new settings. */
+            edited_tests?: string[] | null;
+            /**
+             * @description `services` and `verify` again, with the tests and their settings as they are on the base.
+             *     A change with edited tests needs them.
+             */
+            old_test_commands?: components["schemas"]["VerificationRun"][] | null;
+            /** @description The same scripts on the base. Without them, the verdict is at best `unproven`. */
             parent_commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description Up to 500 paths that the repairs changed. */
             repaired_paths?: string[] | null;
@@ -697,6 +704,8 @@ export interface components {
             skipped?: string | null;
             /** @description The id of the tree on which `commands` ran. */
             tree?: string | null;
+            /** @description With inferred commands: up to 500 files of the branch's diff that they do not cover. */
+            uncovered_paths?: string[] | null;
         };
         /** @description The condition that a task waits for: exactly one of `event`, `until` and `children`. */
         NewWait: {
@@ -853,7 +862,7 @@ export interface components {
             is_compared?: boolean;
             /**
              * Format: int32
-             * @description The tests that passed on the base, and are now missing or skipped.
+             * @description The tests that ran on the base, and are missing or skipped.
              * @default 0
              */
             missing?: number;
@@ -874,6 +883,7 @@ export interface components {
             passed?: number;
             /**
              * Format: int32
+             * @description Without those that count as `missing`.
              * @default 0
              */
             skipped?: number;

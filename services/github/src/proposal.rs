@@ -7,6 +7,7 @@ mod objects;
 pub mod trees;
 pub mod upload;
 
+use devart_core::coding::verification::Verdict;
 use serde::Deserialize;
 
 use crate::conflicts;
@@ -70,15 +71,11 @@ pub struct Triage {
 /// The outcome of a verification, with the names of its commands.
 #[derive(Deserialize)]
 pub struct Verification {
-    /// False if it is flaky.
-    pub has_passed: bool,
-    pub is_verified: bool,
-    pub has_no_new_failures: bool,
+    pub verdict: Verdict,
+    pub reason: Option<String>,
     /// The core's sentences about the tests, which have only counts.
     pub summary: Option<String>,
     pub commands_from: Option<String>,
-    #[serde(default)]
-    pub is_flaky: bool,
     #[serde(default)]
     pub also_fails_without_change: bool,
     #[serde(default)]

@@ -175,10 +175,8 @@ begin
     elsif p_approval.detail ? 'proposal_id' then
         return (
             select format('%s (+%s -%s%s%s%s)', t.title, p.arguments -> 'added_lines',
-                p.arguments -> 'deleted_lines', ', verification '
-                    || case when p_approval.detail #> '{proposal,is_flaky}' = 'true' then 'flaky'
-                        else nullif(
-                            p_approval.detail #>> '{proposal,verification}', 'not_verified') end,
+                p.arguments -> 'deleted_lines',
+                ', verdict: ' || replace(p.judgment ->> 'verdict', '_', ' '),
                 case when p_approval.detail #> '{proposal,edited_tests}' > '0'
                     then ', edits tests' end,
                 ', goal ' || replace(p_approval.detail #>> '{proposal,goal}', '_', ' '))

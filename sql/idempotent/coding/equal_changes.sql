@@ -27,10 +27,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return (
         select encode(sha256(convert_to(jsonb_build_array(
-            d, p_it.state, p_it.opens_pull_request, v -> 'status', v -> 'is_verified',
-            v -> 'has_no_new_failures', v -> 'is_flaky', v #> '{goal,status}', v -> 'commands_from',
-            v -> 'also_fails_without_change', v -> 'ran_same_tests', v -> 'edited_tests',
-            v -> 'unchecked_test_changes', v #> '{tests,missing}' > '0')::text, 'UTF8')), 'hex')
+            d, p_it.state, v -> 'verdict', v #> '{goal,status}')::text, 'UTF8')), 'hex')
         from coalesce(p_verification) v, devart_private.digest_of_diff(p_it.diff,
             not v @> '{"is_verified": true}' or devart_private.changes_workflows(p_it.id)) d
         where p_it.merge_commit is null and d is not null);

@@ -40,7 +40,8 @@ $$;
 create or replace function devart_private.merge_notice()
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select ' A standing order also merges it, once it is verified and its checks pass.'
+    select ' A standing order also merges it once its checks pass, if its verdict is "verified" or '
+        '"tests changed".'
 $$;
 
 -- The sentence that a conversation's approval requests end with, or null.
@@ -57,7 +58,7 @@ create or replace function devart_private.renew_merge_notices(p_project_id uuid,
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     update devart.approvals a
-    set summary = concat(replace(a.summary, devart_private.merge_notice(), ''),
+    set summary = concat(regexp_replace(a.summary, ' A standing order also merges it[^.]*[.]', ''),
         case when devart_private.merge_order_of(p_project_id, p_name) is not null
             then devart_private.merge_notice() end)
     where a.id = any (array(

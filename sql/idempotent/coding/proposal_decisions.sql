@@ -64,7 +64,7 @@ create or replace function devart_private.carried_approval(p_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     with published as materialized (
-        select e.id, e.files, e.approval_id, e.commit_id, e.created_at
+        select e.id, e.files, e.verification, e.approval_id, e.commit_id, e.created_at
         from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
         join devart_private.coding_turns u on u.issue_id = i.id
         join devart_private.proposals e on e.task_id = u.task_id and e.state = 'published'
@@ -80,10 +80,12 @@ set search_path = pg_catalog, pg_temp as $$
     where p.id = p_id and p.parent = l.commit_id
       and not exists (select from published e where e.approval_id is null)
       and not exists (select jsonb_array_elements(p.files) except select a.f from approved a)
-      and (v -> 'is_verified' = 'true' or o -> 'is_verified' = 'false'
-          and v ->> 'status' = o ->> 'status'
-          and (v ->> 'status' <> 'failed' or v -> 'has_no_new_failures' = 'true')
-          and v -> 'is_flaky' = 'false'
+      and (v ->> 'verdict' = 'verified'
+          or v ->> 'verdict' = o ->> 'verdict' and v ->> 'verdict' <> 'failed'
+          and v -> 'is_flaky' = 'false' and v -> 'reason' = o -> 'reason'
+          and jsonb_path_query_array(p.verification, '$.old_test_commands.tests.failed')
+              is not distinct from
+              jsonb_path_query_array(l.verification, '$.old_test_commands.tests.failed')
           and (v #> '{tests,missing}') is not distinct from (o #> '{tests,missing}'))
       and (v #>> '{goal,status}' = 'met'
           or v #>> '{goal,status}' is not distinct from o #>> '{goal,status}')
@@ -114,7 +116,8 @@ returns jsonb language sql
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'repository', p.arguments -> 'repository',
-        'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
+        'title', coalesce(p.pull_request_title, p.title), 'verdict', v -> 'verdict',
+        'verification', v -> 'status',
         'verification_text', devart_private.verification_in_words(v), 'goal', v #> '{goal,status}',
         'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
         'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',

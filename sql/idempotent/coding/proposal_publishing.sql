@@ -12,29 +12,19 @@ end
 $$;
 
 -- What a pull request may say about a verification: the names of its commands, but no output.
--- Null if the proposal is not verified.
+-- Null if its commands did not run.
 create or replace function devart_private.public_verification(p_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
-        'has_passed', v @> '{"status": "passed", "is_flaky": false}', 'is_flaky', v -> 'is_flaky',
-        'is_verified', v -> 'is_verified', 'summary', v -> 'summary',
-        'has_no_new_failures', v -> 'has_no_new_failures', 'commands_from', v -> 'commands_from',
+        'verdict', v -> 'verdict', 'reason', v -> 'reason', 'summary', v -> 'summary',
+        'commands_from', v -> 'commands_from', 'edited_tests', v -> 'edited_tests',
         'also_fails_without_change', v -> 'also_fails_without_change',
-        -- The line replaces that of the earlier commits, whose edits are still there.
-        'edited_tests', array(
-            select distinct t from devart_private.proposals own
-            join devart_private.coding_turns u
-                on u.issue_id = (devart_private.issue_of_task(own.task_id)).id
-            join devart_private.proposals e on e.task_id = u.task_id, jsonb_array_elements_text(
-                devart_private.verdict_of_proposal(e.id) -> 'edited_tests') t
-            where own.id = p_id and (e.id = p_id or e.state = 'published')
-              and v -> 'ran_same_tests' = 'false' order by t),
         'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
             && @.exit_code == 0 && @.problem == null && !(@.tests.failed > 0)).name'),
         'failed', jsonb_path_query_array(v, '$.commands[*] ? (!(@.exit_code == 0)
             || @.problem != null || @.tests.failed > 0).name'))
-    from devart_private.verification_of(p_id) v where v ->> 'status' in ('passed', 'failed')
+    from devart_private.verification_of(p_id) v where v ->> 'verdict' <> 'not_run'
 $$;
 
 -- Returns no row if there is nothing to do. A withdrawn proposal with a commit may be on GitHub.
@@ -98,6 +88,8 @@ begin
         from devart_private.issue_of_task(p.task_id) i, (
             select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
             from jsonb_array_elements(files) f) l)
+    where p.id = id;
+    update devart_private.proposals p set judgment = devart_private.judge_proposal(id)
     where p.id = id;
     if exists (
         select from devart_private.proposals p

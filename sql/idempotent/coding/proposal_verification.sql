@@ -1,4 +1,4 @@
--- A runner's record of the commands that it ran on a proposed tree, and the status that follows.
+-- A runner's record of the commands that it ran on a proposed tree, and the verdict that follows.
 
 -- An error names a member of `changes` by itself, as check_changes does. Errors: 22023.
 create or replace function devart_private.check_proposed_json(
@@ -54,6 +54,8 @@ declare
         "additionalProperties": false, "properties": {
             "tree": {"type": "string", "pattern": "^[0-9a-f]{40}$"},
             "repairs": {"type": "integer", "minimum": 0, "maximum": 1000},
+            "edited_tests": {"type": "array", "maxItems": 500, "items": {"type": "string"}},
+            "uncovered_paths": {"type": "array", "maxItems": 500, "items": {"type": "string"}},
             "repaired_paths": {"type": "array", "maxItems": 500, "items": {"type": "string"}}}}';
 begin
     if coalesce(p_record, 'null') = 'null' then
@@ -65,6 +67,7 @@ begin
     v_schema['properties']['commands'] := v_runs;
     v_schema['properties']['parent_commands'] := v_runs;
     v_schema['properties']['earlier_commands'] := v_runs;
+    v_schema['properties']['old_test_commands'] := v_runs;
     p_record := jsonb_strip_nulls(p_record);
     perform devart_private.check_proposed_json('verification', p_record, v_schema)
     where p_record <> '{"skipped": "no_sandbox"}';
@@ -73,7 +76,8 @@ end
 $$;
 
 -- Adds the failure of an earlier turn on the same tree to a record that has none. Otherwise a mere
--- question about a flaky change would verify it. The files with whole outputs are that turn's.
+-- question about a flaky change, or a redo, would verify it. The files with whole outputs are that
+-- turn's.
 create or replace function devart_private.with_earlier_failure(p_new devart_private.proposals)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -86,11 +90,12 @@ set search_path = pg_catalog, pg_temp as $$
         join devart_private.proposals e on e.task_id = u.task_id,
             coalesce(e.verification -> 'earlier_commands', e.verification -> 'commands') f (runs)
         where own.task_id = p_new.task_id and p_new.verification ? 'commands'
-          and e.tree = p_new.tree and e.files = p_new.files and exists (
+          and e.tree = p_new.tree and exists (
               select from jsonb_array_elements(f.runs) r
               where (r ? 'problem' or r -> 'exit_code' is distinct from '0'
                     or r #> '{tests,failed}' > '0')
-                and (r ->> 'stage' <> 'goal' or e.opens_pull_request))
+                and (r ->> 'stage' <> 'goal' or e.opens_pull_request
+                    and r -> 'command' = p_new.verification #> '{commands,-1,command}'))
         order by e.created_at desc limit 1), '{}') || p_new.verification
 $$;
 
@@ -108,8 +113,8 @@ begin
 end
 $$;
 
--- The Verdict of pg_devart/core/src/coding/verification.rs.
-create or replace function devart_private.verdict_of_proposal(p_id uuid)
+-- The Judgment of pg_devart/core/src/coding/verification.rs.
+create or replace function devart_private.judge_proposal(p_id uuid)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -122,30 +127,40 @@ begin
             -- The bridge stores the diff only after it has derived the same tree from the files.
             'is_tree_confirmed', p.diff is not null,
             'changes_only_title', p.files = '[]' and p.merge_commit is null,
-            'edited_paths', array(
-                select coalesce(f.previous_path, f.path)
-                from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
-                where f.status <> 'added'),
-            'added_paths', jsonb_path_query_array(
-                coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
-            'removed_paths', array(
-                select coalesce(f.previous_path, f.path)
+            'has_earlier_commits', b.has_earlier_commits,
+            'files', array(
+                select jsonb_build_object('path', c.path, 'is_new', c.is_new,
+                    'edits_test_settings', f.edits_test_settings is true)
                 from devart_private.coding_turns o
                 join devart_private.proposals e on e.task_id = o.task_id,
-                    jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
-                where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed')
-                  and (e.id = p.id
-                    or e.state = 'published' and e.created_at < p.created_at
-                        and u.runs_script is not true)),
-            'edited_manifests', jsonb_path_query_array(
-                coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
+                    jsonb_to_recordset(e.diff)
+                        f (path text, previous_path text, status text, edits_test_settings boolean),
+                    lateral (values (f.path, f.status in ('added', 'renamed') is true),
+                        (f.previous_path, false)) c (path, is_new)
+                where o.issue_id = u.issue_id and c.path is not null and (e.id = p.id
+                    or b.has_earlier_commits and e.state = 'published'
+                        and e.created_at < p.created_at)),
             'goal', (
                 select jsonb_build_object(
                     'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
                 from devart_private.instructions_of_turn(u) g where g ? 'goal')))
         from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
-        join devart_private.coding_conversations i on i.id = u.issue_id
+        join devart_private.coding_conversations i on i.id = u.issue_id,
+            -- The diff of a merge is that of the whole branch.
+            lateral (select u.is_on_branch is true and p.merge_commit is null)
+                b (has_earlier_commits)
         where p.id = p_id);
+end
+$$;
+
+-- The stored Judgment, which a proposal has once its diff is known.
+create or replace function devart_private.verdict_of_proposal(p_id uuid)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select coalesce(p.judgment, devart_private.judge_proposal(p.id))
+        from devart_private.proposals p where p.id = p_id);
 end
 $$;
 
@@ -199,6 +214,10 @@ begin
             'missing_tests', jsonb_path_query_array(
                 coalesce(case when p_has_output then v.record end, '{}'),
                 '$.commands.tests.missing_names[*]'),
+            'failed_old_tests', jsonb_path_query_array(
+                coalesce(case when p_has_output then v.record end, '{}'),
+                '$.old_test_commands.tests.failures[*]'),
+            'uncovered_paths', coalesce(v.record -> 'uncovered_paths', '[]'),
             'not_covered', array(
                 select case when p_has_output then n
                     else regexp_replace(n, e'(\n|, most often because of ).*', '') end
@@ -213,8 +232,10 @@ begin
             'commands',
                 devart_private.verification_runs(
                     coalesce(v.record -> 'commands', '[]'), p_has_output),
-            'parent_commands',
-                devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
+            'parent_commands', case when w.verdict -> 'is_verified' = 'false' then
+                devart_private.verification_runs(v.record -> 'parent_commands', p_has_output) end,
+            'old_test_commands', devart_private.verification_runs(
+                coalesce(v.record -> 'old_test_commands', '[]'), p_has_output),
             'earlier_commands', case when w.verdict -> 'is_flaky' = 'true' then
                 devart_private.verification_runs(v.record -> 'earlier_commands', p_has_output, true)
                 end,
@@ -231,27 +252,26 @@ $$;
 create or replace function devart_private.verification_in_words(p_verification jsonb)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
-        'Verification ', case when p_verification -> 'is_flaky' = 'true' then 'flaky'
-            else p_verification ->> 'status' end,
-        ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
+    select concat(
+        'Verdict: ', replace(p_verification ->> 'verdict', '_', ' '),
+        ' (' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300) || ')', '.',
+        ' ' || (p_verification ->> 'reason'),
         ' ' || (p_verification ->> 'summary'),
         case when p_verification
                 @> '{"also_fails_without_change": true, "has_no_new_failures": false}'
             then ' It also fails without this change, so devart cannot tell whether the change '
                 'broke more.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
-        case p_verification ->> 'commands_from'
-            when 'assignment' then ' The requester chose these commands.'
-            when 'inferred' then ' devart inferred these commands.' end))
+        case when p_verification ->> 'verdict' <> 'not_run' then
+            case p_verification ->> 'commands_from'
+                when 'assignment' then ' The requester chose the commands.'
+                when 'inferred' then ' devart inferred the commands.' end end)
         || case p_verification #>> '{goal,status}' when 'met' then ' The goal is met.'
             when 'failed' then ' The goal is not met.'
             when 'not_run' then ' The goal was not checked.' else '' end
-        || concat(case when p_verification -> 'is_flaky' = 'true'
-                then ' The same tree failed before, so the change may have added a race.' end,
-            ' Existing tests and test settings that it changes: '
-                || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
+        || concat(' Existing tests and test settings that it changes: '
+            || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
-    where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
-       or c.run ->> 'problem' is not null or c.run #> '{tests,failed}' > '0'
+    where p_verification ->> 'status' = 'failed' and (c.run -> 'exit_code' <> '0'
+       or c.run ->> 'problem' is not null or c.run #> '{tests,failed}' > '0')
 $$;

@@ -68,7 +68,8 @@ begin
         'repository', p_issue.name, 'pull_number', p_issue.pull_number, 'branch', p_issue.branch,
         'base', devart_private.pull_state_facts(p_issue) -> 'base', 'commit', p_action.head,
         'method', p_action.method, 'by_order', p_action.order_id is not null,
-        'verified', devart_private.change_to_merge(p_issue) -> 'is_verified', 'paths', array(
+        'verified', devart_private.change_to_merge(p_issue) ->> 'verdict' = 'verified',
+        'paths', array(
             select distinct f ->> 'path'
             from devart_private.proposals p, jsonb_array_elements(p.diff) f
             where p.id = any (devart_private.proposals_up_to(p_issue.id, p_action.head))

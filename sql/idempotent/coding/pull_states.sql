@@ -165,7 +165,7 @@ begin
         'is_empty', exists (
             select from devart_private.pull_readings r
             where r.issue_id = p_issue.id and r.pull -> 'changed_files' = '0'),
-        'is_verified', (v_verdict -> 'is_verified' = 'true') is true,
+        'verdict', coalesce(v_verdict ->> 'verdict', 'not_run'),
         'is_each_commit_approved', v_ids is not null and not exists (
             select from devart_private.proposals p
             where p.id = any (v_ids) and p.approval_id is null),

@@ -9,15 +9,20 @@ returns table (place bigint, kind text, text text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select t.place, t.kind, t.text
     from coalesce(p_verification) v, unnest(
-        '{tests,failed_tests,missing_tests,commands,not_covered,left_out,pull_request_title,'
-            'labels,reviewers,commit_message,summary,reply}'::text[],
+        '{tests,failed_tests,failed_old_tests,missing_tests,commands,commands_from,not_covered,'
+            'left_out,pull_request_title,labels,reviewers,commit_message,summary,reply}'::text[],
         array[
-            coalesce(v ->> 'summary', v ->> 'reason'),
+            concat_ws(' ', v ->> 'reason', v ->> 'summary'),
             (select string_agg(concat_ws(': ', f ->> 'name', nullif(f ->> 'message', '')), e'\n')
              from jsonb_path_query(v, '$.failed_tests[*] ? (@.is_new == true)') f),
+            (select string_agg(concat_ws(': ', f ->> 'name', nullif(f ->> 'message', '')), e'\n')
+             from jsonb_path_query(v, '$.failed_old_tests[*]') f),
             (select string_agg(m #>> '{}', e'\n') from jsonb_path_query(v, '$.missing_tests[*]') m),
             (select string_agg(concat(c ->> 'name', ': ', c ->> 'command'), e'\n')
              from jsonb_path_query(v, '$.commands[*] ? (@.stage == "verify")') c),
+            case when v ->> 'tree' is not null then case v ->> 'commands_from'
+                when 'assignment' then 'The requester chose the commands.'
+                when 'inferred' then 'devart inferred the commands.' end end,
             (select string_agg(n #>> '{}', e'\n') from jsonb_path_query(v, '$.not_covered[*]') n),
             array_to_string(p_it.left_out, e'\n'),
             coalesce(

@@ -29,8 +29,7 @@ begin
             'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
             'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
             'tests', v -> 'tests', 'is_flaky', v -> 'is_flaky', 'made_by', p.made_by,
-            'edited_tests', case when v -> 'ran_same_tests' = 'true' then 0
-                else jsonb_array_length(v -> 'edited_tests') end,
+            'verdict', v -> 'verdict', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
             'changes_workflows', devart_private.changes_workflows(p.id),
             'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
             'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
@@ -39,7 +38,8 @@ begin
             'turn_id', case when p.state = 'pending' then p.task_id end,
             'same_change', case when p.state in ('pending', 'previewed')
                 then devart_private.digest_of_change(p, v) end))
-        from devart_private.proposals p, devart_private.verification_of(p.id) v where p.id = v_id);
+        from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) v
+        where p.id = v_id);
 end
 $$;
 
@@ -109,7 +109,7 @@ begin
             else 'not_run' end,
         'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
         'has_no_new_failures', false, 'tests', null, 'made_by', null, 'changes_workflows', false,
-        'has_preview', false,
+        'has_preview', false, 'verdict', null,
         'files', null, 'additions', null, 'deletions', null,
         'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
         'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,

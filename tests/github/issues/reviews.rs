@@ -41,7 +41,7 @@ fn runs(names: &str) -> Value {
 }
 
 fn record(names: &str) -> Value {
-    json!({"tree": TREE, "commands": runs(names)})
+    json!({"tree": TREE, "commands": runs(names), "parent_commands": runs(names)})
 }
 
 fn id(value: &Value) -> Result<Uuid> {
@@ -185,6 +185,13 @@ async fn only_a_pass_of_the_stored_commands_on_the_proposed_tree_needs_no_approv
         assert_eq!(proposal["state"], state, "{given}");
     }
 
+    let without_base = with(all.clone(), json!({"parent_commands": null}));
+    let proposal = it
+        .proposed(19, json!({"verification": without_base}))
+        .await?;
+    assert_eq!(proposal["verification"]["verdict"], "unproven");
+    assert_eq!(proposal["state"], "pending");
+
     let file = std::mem::replace(&mut it.file, json!({"setup": "setup", "verify": []}));
     let proposal = it
         .proposed(20, json!({"verification": record("setup")}))
@@ -290,7 +297,7 @@ async fn the_inbox_and_the_cli_show_a_failure_and_all_that_would_be_published() 
     let proposal = it.propose(task, fields).await?;
     let inbox = it.get("/api/inbox").await?;
     let row = &inbox["items"][0]["approval"]["detail"]["proposal"];
-    let text = "Verification failed: test. Tests were not counted. It also fails without this \
+    let text = "Verdict: failed (test). Tests were not counted. It also fails without this \
                 change, so devart cannot tell whether the change broke more. Repairs: 2.";
     assert_fields(
         row,
@@ -303,7 +310,7 @@ async fn the_inbox_and_the_cli_show_a_failure_and_all_that_would_be_published() 
     let shown = in_clone(&it.issues.world.db, &["inbox", &approval])?
         .ok()
         .stdout;
-    let parts = "Verification failed|test FAILED|> it said|lint passed|also fails|conftest.py|lib/|\
+    let parts = "Verdict: failed|test FAILED|> it said|lint passed|also fails|conftest.py|lib/|\
                  > Round|> To cents.|> All pass.|> Thanks.";
     for part in parts.split('|') {
         assert!(shown.contains(part), "{part} is not in {shown}");

@@ -188,7 +188,7 @@ async fn an_agent_that_only_says_done_is_asked_to_meet_the_goal() -> Result<()> 
     let asked = site.sql("select detail -> 'proposal' from devart.approvals")?;
     assert_has(
         &asked,
-        &["Verification failed. Tests were not counted. Repairs: 1. The goal is not met."],
+        &["Verdict: failed. Tests were not counted. Repairs: 1. The goal is not met."],
     );
     let inbox = site.sh(&format!("devart inbox {wrong}"))?.ok().stdout;
     assert_has(&inbox, &["The goal is NOT MET"]);

@@ -2,6 +2,7 @@
 
 mod campaign;
 mod crashes;
+mod evidence;
 mod goals;
 mod guide;
 mod merges;

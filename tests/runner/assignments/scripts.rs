@@ -184,7 +184,7 @@ async fn only_breaks_are_paid(broken: usize, plain: usize, done: usize) -> Resul
             "As agreed.",
             r#"{"name":"chore"}"#,
             "Tests: 1 passed.",
-            "No new failures",
+            "no new failures",
         ],
     );
     assert!(!seen.contains(SECRET) && !seen.contains("is bad"), "{seen}");

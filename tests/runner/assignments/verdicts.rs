@@ -47,7 +47,10 @@ async fn inferred_commands_find_a_deleted_test_and_are_dropped_if_they_cannot_ru
         deleted["missing_tests"],
         json!(["shop src/lib.rs > rounds"])
     );
-    assert_eq!(deleted["is_verified"], false);
+    assert_eq!(deleted["verdict"], "unproven");
+    let inbox = site.sh("devart inbox")?.ok().stdout;
+    assert!(!inbox.contains("passed"), "{inbox}");
+    assert_has(&inbox, &["verdict: unproven"]);
 
     let unasked = verification(&site, "touch a", "--environment none").await?;
     assert_eq!(
@@ -81,23 +84,23 @@ async fn a_change_that_hides_tests_needs_approval_and_opens_as_a_draft() -> Resu
     .await?;
     site.allow_assignments("--no-approval --ready")?;
     let _runner = site.start_agent("")?;
-    for (edit, status, summary) in [
+    for (edit, verdict, summary) in [
         (
             "rm test_b.py",
-            "passed",
-            "1 test that passed before is missing or skipped.",
+            "tests_changed",
+            "1 test that ran before is missing or skipped.",
         ),
         (
             "echo raise >cart.py; echo true >>ci.sh",
             "failed",
             "Tests: 0 passed, 2 failed.",
         ),
-        ("echo true >ci.sh", "passed", "No test ran."),
+        ("echo true >ci.sh", "unproven", "No test ran."),
     ] {
         let it = verification(&site, edit, "").await?;
         assert_eq!(
-            (&it["status"], &it["is_verified"]),
-            (&json!(status), &json!(false)),
+            (&it["verdict"], &it["is_verified"]),
+            (&json!(verdict), &json!(false)),
             "{edit}"
         );
         assert_has(it["summary"].as_str().unwrap_or_default(), &[summary]);

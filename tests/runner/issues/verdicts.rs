@@ -48,13 +48,22 @@ async fn a_pass_on_a_tree_that_has_failed_is_flaky_and_needs_approval() -> Resul
     let query = sqlx::query_scalar::<_, bool>(query);
     assert!(query.fetch_one(&team.world.db.owner).await?);
     let shown = team.as_user(&format!("task diff {id}")).await?;
-    assert_has(&shown, &["Verification FLAKY", "tests FAILED"]);
+    assert_has(
+        &shown,
+        &[
+            "Verdict: unproven. The same tree failed before",
+            "tests FAILED",
+        ],
+    );
     team.act(json!({"action": "comment", "number": 1, "body": "/devart Why?"}))
         .await?;
     let again = team.proposal(team.task(2).await).await?;
     assert_eq!(again["verification"]["is_flaky"], true);
     team.publish(team.task(2).await).await?;
-    assert_has(&pull_text(&team), &["passed when it was run again"]);
+    assert_has(
+        &pull_text(&team),
+        &["unproven.** The same tree failed before"],
+    );
     assert_eq!(team.pull_requests()[0]["draft"], true);
 
     // A change that passes at once is still published without approval.
@@ -134,7 +143,7 @@ async fn a_failure_before_a_long_report_and_edited_tests_reach_agent_and_approve
     assert!(!activity.contains("verification passed"), "{activity}");
 
     team.publish(id).await?;
-    let edited = "have changed: `b_test.go`, `test/a.py`.";
+    let edited = "has changed: `b_test.go`, `test/a.py`.";
     assert_has(&pull_text(&team), &[cannot_tell, edited]);
     team.act(json!({"action": "comment", "number": 1, "body": "/devart Tidy"}))
         .await?;

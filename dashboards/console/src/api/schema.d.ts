@@ -13770,7 +13770,7 @@ export interface components {
             deletions: number | null;
             /**
              * Format: int64
-             * @description How many existing test files its change edits or deletes. 0 if the same tests ran.
+             * @description How many existing test files and test settings its branch changes.
              */
             edited_tests: number;
             /** @description Why it failed, or was cancelled or skipped. */
@@ -13793,7 +13793,7 @@ export interface components {
             id: string;
             /** @description Whether its tree passed only after it had failed. */
             is_flaky: boolean;
-            /** @description Whether it passed with nothing in doubt, such as a missing test. */
+            /** @description Whether the verdict is `verified`. */
             is_verified: boolean;
             /** @description The key of its task template. */
             key: string;
@@ -13819,7 +13819,8 @@ export interface components {
             tests: components["schemas"]["CampaignTests"] | null;
             /** Format: uuid */
             turn_id: string | null;
-            /** @description `passed`, `failed` or `not_verified`, for its last proposal. */
+            verdict: components["schemas"]["Verdict"] | null;
+            /** @description `passed`, `failed` or `not_verified`. It follows from the verdict. */
             verification: string | null;
             waiting: components["schemas"]["AssignmentWait"] | null;
             /** @description Whether `approval_id` is a request for more budget. */
@@ -13944,7 +13945,8 @@ export interface components {
         /** @description A text that goes with the diffs of some repositories. */
         ChangeText: {
             /**
-             * @description `tests`, `failed_tests`, `missing_tests`, `commands`, `not_covered`, `left_out`,
+             * @description `tests`, `failed_tests`, `failed_old_tests`, `missing_tests`, `commands`, `commands_from`,
+             *     `not_covered`, `left_out`,
              *     `pull_request_title`, `labels`, `reviewers`, `commit_message`, `summary` or `reply`.
              */
             kind: string;
@@ -14902,7 +14904,7 @@ export interface components {
             needs_approval: boolean;
             /** @description Priority of the task, or of the workflow's task templates that set none. */
             priority: components["schemas"]["TaskPriority"];
-            /** @description For `work`: whether a pull request opens ready for review, unless its verification failed. */
+            /** @description For `work`: whether a pull request opens ready for review, unless its commands did not verify it. */
             ready: boolean;
             /**
              * @description `owner/name`, `owner/*` or `*`: the most specific rule applies.
@@ -16031,7 +16033,7 @@ export interface components {
             /** @description For `work`: false publishes proposals without approval. Policies still apply. */
             needs_approval?: boolean | null;
             priority?: components["schemas"]["TaskPriority"] | null;
-            /** @description For `work`: whether a pull request opens ready for review, unless its verification failed. */
+            /** @description For `work`: whether a pull request opens ready for review, unless its commands did not verify it. */
             ready?: boolean | null;
             /**
              * @description `owner/name`, `owner/*` or `*`.
@@ -16563,7 +16565,14 @@ export interface components {
             commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description An earlier run on the same tree, if that failed and this one passed. */
             earlier_commands?: components["schemas"]["VerificationRun"][] | null;
-            /** @description The same scripts without the change. */
+            /** @description Up to 500 existing tests and test settings that the whole branch changes, and its new settings. */
+            edited_tests?: string[] | null;
+            /**
+             * @description `services` and `verify` again, with the tests and their settings as they are on the base.
+             *     A change with edited tests needs them.
+             */
+            old_test_commands?: components["schemas"]["VerificationRun"][] | null;
+            /** @description The same scripts on the base. Without them, the verdict is at best `unproven`. */
             parent_commands?: components["schemas"]["VerificationRun"][] | null;
             /** @description Up to 500 paths that the repairs changed. */
             repaired_paths?: string[] | null;
@@ -16573,6 +16582,8 @@ export interface components {
             skipped?: string | null;
             /** @description The id of the tree on which `commands` ran. */
             tree?: string | null;
+            /** @description With inferred commands: up to 500 files of the branch's diff that they do not cover. */
+            uncovered_paths?: string[] | null;
         };
         /** @description A view to save. Replaces one with the same page and name. */
         NewView: {
@@ -16758,6 +16769,11 @@ export interface components {
         NextStarts: {
             items: components["schemas"]["Timestamp"][];
         };
+        /**
+         * @description How a separate run of the base's tests on the change's code has ended.
+         * @enum {string}
+         */
+        OldTests: "passed" | "failed" | "did_not_start" | "fail_on_base_too";
         /**
          * @description The action to take if the request is not decided in time. An expired request is never approved.
          * @enum {string}
@@ -17264,7 +17280,7 @@ export interface components {
                 needs_approval: boolean;
                 /** @description Priority of the task, or of the workflow's task templates that set none. */
                 priority: components["schemas"]["TaskPriority"];
-                /** @description For `work`: whether a pull request opens ready for review, unless its verification failed. */
+                /** @description For `work`: whether a pull request opens ready for review, unless its commands did not verify it. */
                 ready: boolean;
                 /**
                  * @description `owner/name`, `owner/*` or `*`: the most specific rule applies.
@@ -19268,7 +19284,7 @@ export interface components {
             is_compared?: boolean;
             /**
              * Format: int32
-             * @description The tests that passed on the base, and are now missing or skipped.
+             * @description The tests that ran on the base, and are missing or skipped.
              * @default 0
              */
             missing?: number;
@@ -19289,6 +19305,7 @@ export interface components {
             passed?: number;
             /**
              * Format: int32
+             * @description Without those that count as `missing`.
              * @default 0
              */
             skipped?: number;
@@ -20731,7 +20748,7 @@ export interface components {
             failed: number;
             /**
              * Format: int64
-             * @description The tests that passed on the base, and are now missing or skipped.
+             * @description The tests that ran on the base, and are missing or skipped.
              */
             missing: number;
             /** Format: int64 */
@@ -21286,6 +21303,15 @@ export interface components {
             /** @description Spent by their personal keys and their tasks in this month (UTC). */
             spent_usd: components["schemas"]["Usd"];
         };
+        /**
+         * @description `verified`: the commands pass, the old tests pass on the new code, no test of the base is
+         *     missing, and inferred commands cover the change. `tests_changed`: it passes with its own tests,
+         *     but fails or drops old ones. `unproven`: the commands pass, but other evidence is missing.
+         *     `no_new_failures`: only tests fail that also fail on the base. `not_run`: there is no complete
+         *     record.
+         * @enum {string}
+         */
+        Verdict: "verified" | "tests_changed" | "unproven" | "no_new_failures" | "failed" | "not_run";
         /** @description The result that devart derives from a runner's record. */
         Verification: {
             /** @description The name of the agent whose runner ran the commands. */
@@ -21304,31 +21330,35 @@ export interface components {
             /** @description The failed run of a flaky verification, including its goal. */
             earlier_commands: components["schemas"]["VerificationRun"][] | null;
             /**
-             * @description The existing test files that the change edits, renames or deletes, and its new settings for
-             *     tests. They are recognized by their paths.
+             * @description The existing test files that the branch edits, renames or deletes, and its new or changed
+             *     settings for tests. They are recognized by their paths.
              */
             edited_tests: string[];
+            /** @description The first failures of that run. Empty for a caller who may not read prompts. */
+            failed_old_tests: components["schemas"]["FailedTest"][];
             /** @description The first of them. Empty for a caller who may not read prompts. */
             failed_tests: components["schemas"]["FailedTest"][];
             goal: components["schemas"]["VerifiedGoal"] | null;
-            /** @description Whether it has failed, but only with tests that also fail on the base. */
+            /** @description Whether the verdict is `no_new_failures`. */
             has_no_new_failures: boolean;
-            /**
-             * @description Whether the tree passed only after it had failed. It then needs approval, and policies do not
-             *     count it as `verified`.
-             */
+            /** @description Whether the tree passed only after it had failed. It is then `unproven`. */
             is_flaky: boolean;
-            /** @description Whether it has passed, is not flaky, misses no test and has no `unchecked_test_changes`. */
+            /** @description Whether the verdict is `verified`. */
             is_verified: boolean;
-            /** @description The same for the tests that passed on the base, and are now missing or skipped. */
+            /** @description The same for the tests that ran on the base, and are missing or skipped. */
             missing_tests: string[];
             /** @description What inferred commands leave untested, or why they were dropped. */
             not_covered: string[];
-            /** @description The same scripts on the base. They are listed only after a failure. */
+            old_test_commands: components["schemas"]["VerificationRun"][];
+            old_tests: components["schemas"]["OldTests"] | null;
+            /** @description The same scripts on the base. Null if the change is verified. */
             parent_commands: components["schemas"]["VerificationRun"][] | null;
-            /** @description Whether the reports show that every test that passed on the base has run again. */
+            /** @description Whether it is verified, and the reports name every test. */
             ran_same_tests: boolean;
-            /** @description Why it is not verified. It then lists no runs, unless a goal was to run. */
+            /**
+             * @description Why the verdict is `tests_changed`, `unproven` or `not_run`. The last lists no runs, unless
+             *     a goal was to run.
+             */
             reason: string | null;
             /** @description The paths that those repairs changed. */
             repaired_paths: string[];
@@ -21342,8 +21372,11 @@ export interface components {
             summary: string | null;
             tests: components["schemas"]["TestCounts"] | null;
             tree: string | null;
-            /** @description Unless that is so: the deleted test files, and the changed settings and scripts of tests. */
+            /** @description The `edited_tests`, if the verdict is `tests_changed` or `unproven`. */
             unchecked_test_changes: string[];
+            /** @description The files of the branch's diff that inferred commands do not cover. */
+            uncovered_paths: string[];
+            verdict: components["schemas"]["Verdict"];
         };
         /** @description One run of a script. It passed if `exit_code` is 0 and there is no `problem`. */
         VerificationRun: {
@@ -21366,8 +21399,8 @@ export interface components {
             tests?: components["schemas"]["ReportedTests"] | null;
         };
         /**
-         * @description `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree, and
-         *     so did a required goal.
+         * @description What the commands did. It is `passed` for the verdicts `verified`, `tests_changed` and
+         *     `unproven`.
          * @enum {string}
          */
         VerificationStatus: "passed" | "failed" | "not_verified";

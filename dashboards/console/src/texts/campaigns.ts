@@ -58,13 +58,13 @@ export const texts = {
   order: {
     open: "Merge when ready",
     about:
-      "From now on, devart marks each verified and approved pull request as ready, updates it and merges it when GitHub's rules allow. Approving a diff then also merges it.",
+      "From now on, devart marks each approved pull request whose verdict is “verified” or “tests changed” as ready, updates it and merges it when GitHub's rules allow. Approving a diff then also merges it.",
     never: "It never merges these",
     given: "Pull requests are merged when they are ready",
     by: (name: string) => `Ordered by ${name},`,
     stop: "Stop merging",
     stopped: "The order has ended",
-    alsoMerges: "A merge order stands, so approving a verified change also merges it",
+    alsoMerges: "A merge order stands, so approving also merges a change whose verdict is “verified” or “tests changed”",
   },
   create: {
     open: "New campaign",
@@ -118,8 +118,7 @@ export const texts = {
   goal: "Goal",
   goals: { met: "Met", failed: "Failed", not_run: "Not run" } as Record<string, string>,
   unmetOnBase: "Not met",
-  verification: "Verification",
-  verdicts: { passed: "Passed", failed: "Failed" } as Record<string, string>,
+  verdict: "Verdict",
   size: "Size",
   cost: "Cost",
   pull: "Pull request",

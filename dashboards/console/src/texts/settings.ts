@@ -67,7 +67,7 @@ export const texts = {
     prefix: "Branch prefix",
     prefixHint: "With bots/, the agent's branches start with bots/devart/.",
     ready: "Open pull requests ready for review",
-    readyHint: "GitHub then notifies code owners. A pull request whose verification failed is still a draft.",
+    readyHint: "GitHub then notifies code owners. A pull request that its commands did not verify is still a draft.",
     checkout: "Let the agent clone the repository",
     checkoutHint: "The agent can read the whole repository and its history, but cannot push.",
     hasCheckout: "Checkout",

@@ -26,7 +26,7 @@ export interface Entry {
 
 export function entriesOf(files: readonly DiffFile[], proposal?: Schemas["Proposal"]): Entry[] {
   const [revised, repaired] = [new Set(proposal?.changed_paths), new Set(proposal?.verification.repaired_paths)];
-  const tests = new Set(proposal?.verification.ran_same_tests ? [] : proposal?.verification.edited_tests);
+  const tests = new Set(proposal?.verification.edited_tests);
   return files.map((file, at) => ({
     file,
     at,

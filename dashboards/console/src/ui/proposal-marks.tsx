@@ -1,31 +1,24 @@
 import { Check, Minus, X } from "lucide-react";
+import type { Schemas } from "@/api/types";
 import { formatCount } from "@/lib/format";
 import { texts } from "@/texts/proposals";
 import { Badge } from "./badge";
 
 const looks = { passed: ["green", Check], failed: ["red", X], other: ["amber", Minus] } as const;
 
-interface VerdictProps {
-  status: string;
-  /** Shorter words, below a column's heading. */
-  label?: string | undefined;
-  isFlaky?: boolean | undefined;
-  /** An old approval request has neither of these. */
-  isVerified?: boolean | undefined;
-  hasNoNewFailures?: boolean | undefined;
-}
-
-/** The status of a proposal's verification. */
-export function Verdict({ status, label, isFlaky, isVerified, hasNoNewFailures }: VerdictProps) {
-  const isIncomplete = status === "passed" && isVerified === false;
-  const doubt = isFlaky ? texts.flaky : hasNoNewFailures ? texts.noNewFailures : isIncomplete ? texts.incomplete : null;
-  const [tone, Icon] = looks[doubt === null && (status === "passed" || status === "failed") ? status : "other"];
+function Result({ look, label }: { look: keyof typeof looks; label: string }) {
+  const [tone, Icon] = looks[look];
   return (
     <Badge tone={tone}>
       <Icon aria-hidden className="size-3" strokeWidth={3} />
-      {doubt ?? label ?? texts.verdicts[status] ?? texts.notVerified}
+      {label}
     </Badge>
   );
+}
+
+/** The database's verdict on a proposal. */
+export function Verdict({ verdict }: { verdict: Schemas["Verdict"] }) {
+  return <Result look={verdict === "verified" ? "passed" : verdict === "failed" ? "failed" : "other"} label={texts.verdicts[verdict]} />;
 }
 
 /** Marks a change that edits or deletes existing tests. */
@@ -38,9 +31,10 @@ export function EditsWorkflows() {
   return <Badge tone="amber">{texts.editsWorkflows}</Badge>;
 }
 
-/** The status of a proposal's goal. */
-export function GoalVerdict({ status, label }: VerdictProps) {
-  return <Verdict status={status === "met" ? "passed" : status} label={label ?? texts.goals[status] ?? texts.goalNotRun} />;
+/** The status of a proposal's goal. `label` has shorter words, below a column's heading. */
+export function GoalVerdict({ status, label }: { status: string; label?: string | undefined }) {
+  const look = status === "met" ? "passed" : status === "failed" ? "failed" : "other";
+  return <Result look={look} label={label ?? texts.goals[status] ?? texts.goalNotRun} />;
 }
 
 interface Lines {

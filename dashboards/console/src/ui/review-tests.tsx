@@ -5,27 +5,34 @@ import { texts } from "@/texts/proposals";
 import { ExactText } from "./exact-text";
 
 /** The counts of a verification, and the tests that failed or no longer run. */
-export function Tests({ summary, failed_tests, missing_tests }: Schemas["Verification"]) {
-  const broken = failed_tests.filter((it) => it.is_new);
+export function Tests({ summary, failed_tests, failed_old_tests, missing_tests }: Schemas["Verification"]) {
+  const onBase = [...failed_tests, ...failed_old_tests].filter((it) => !it.is_new);
   return (
     <>
       {summary && <p>{summary}</p>}
-      {broken.length > 0 && (
-        <section aria-label={texts.newFailures} className="flex flex-col gap-1">
-          <p className="font-medium text-failed">{texts.newFailures}</p>
-          <ul className="flex flex-col gap-2">
-            {broken.map(({ name, message }, at) => (
-              <li key={at} className="flex flex-col gap-1">
-                <code className="font-mono text-xs wrap-anywhere">{spelledOut(name)}</code>
-                {message && <ExactText action={withoutColors(message).replace(/\r\n?/g, "\n")} />}
-              </li>
-            ))}
-          </ul>
-        </section>
-      )}
+      <NewFailures title={texts.newFailures} tests={failed_tests} />
+      <NewFailures title={texts.failedOldTests} tests={failed_old_tests} />
       <Names title={texts.missingTests} names={missing_tests} />
-      <Names title={texts.oldFailures} names={failed_tests.filter((it) => !it.is_new).map((it) => it.name)} />
+      <Names title={texts.oldFailures} names={onBase.map((it) => it.name)} />
     </>
+  );
+}
+
+function NewFailures({ title, tests }: { title: string; tests: Schemas["FailedTest"][] }) {
+  const broken = tests.filter((it) => it.is_new);
+  if (broken.length === 0) return null;
+  return (
+    <section aria-label={title} className="flex flex-col gap-1">
+      <p className="font-medium text-failed">{title}</p>
+      <ul className="flex flex-col gap-2">
+        {broken.map(({ name, message }, at) => (
+          <li key={at} className="flex flex-col gap-1">
+            <code className="font-mono text-xs wrap-anywhere">{spelledOut(name)}</code>
+            {message && <ExactText action={withoutColors(message).replace(/\r\n?/g, "\n")} />}
+          </li>
+        ))}
+      </ul>
+    </section>
   );
 }
 

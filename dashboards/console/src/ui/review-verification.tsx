@@ -18,43 +18,44 @@ type Run = Result["commands"][number];
 
 const hasFailed = ({ exit_code, problem }: Run) => exit_code !== 0 || problem != null;
 
-/** The commands that the runner ran on the proposed tree. The status is the database's, and is never derived here. */
+/** The commands that the runner ran on the proposed tree. The verdict is the database's, and is never derived here. */
 export function Verification({ verification, taskId }: { verification: Result; taskId: string }) {
-  const { status, reason, agent, tree, commands, parent_commands, earlier_commands, edited_tests, is_flaky, repairs } = verification;
+  const { verdict, status, reason, agent, tree, commands, parent_commands, earlier_commands, edited_tests, is_flaky, repairs } = verification;
   const named = commands.filter(status === "failed" ? hasFailed : (it) => it.stage === "verify");
   const isRequesters = verification.commands_from === "assignment";
   const isInferred = verification.commands_from === "inferred";
-  const { summary, is_verified, has_no_new_failures, failed_tests, missing_tests } = verification;
-  const editedTests = verification.ran_same_tests ? [] : edited_tests;
+  const { summary, failed_tests, missing_tests, old_test_commands } = verification;
   const alsoFails = verification.also_fails_without_change && verification.tests === null;
   const aside = (
     <>
+      {is_flaky && <Badge tone="amber">{texts.flaky}</Badge>}
       {isInferred && <Badge tone="amber">{texts.inferredCommands}</Badge>}
       {isRequesters && <Badge tone="amber">{texts.requestersCommands}</Badge>}
       {alsoFails && <Badge>{texts.alsoFails}</Badge>}
-      <EditsTests count={editedTests.length} />
+      <EditsTests count={edited_tests.length} />
       {repairs > 0 && <Badge>{texts.repairs(repairs)}</Badge>}
     </>
   );
   return (
     <Fold
-      title={<Verdict status={status} isFlaky={is_flaky} isVerified={is_verified} hasNoNewFailures={has_no_new_failures} />}
+      title={<Verdict verdict={verdict} />}
       preview={reason ?? (verification.tests && summary) ?? named.map((it) => it.name).join(", ")}
       aside={aside}
-      startsOpen={failed_tests.some((it) => it.is_new) || missing_tests.length > 0}
+      startsOpen={verdict === "tests_changed" || failed_tests.some((it) => it.is_new) || missing_tests.length > 0}
     >
-      <Tests {...verification} />
       {reason && <p>{spelledOut(reason)}</p>}
-      {has_no_new_failures && <p>{texts.noNewFailuresHint}</p>}
+      <Tests {...verification} />
+      <Paths hint={texts.editedTestsHint} paths={edited_tests} />
+      <Paths hint={texts.uncoveredHint} paths={verification.uncovered_paths} />
+      {verdict === "no_new_failures" && <p>{texts.noNewFailuresHint}</p>}
       {isInferred && <p>{texts.inferredCommandsHint}</p>}
       <Names title={texts.notCovered} names={verification.not_covered} />
       {isRequesters && <p>{texts.requestersCommandsHint}</p>}
-      {is_flaky && <p>{texts.flakyHint}</p>}
       {alsoFails && <p>{texts.alsoFailsHint}</p>}
-      <Paths hint={texts.editedTestsHint} paths={editedTests} />
-      <Paths hint={texts.uncheckedHint} paths={verification.unchecked_test_changes} />
       {tree && commands.length > 0 && <p className="text-muted">{texts.ranOn(agent, tree.slice(0, 7))}</p>}
       <Runs runs={commands} taskId={taskId} opensFailed />
+      {old_test_commands.length > 0 && <p className="font-medium">{texts.oldTestsRun}</p>}
+      <Runs runs={old_test_commands} taskId={taskId} opensFailed={verification.failed_old_tests.length === 0} />
       {earlier_commands && <p className="font-medium">{texts.earlierRun}</p>}
       <Runs runs={earlier_commands ?? []} taskId={taskId} opensFailed />
       {!!parent_commands?.length && <p className="font-medium">{texts.withoutChange}</p>}

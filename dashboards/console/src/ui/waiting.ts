@@ -54,10 +54,7 @@ export function proposalOf({ approval }: Pick<InboxItem, "approval">): string | 
 interface ProposalFacts {
   title: string;
   repository?: string;
-  verification: string;
-  is_flaky?: boolean;
-  is_verified?: boolean;
-  has_no_new_failures?: boolean;
+  verdict?: Schemas["Verdict"];
   /** Null without a goal. */
   goal?: string | null;
   files: number;

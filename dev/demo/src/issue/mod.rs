@@ -123,17 +123,17 @@ async fn label(github: &MockGithub, number: i32) -> Result<Delivery> {
 }
 
 async fn verification(database: &mut PgConnection, task_id: Uuid) -> Result<String> {
-    let query = "select v ->> 'status', coalesce((v ->> 'repairs')::int, 0)
+    let query = "select replace(v ->> 'verdict', '_', ' '), coalesce((v ->> 'repairs')::int, 0)
         from devart_private.verification_of((devart_private.last_proposal($1)).id) v";
-    let (status, repairs): (String, i32) = sqlx::query_as(query)
+    let (verdict, repairs): (String, i32) = sqlx::query_as(query)
         .bind(task_id)
         .fetch_one(database)
         .await?;
-    Ok(match (status.as_str(), repairs) {
-        ("not_verified", _) => "the change is not verified, which needs a sandbox".to_owned(),
-        (_, 0) => format!("devart ran the tests, and they {status}"),
+    Ok(match (verdict.as_str(), repairs) {
+        ("not run", _) => "the change is not verified, which needs a sandbox".to_owned(),
+        (_, 0) => format!("devart ran the tests. Verdict: {verdict}"),
         _ => format!(
-            "devart ran the tests, and they failed. After the agent's repair, they {status}"
+            "devart ran the tests, and they failed. Verdict after the agent's repair: {verdict}"
         ),
     })
 }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::pull_state::{self, Method, State};
+use super::verification::Verdict;
 
 /// A base that moves faster than CI would otherwise be chased without end.
 const MOST_UPDATES: u32 = 3;
@@ -31,7 +32,7 @@ pub struct Change {
     /// Whether the pull request no longer differs from its base.
     pub is_empty: bool,
     /// Of the last commit.
-    pub is_verified: bool,
+    pub verdict: Verdict,
     pub is_each_commit_approved: bool,
     pub changes_workflows: bool,
 }
@@ -122,8 +123,9 @@ fn unfit(change: Change) -> Option<&'static str> {
 fn unfit_for_order(change: Change) -> Option<&'static str> {
     Some(if change.changes_workflows {
         "A standing order merges no change to workflows."
-    } else if !change.is_verified {
-        "Its last commit is not verified, and a standing order merges only verified changes."
+    } else if !matches!(change.verdict, Verdict::Verified | Verdict::TestsChanged) {
+        "Its last commit is not verified. A standing order merges only the verdicts \"verified\" \
+         and \"tests changed\"."
     } else if !change.is_each_commit_approved {
         "A commit was published without approval, and a standing order merges only approved ones."
     } else {
@@ -152,7 +154,7 @@ mod tests {
         has_earlier_instructions: false,
         misses_goal: false,
         is_empty: false,
-        is_verified: true,
+        verdict: Verdict::Verified,
         is_each_commit_approved: true,
         changes_workflows: false,
     };
@@ -224,12 +226,24 @@ mod tests {
     #[test]
     fn an_order_needs_a_verified_and_approved_change_without_workflows() {
         for steps in [
-            both(|it| it.is_verified = false),
+            both(|it| it.verdict = Verdict::Unproven),
+            both(|it| it.verdict = Verdict::NoNewFailures),
+            both(|it| it.verdict = Verdict::Failed),
+            both(|it| it.verdict = Verdict::NotRun),
+            both(|it| (it.verdict, it.is_each_commit_approved) = (Verdict::TestsChanged, false)),
             both(|it| it.is_each_commit_approved = false),
             both(|it| it.changes_workflows = true),
         ] {
             assert!(matches!(steps, [Step::Merge(_), Step::Never(_)]));
         }
+    }
+
+    #[test]
+    fn an_order_merges_changed_tests_that_were_approved() {
+        assert_eq!(
+            both(|it| it.verdict = Verdict::TestsChanged),
+            [SQUASH, SQUASH]
+        );
     }
 
     #[test]

@@ -1,11 +1,13 @@
 //! The results of a command's tests, and how they differ from those without the change.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
 /// A word of at least this many hexadecimal digits is taken for a random value.
 const RANDOM_DIGITS: usize = 8;
+/// The lengths of the words of a UUID.
+const UUID: [usize; 5] = [8, 4, 4, 4, 12];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
@@ -21,6 +23,9 @@ pub struct Results {
     /// The tests of which a program prints only the totals.
     unnamed: Tally,
     skip_reasons: HashMap<String, u32>,
+    /// Whether its tests can be inside source files, which no run of the old tests restores. A
+    /// failure that vanishes is then a missing test. Elsewhere it may be a file that failed to load.
+    pub has_tests_in_sources: bool,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -28,6 +33,8 @@ struct Tally {
     passed: u32,
     failed: u32,
     skipped: u32,
+    /// Which of the tests with this name have failed, in the order of the report.
+    failed_places: BTreeSet<u32>,
     has_passed_last: bool,
     message: String,
 }
@@ -40,6 +47,7 @@ pub struct Tests {
     pub passed: u32,
     #[serde(deserialize_with = "count")]
     pub failed: u32,
+    /// Without those that count as `missing`.
     #[serde(deserialize_with = "count")]
     pub skipped: u32,
     /// Whether a test that passed has no name, so that a new test can hide a deleted one.
@@ -50,7 +58,7 @@ pub struct Tests {
     pub is_compared: bool,
     #[serde(deserialize_with = "count")]
     pub new_failures: u32,
-    /// The tests that passed on the base, and are now missing or skipped.
+    /// The tests that ran on the base, and are missing or skipped.
     #[serde(deserialize_with = "count")]
     pub missing: u32,
     /// The first failures, beginning with the new ones.
@@ -86,6 +94,10 @@ impl Results {
     /// `message` is that of a failure, or the reason for skipping.
     pub fn add(&mut self, name: String, outcome: Outcome, message: &str) {
         let tally = self.named.entry(name).or_default();
+        if outcome == Outcome::Failed {
+            let place = tally.passed + tally.failed + tally.skipped;
+            tally.failed_places.insert(place);
+        }
         tally.add(outcome, 1);
         match outcome {
             Outcome::Failed => message.clone_into(&mut tally.message),
@@ -104,6 +116,7 @@ impl Results {
     pub fn keep_last_tries(&mut self) {
         for tally in self.named.values_mut().filter(|it| it.has_passed_last) {
             tally.failed = 0;
+            tally.failed_places.clear();
         }
     }
 
@@ -122,30 +135,28 @@ impl Results {
             let all = self.named.values().chain([&self.unnamed]);
             all.map(of).fold(0, u32::saturating_add)
         };
-        let excess = |name: &str, it: &Tally| {
-            let old = before.named.get(name).map_or(0, |it| it.failed);
-            it.failed.saturating_sub(old)
-        };
-        let mut failed = Vec::from_iter(self.named.iter().filter(|it| it.1.failed > 0));
-        failed.sort_by_key(|(name, it)| excess(name, it) == 0);
-        let named = failed.iter().map(|(name, it)| excess(name, it));
+        let mut failed = self.failures(before);
+        failed.sort_by_key(|it| it.2 == 0);
         let unnamed = self.unnamed.failed.saturating_sub(before.unnamed.failed);
-        let new_failures = named.fold(unnamed, u32::saturating_add);
+        let new_failures = failed.iter().fold(unnamed, |n, it| n.saturating_add(it.2));
         let missing = self.missing(before);
         let lost = before.unnamed.passed.saturating_sub(self.unnamed.passed);
         let skipped = self.unnamed.skipped.saturating_sub(before.unnamed.skipped);
-        let unnamed = lost
-            .saturating_sub(new_failures)
-            .max(skipped.min(before.unnamed.passed));
-        let failure = |(name, it): &(&String, &Tally)| Failure {
+        let skipped = skipped.min(before.unnamed.passed);
+        let unnamed = lost.saturating_sub(new_failures).max(skipped);
+        let newly_skipped = missing.iter().fold(skipped, |sum, (name, count)| {
+            let skipped = |all: &Self| all.named.get(*name).map_or(0, |it| it.skipped);
+            sum.saturating_add(skipped(self).saturating_sub(skipped(before)).min(*count))
+        });
+        let failure = |(name, it, new): &(&String, &Tally, u32)| Failure {
             name: (*name).clone(),
             message: it.message.clone(),
-            is_new: excess(name, it) > 0,
+            is_new: *new > 0,
         };
         Tests {
             passed: total(|it| it.passed),
             failed: total(|it| it.failed),
-            skipped: total(|it| it.skipped),
+            skipped: total(|it| it.skipped).saturating_sub(newly_skipped),
             has_unnamed_passes: self.unnamed.passed > 0,
             has_unnamed_failures: self.unnamed.failed > 0,
             is_compared: base.is_some(),
@@ -156,26 +167,28 @@ impl Results {
         }
     }
 
-    /// A new test that passes takes the place of one whose name differs only in its values.
+    /// Each name that has failed, with the number of its failures that are new.
+    fn failures<'a>(&'a self, base: &Self) -> Vec<(&'a String, &'a Tally, u32)> {
+        let mut old = Renamed::of(base, self, |it| it.failed);
+        let failed = self.named.iter().filter(|it| it.1.failed > 0);
+        Vec::from_iter(failed.map(|(name, it)| {
+            let new = match base.named.get(name) {
+                Some(before) => it.failed_places.difference(&before.failed_places).count() as u32,
+                None => old.unmatched(name, it.failed),
+            };
+            (name, it, new)
+        }))
+    }
+
+    /// Each name of the base that has run less often, with the difference.
     fn missing<'a>(&self, base: &'a Self) -> Vec<(&'a String, u32)> {
-        let mut renamed = HashMap::<String, u32>::new();
-        for (name, it) in &self.named {
-            if !base.named.contains_key(name) {
-                *renamed.entry(stem(name)).or_default() += it.passed;
-            }
-        }
+        let mut new = Renamed::of(self, base, |it| it.passed + it.failed);
         let lost = |(name, before): (&'a String, &Tally)| {
+            let ran = before.passed + before.failed;
             let count = match self.named.get(name) {
-                Some(now) => {
-                    let ran = now.passed + now.failed.saturating_sub(before.failed);
-                    before.passed.saturating_sub(ran)
-                }
-                None => {
-                    let others = renamed.entry(stem(name)).or_default();
-                    let replaced = before.passed.min(*others);
-                    *others -= replaced;
-                    before.passed - replaced
-                }
+                Some(now) => ran.saturating_sub(now.passed + now.failed),
+                None if base.has_tests_in_sources => new.unmatched(name, ran),
+                None => new.unmatched(name, before.passed),
             };
             (count > 0).then_some((name, count))
         };
@@ -183,18 +196,54 @@ impl Results {
     }
 }
 
-/// A name without its parameters, numbers and random words.
+/// The tests whose names only one of two runs has, by their stems. Such a test takes the place of
+/// one whose name differs only in its values.
+struct Renamed(HashMap<String, u32>);
+
+impl Renamed {
+    fn of(run: &Results, other: &Results, count: fn(&Tally) -> u32) -> Self {
+        let mut stems = HashMap::new();
+        for (name, it) in &run.named {
+            if !other.named.contains_key(name) {
+                *stems.entry(stem(name)).or_default() += count(it);
+            }
+        }
+        Self(stems)
+    }
+
+    /// Pairs `count` tests of the other run with these, and returns how many are left over.
+    fn unmatched(&mut self, name: &str, count: u32) -> u32 {
+        let free = self.0.entry(stem(name)).or_default();
+        let matched = count.min(*free);
+        *free -= matched;
+        count - matched
+    }
+}
+
+/// A name without its parameters, numbers, UUIDs, addresses and random words.
 fn stem(name: &str) -> String {
     let name = name.strip_suffix(']').map_or(name, |it| {
         let last = it.rfind(" > ").unwrap_or(0);
         it[last..].find('[').map_or(it, |at| &it[..last + at])
     });
-    let is_random =
-        |word: &&str| word.len() >= RANDOM_DIGITS && word.bytes().all(|it| it.is_ascii_hexdigit());
-    let words = name.split(|it: char| !it.is_alphanumeric());
-    let words = words.filter(|it| !is_random(it));
-    let words = words.map(|it| it.replace(|it: char| it.is_ascii_digit(), ""));
-    Vec::from_iter(words.filter(|it| !it.is_empty())).join(" ")
+    let is_hex = |word: &str| word.bytes().all(|it| it.is_ascii_hexdigit());
+    let words = Vec::from_iter(name.split(|it: char| !it.is_alphanumeric()));
+    let (mut kept, mut rest) = (Vec::new(), words.as_slice());
+    while let Some((word, others)) = rest.split_first() {
+        if let Some((five, others)) = rest.split_first_chunk::<5>()
+            && five.map(str::len) == UUID
+            && five.iter().all(|it| is_hex(it))
+        {
+            rest = others;
+            continue;
+        }
+        let is_random = word.len() >= RANDOM_DIGITS && is_hex(word)
+            || word.strip_prefix("0x").is_some_and(is_hex);
+        let word = word.replace(|it: char| it.is_ascii_digit(), "");
+        kept.extend((!is_random && !word.is_empty()).then_some(word));
+        rest = others;
+    }
+    kept.join(" ")
 }
 
 #[cfg(test)]
@@ -239,6 +288,19 @@ mod tests {
             ("t[1] t[2]", "t[1]", 0, "t[2]"),
             ("t[1]", "t[1]? t[2]", 0, "t[1]"),
             ("rs256", "es256", 0, "rs256"),
+            ("a b!", "a b?", 0, "b"),
+            ("a! a", "a a!", 1, ""),
+            ("a! a", "a! a", 0, ""),
+            (
+                "u-550e8400-e29b-41d4-abcd-446655440000 at-0x7fa3",
+                "u-0b1c2d3e-ffee-4c2a-9d1f-aabbccddeeff at-0x1bc0",
+                0,
+                "",
+            ),
+            ("a t[0.17]!", "a t[0.9]!", 0, ""),
+            ("t[0.17]!", "t[0.9]! t[0.3]!", 1, ""),
+            ("t[0.17]", "t[0.9]!", 1, ""),
+            ("t[1]! t[2]", "t[1] t[2]!", 1, ""),
         ] {
             let found = results(change).compare(Some(&results(base)), 10);
             let found = (found.new_failures, found.missing_names.join(" "));
@@ -249,7 +311,7 @@ mod tests {
     #[test]
     fn new_failures_come_first_and_the_counts_are_not_cut() {
         let found = results("a! b! c? d").compare(Some(&results("a! b c e")), 1);
-        assert_eq!((found.passed, found.failed, found.skipped), (1, 2, 1));
+        assert_eq!((found.passed, found.failed, found.skipped), (1, 2, 0));
         assert_eq!((found.missing, found.missing_names.len()), (2, 1));
         let (name, message) = ("b".into(), "b!".into());
         let is_new = true;
@@ -261,6 +323,20 @@ mod tests {
                 is_new
             }]
         );
+    }
+
+    #[test]
+    fn a_test_that_is_newly_skipped_counts_once() {
+        let found = results("a b? c?").compare(Some(&results("a b c?")), 10);
+        assert_eq!((found.passed, found.skipped, found.missing), (1, 1, 1));
+    }
+
+    #[test]
+    fn a_failing_test_inside_a_source_file_must_not_vanish() {
+        let mut base = results("a b!");
+        base.has_tests_in_sources = true;
+        assert_eq!(results("a").compare(Some(&base), 10).missing_names, ["b"]);
+        assert_eq!(results("a b").compare(Some(&base), 10).missing, 0);
     }
 
     #[test]

@@ -1,13 +1,15 @@
-//! Derives the status of a proposal's verification from the runner's record. A runner reports what
-//! it ran and never a status, so one that skips a command cannot report a pass by mistake.
+//! Derives the verdict on a proposal from the runner's record. A runner reports what it ran and
+//! never a verdict, so one that skips a command cannot report a pass by mistake.
 
+mod evidence;
 mod findings;
 
 use serde::{Deserialize, Serialize};
 
 use super::goal::{self, Outcome};
-use super::test_files::{chooses_tests, is_test_file};
+use super::test_files::{self, ChangedFile};
 use super::test_results::Tests;
+pub use evidence::{Doubt, OldTests, doubt};
 pub use findings::{Counts, Finding};
 
 #[derive(Debug, Clone, Deserialize)]
@@ -23,17 +25,13 @@ pub struct Facts {
     pub is_tree_confirmed: bool,
     pub changes_only_title: bool,
     pub goal: Option<Goal>,
-    /// The existing files that the change edits, renames or deletes.
+    /// What it and the earlier commits of its pull request change, as the bridge has derived it.
     #[serde(default)]
-    pub edited_paths: Vec<String>,
+    pub files: Vec<ChangedFile>,
+    /// Whether `files` come from several diffs. Only the runner then knows the branch's own diff,
+    /// since one commit may undo another, and a user may have pushed.
     #[serde(default)]
-    pub added_paths: Vec<String>,
-    /// The files that it, or an earlier commit of its pull request, deletes or renames.
-    #[serde(default)]
-    pub removed_paths: Vec<String>,
-    /// The manifests in which it changes lines about tests.
-    #[serde(default)]
-    pub edited_manifests: Vec<String>,
+    pub has_earlier_commits: bool,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -78,6 +76,12 @@ pub struct Record {
     pub parent_commands: Vec<Run>,
     /// An earlier run on the same tree, which failed.
     pub earlier_commands: Vec<Run>,
+    /// The [`test_files::edited_tests`] of the whole branch.
+    pub edited_tests: Option<Vec<String>>,
+    /// `services` and `verify` again, with the base's tests on the change's code.
+    pub old_test_commands: Vec<Run>,
+    /// The branch's files in projects that inferred commands do not test.
+    pub uncovered_paths: Option<Vec<String>>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -91,6 +95,22 @@ pub struct Run {
     pub tests: Option<Tests>,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    Verified,
+    /// It passes with its own version of the tests, but fails or drops some of the old ones.
+    TestsChanged,
+    /// Its commands pass, but other evidence is missing.
+    Unproven,
+    /// It fails, but only with tests that also fail without the change.
+    NoNewFailures,
+    Failed,
+    /// There is no complete record.
+    NotRun,
+}
+
+/// What the commands did. It follows from the verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
@@ -100,27 +120,28 @@ pub enum Status {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Verdict {
+pub struct Judgment {
+    pub verdict: Verdict,
     pub status: Status,
-    /// Why it is not verified.
+    /// Why it is not verified, unless it has failed. It names no test or file, so it can be published.
     pub reason: Option<&'static str>,
     /// Whether every failed command also failed without the change. A missed goal rules that out.
     pub also_fails_without_change: bool,
     /// Whether the tree has passed only after it had failed. The change may have added a race.
     pub is_flaky: bool,
-    /// Whether it has failed, but only with tests that also fail without the change.
     pub has_no_new_failures: bool,
-    /// Whether it has passed, is not flaky, and has run the tests that passed before.
     pub is_verified: bool,
     /// The totals of the commands that have a report.
     pub tests: Option<Counts>,
-    /// Whether the reports show that every test that passed before has run again.
+    /// How a separate run of the old tests has ended.
+    pub old_tests: Option<OldTests>,
+    /// Whether it is verified, and the reports name every test.
     pub ran_same_tests: bool,
-    /// The deleted test files, and the changed settings and scripts of tests, unless that is so.
+    /// The `edited_tests` of a change that has passed and is not verified.
     pub unchecked_test_changes: Vec<String>,
-    /// These findings in sentences. They have only counts, so they can be published.
+    /// The tests in sentences. They have only counts, so they can be published.
     pub summary: Option<String>,
-    /// The test files among `edited_paths`, and the tests' settings among `added_paths`.
+    /// The existing tests and settings that the branch changes, and its new settings.
     pub edited_tests: Vec<String>,
     /// Whether there is a `verify` command that the change should pass.
     pub is_required: bool,
@@ -146,9 +167,9 @@ pub enum GoalStatus {
 
 /// The runs of a record that counts.
 struct Ran<'a> {
+    record: &'a Record,
+    /// Without the goal.
     commands: &'a [Run],
-    parent_commands: &'a [Run],
-    earlier_commands: &'a [Run],
     goal: Option<&'a Run>,
 }
 
@@ -157,6 +178,40 @@ type Script<'a> = (&'a str, &'a str, &'a str);
 
 /// The runner's own script, for a repository without `setup`.
 const RUNNERS_SETUP: Script = ("setup", "--setup", "");
+
+impl Verdict {
+    /// As every interface shows it.
+    pub fn in_words(self) -> &'static str {
+        match self {
+            Self::Verified => "verified",
+            Self::TestsChanged => "tests changed",
+            Self::Unproven => "unproven",
+            Self::NoNewFailures => "no new failures",
+            Self::Failed => "failed",
+            Self::NotRun => "not run",
+        }
+    }
+
+    fn status(self) -> Status {
+        match self {
+            Self::Verified | Self::TestsChanged | Self::Unproven => Status::Passed,
+            Self::NoNewFailures | Self::Failed => Status::Failed,
+            Self::NotRun => Status::NotVerified,
+        }
+    }
+}
+
+impl Facts {
+    fn edited_tests(&self) -> Vec<String> {
+        let reported = self.record.as_ref().and_then(|it| it.edited_tests.as_ref());
+        let mut paths = test_files::edited_tests(&self.files);
+        if reported.is_some() && self.has_earlier_commits {
+            paths.clear();
+        }
+        paths.extend(reported.into_iter().flatten().map(String::as_str));
+        paths.into_iter().map(str::to_owned).collect()
+    }
+}
 
 impl Source {
     fn lacks_verify(self) -> &'static str {
@@ -187,6 +242,15 @@ impl Run {
         (&self.stage, &self.name, &self.command)
     }
 
+    fn is_check(&self) -> bool {
+        self.stage == "verify"
+    }
+
+    /// The run of the same script among these.
+    fn among<'a>(&self, runs: &'a [Self]) -> Option<&'a Self> {
+        runs.iter().find(|it| it.script() == self.script())
+    }
+
     fn has_failed(&self) -> bool {
         self.exit_code != Some(0.0)
             || self.problem.is_some()
@@ -199,62 +263,82 @@ pub fn finding(commands: &[Run], base: &[Run]) -> Finding {
     findings::of_all(commands, base)
 }
 
-impl Ran<'_> {
-    fn is_second_try(&self) -> bool {
-        !self.earlier_commands.is_empty() && failed(self.commands).is_empty()
-    }
-}
-
-pub fn judge(facts: &Facts) -> Verdict {
+pub fn judge(facts: &Facts) -> Judgment {
     let environment = facts.environment.as_ref();
     let has_verify = environment.is_some_and(|it| !it.verify.is_empty());
     let expected = environment.map(Environment::scripts).unwrap_or_default();
     let ran = valid_record(facts, expected);
     let goal = facts.goal.as_ref().map(|it| judge_goal(it, &ran));
     let missed = goal.filter(|it| it.is_required && it.status != GoalStatus::Met);
-    let edited_tests = facts.edited_paths.iter().filter(|it| is_test_file(it));
-    let new_settings = facts.added_paths.iter().filter(|it| chooses_tests(it));
-    let mut verdict = Verdict {
-        status: Status::NotVerified,
-        reason: None,
-        also_fails_without_change: false,
+    let missed = missed.map(|it| it.status);
+    let edited_tests = facts.edited_tests();
+    let (verdict, reason) = match &ran {
+        _ if !has_verify => (Verdict::NotRun, Some(facts.source.lacks_verify())),
+        Err(reason) => (Verdict::NotRun, Some(*reason)),
+        Ok(ran) => ran.verdict(facts.source, missed, !edited_tests.is_empty()),
+    };
+    let (status, is_verified) = (verdict.status(), verdict == Verdict::Verified);
+    let counted = ran.as_ref().ok().filter(|_| verdict != Verdict::NotRun);
+    let commands = counted.map_or(&[][..], |it| it.commands);
+    let tests = Counts::of(commands);
+    let old_tests = counted.and_then(|it| OldTests::of(it.record));
+    let has_names = |it: &Tests| it.is_compared && !it.has_unnamed_passes;
+    Judgment {
+        verdict,
+        status,
+        reason,
+        also_fails_without_change: status == Status::Failed
+            && missed != Some(GoalStatus::Failed)
+            && counted.is_some_and(Ran::also_fails_on_base),
         is_flaky: missed.is_none() && ran.as_ref().is_ok_and(Ran::is_second_try),
-        has_no_new_failures: false,
-        is_verified: false,
-        tests: None,
-        ran_same_tests: false,
-        unchecked_test_changes: Vec::new(),
-        summary: None,
-        edited_tests: edited_tests.chain(new_settings).cloned().collect(),
+        has_no_new_failures: verdict == Verdict::NoNewFailures,
+        is_verified,
+        tests,
+        old_tests,
+        ran_same_tests: is_verified
+            && tests.is_some()
+            && commands.iter().flat_map(|it| &it.tests).all(has_names),
+        unchecked_test_changes: match status == Status::Passed && !is_verified {
+            true => edited_tests.clone(),
+            false => Vec::new(),
+        },
+        summary: counted.map(|_| findings::summary(verdict, tests, old_tests)),
+        edited_tests,
         is_required: has_verify,
         has_record: ran.is_ok() && (has_verify || goal.is_some()),
         goal,
-    };
-    match &ran {
-        _ if !has_verify => verdict.reason = Some(facts.source.lacks_verify()),
-        Err(reason) => verdict.reason = Some(reason),
-        Ok(ran) => match (failed(ran.commands).as_slice(), missed.map(|it| it.status)) {
-            ([], None) => verdict.status = Status::Passed,
-            ([], Some(GoalStatus::NotRun)) => verdict.reason = Some("The goal did not run."),
-            (scripts, missed) => {
-                let before = failed(ran.parent_commands);
-                verdict.status = Status::Failed;
-                verdict.also_fails_without_change = missed != Some(GoalStatus::Failed)
-                    && scripts.iter().all(|it| before.contains(it))
-                    && ran.commands.iter().all(|it| !it.has_new_failures());
-                verdict.has_no_new_failures = missed.is_none()
-                    && findings::of_all(ran.commands, ran.parent_commands) == Finding::OldFailures;
+    }
+}
+
+impl Ran<'_> {
+    /// `missed` is the status of a required goal that is not met.
+    fn verdict(
+        &self,
+        source: Source,
+        missed: Option<GoalStatus>,
+        edits_tests: bool,
+    ) -> (Verdict, Option<&'static str>) {
+        match (finding(self.commands, &self.record.parent_commands), missed) {
+            (Finding::Passed, None) => match doubt(self.record, source, edits_tests) {
+                None => (Verdict::Verified, None),
+                Some(it) => (it.verdict(), Some(it.reason())),
+            },
+            (Finding::Passed, Some(GoalStatus::NotRun)) => {
+                (Verdict::NotRun, Some("The goal did not run."))
             }
-        },
+            (Finding::OldFailures, None) => (Verdict::NoNewFailures, None),
+            _ => (Verdict::Failed, None),
+        }
     }
-    if let (Ok(ran), true) = (&ran, verdict.status != Status::NotVerified) {
-        findings::add(&mut verdict, facts, ran.commands);
+
+    fn is_second_try(&self) -> bool {
+        !self.record.earlier_commands.is_empty() && failed(self.commands).is_empty()
     }
-    verdict.is_verified = verdict.status == Status::Passed
-        && !verdict.is_flaky
-        && verdict.tests.is_none_or(|it| it.missing == 0)
-        && verdict.unchecked_test_changes.is_empty();
-    verdict
+
+    fn also_fails_on_base(&self) -> bool {
+        let mut failed = self.commands.iter().filter(|it| it.has_failed());
+        failed.all(|it| it.also_fails_in(&self.record.parent_commands))
+    }
 }
 
 fn judge_goal(goal: &Goal, ran: &Result<Ran, &'static str>) -> GoalVerdict {
@@ -306,9 +390,8 @@ fn valid_record<'a>(
         Err("Not all commands in .github/devart.yml ran.")
     } else {
         Ok(Ran {
+            record,
             commands,
-            parent_commands: &record.parent_commands,
-            earlier_commands: &record.earlier_commands,
             goal,
         })
     }
@@ -332,14 +415,14 @@ mod tests {
     }
 
     /// The verdict for a change that passed `setup`, `lint` and `test`, after this edit.
-    fn verdict(pointer: &str, value: Value) -> Verdict {
+    fn verdict(pointer: &str, value: Value) -> Judgment {
         let verify = ["lint", "test"].map(|it| json!({"name": it, "command": it}));
         let mut facts = json!({
             "environment": {"setup": "make deps", "services": null, "verify": verify},
             "source": "default_branch", "tree": "a", "is_tree_confirmed": true,
-            "changes_only_title": false, "edited_paths": [], "added_paths": [], "record": {
+            "changes_only_title": false, "record": {
                 "earlier_commands": [],
-                "tree": "a", "skipped": null, "parent_commands": [run("test", 1)],
+                "tree": "a", "skipped": null, "parent_commands": [run("lint", 0), run("test", 1)],
                 "commands": [run("setup", 0), run("lint", 0), run("test", 0)]}});
         *facts.pointer_mut(pointer).expect("a member") = value;
         judge(&serde_json::from_value(facts).expect("facts"))
@@ -395,22 +478,13 @@ mod tests {
 
     #[test]
     fn a_pass_after_a_failure_of_the_same_tree_is_flaky_and_not_verified() {
-        let flags = |it: Verdict| (it.status, it.is_flaky, it.is_verified);
+        let flags = |it: Judgment| (it.status, it.is_flaky, it.is_verified);
         let earlier = |runs| flags(verdict("/record/earlier_commands", runs));
         assert_eq!(earlier(json!([])), (Passed, false, true));
         assert_eq!(earlier(json!([run("test", 1)])), (Passed, true, false));
         let runs = [run("setup", 0), run("lint", 0), run("test", 1)];
         let twice = json!({"tree": "a", "commands": runs, "earlier_commands": runs});
         assert_eq!(flags(verdict("/record", twice)), (Failed, false, false));
-    }
-
-    #[test]
-    fn edited_tests_are_named_without_changing_the_status() {
-        let found = verdict("/edited_paths", json!(["cart.py", "test/test_cart.py"]));
-        assert_eq!(found.edited_tests, ["test/test_cart.py"]);
-        assert!(found.is_verified);
-        let found = verdict("/added_paths", json!(["test/test_new.py", "pytest.ini"]));
-        assert_eq!(found.edited_tests, ["pytest.ini"]);
     }
 
     #[test]

@@ -38,7 +38,7 @@ mod issues {
     pub mod model;
     mod plan;
     pub mod routes;
-    mod verification;
+    pub(crate) mod verification;
 }
 mod merges {
     mod data;

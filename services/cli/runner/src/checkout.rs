@@ -1,5 +1,6 @@
 //! The checkout of a task's repository, for a turn or for a review.
 
+mod branch;
 mod change;
 mod goal;
 mod plan;
@@ -99,7 +100,7 @@ impl Checkout {
         self.origin_of_file() == PATH
     }
 
-    fn is_inferred(&self) -> bool {
+    pub fn is_inferred(&self) -> bool {
         self.plan.is_inferred || self.inferred.get().is_some()
     }
 
@@ -165,6 +166,11 @@ impl Checkout {
         };
         base.goal = Some(goal);
         Some(base)
+    }
+
+    /// Whether the turn starts from other files than those of its commit.
+    pub fn carries_change(&self) -> bool {
+        self.patch.is_some() || self.merge_commit.is_some() || self.plan.replaces_change
     }
 
     /// Whether it is the base branch's head, or has no base.

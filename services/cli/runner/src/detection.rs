@@ -5,6 +5,7 @@
 //! determined is left out, with a note.
 
 mod cargo;
+mod coverage;
 mod folder;
 mod go;
 mod gradle;
@@ -20,6 +21,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use devart_common::shell::quote as quoted;
 
+pub use coverage::Coverage;
 pub use folder::Files;
 use folder::Folder;
 pub use plan::Plan;
@@ -62,6 +64,8 @@ struct Project {
     tests: Vec<String>,
     /// What those lines do not cover, and why.
     notes: Vec<String>,
+    /// The members whose tests those lines do not run, as [`Folder::prefix`].
+    untested: Vec<String>,
     /// The folders whose manifests are part of it, as [`Folder::prefix`].
     members: Vec<String>,
     /// Whether the tool would take any other manifest below it for a part of it.
@@ -91,6 +95,8 @@ pub fn detect(files: &Files) -> Result<Plan> {
             };
             if !may_be_project(prefix) || workspaces.iter().any(|it| prefix.starts_with(it)) {
                 others.insert(folder.path(manifest));
+                plan.coverage
+                    .add_other(ecosystem.name, &folder.path(manifest));
                 continue;
             }
             let project = match (ecosystem.detect)(folder) {
@@ -103,10 +109,17 @@ pub fn detect(files: &Files) -> Result<Plan> {
         }
     }
     let unsupported = Vec::from_iter(root.paths().filter(|it| is_unsupported(it)));
+    let strays = python::strays(&root);
+    for path in &unsupported {
+        plan.coverage.add_other(coverage::UNKNOWN, path);
+    }
+    if !strays.is_empty() {
+        plan.coverage.add("python", "", None);
+    }
     let notes = [
         listing("manifests that --init does not know", &unsupported),
         listing("other manifests in subfolders", &Vec::from_iter(others)),
-        listing("Python tests without a manifest", &python::strays(&root)),
+        listing("Python tests without a manifest", &strays),
     ];
     notes.iter().flatten().for_each(|it| plan.note(it));
     Ok(plan)

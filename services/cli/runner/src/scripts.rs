@@ -67,6 +67,8 @@ pub enum Start {
     Verification,
     /// Like `Clean`, but a failed command does not stop the others.
     Trial,
+    /// A change with the base's tests. Their manifest may not match the change's lock file.
+    OldTests,
 }
 
 /// The error of a script, as opposed to one of the runner.
@@ -200,6 +202,11 @@ impl<'a> Scripts<'a> {
         checks: Checks,
     ) -> Result<()> {
         self.set_up(shell, cache).await?;
+        self.run_checks(shell, checks).await
+    }
+
+    /// Runs `services` and the checks.
+    pub async fn run_checks(&mut self, shell: &mut Shell<'_>, checks: Checks) -> Result<()> {
         let mut group = self.start_services(shell, &Access::for_scripts()).await?;
         let verified = self.verify(shell, &mut group, checks).await;
         group.end().await;
@@ -227,7 +234,8 @@ impl<'a> Scripts<'a> {
             self.conclude(shell, &name, error.filter(|_| !can_go_on))
                 .await?;
         }
-        if let Some(goal) = &self.repository.checkout.goal {
+        let goal = self.repository.checkout.goal.as_ref();
+        if let Some(goal) = goal.filter(|_| self.start != Start::OldTests) {
             shell.log.note("running the goal").await;
             let run = self.run_goal(shell, group, goal).await?;
             shell.log.note(&run.summary()).await;
@@ -360,7 +368,9 @@ impl<'a> Scripts<'a> {
             _ => Cause::Other,
         };
         let error = match error {
-            None if self.start != Start::Changed && !self.file.verify.is_empty() => {
+            None if !matches!(self.start, Start::Changed | Start::OldTests)
+                && !self.file.verify.is_empty() =>
+            {
                 self.find_changed_files(shell, &self.title(key)).await?
             }
             error => error,
@@ -418,12 +428,14 @@ impl<'a> Scripts<'a> {
             "setup" => strict::with_checks_for_setup(&bash, script),
             _ => strict::with_checks(&bash, script),
         })?;
+        let home = shell.directory.join("home");
+        let requests = reports::requests(&self.variables, &home, &shell.temporary());
         command
             .args(["-eo", "pipefail", "-c", WRAPPER, name])
             .arg(shell.directory.join("state").join(EXPORTS))
             .arg(code)
             .envs(&self.variables)
-            .envs(is_check.then(|| reports::pytest_options(&self.variables, &shell.temporary())));
+            .envs(requests.into_iter().filter(|_| is_check));
         let ended = shell.run_script(group, command).await?;
         self.record(name, script, &ended);
         Ok(ended)

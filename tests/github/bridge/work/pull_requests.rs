@@ -18,7 +18,9 @@ impl Work {
             json!({"stage": "verify", "name": name, "command": name, "exit_code": code,
                    "seconds": 1, "output": "hunter2"})
         });
-        let record = json!({"tree": change.tree, "commands": commands});
+        let mut base = json!(commands);
+        base[1]["exit_code"] = json!(0);
+        let record = json!({"tree": change.tree, "commands": commands, "parent_commands": base});
         self.propose_with(
             turn,
             &change,
@@ -126,8 +128,9 @@ async fn a_pull_request_has_the_agents_words_a_reviewer_and_a_current_verificati
         .await?;
     work.decide_on(&id, "approve").await?;
     let second = work.published_commit(&id).await?;
-    let failed = format!("failed devart's verification.** {own} Failed: `tests`. Passed: `lint`.");
-    assert_eq!(pull("body"), noted(format!("**Commit {second} {failed}")));
+    let failed = format!("failed.** {own} Failed: `tests`. Passed: `lint`.");
+    let failed = format!("**devart's verdict on commit {second}: {failed}");
+    assert_eq!(pull("body"), noted(failed));
     assert_eq!(pull("title"), "fix: cents");
     let next = work.ask_on(2).await?;
     work.decide_on(

@@ -147,7 +147,7 @@ function Row({ item, isChosen, isReached, outcome, choose }: RowProps) {
       )}
       {proposal && (
         <span className="flex w-full min-w-0 items-center gap-2 pl-6 text-xs text-muted">
-          <Verdict status={proposal.verification} isFlaky={proposal.is_flaky} isVerified={proposal.is_verified} hasNoNewFailures={proposal.has_no_new_failures} />
+          {proposal.verdict && <Verdict verdict={proposal.verdict} />}
           {proposal.goal ? <GoalVerdict status={proposal.goal} /> : <Size {...proposal} />}
         </span>
       )}

@@ -18,7 +18,7 @@ const SHOWN_LINES = 8;
 const COMMAND_CHARACTERS = 400;
 /** A reader this close to the end follows new rows. */
 const NEAR_PX = 40;
-const FAILURE = /^the verification (failed|is flaky)| failed after |^the goal is broken|^\[log truncated/;
+const FAILURE = /^the verification (failed|is flaky)|^verdict: | failed after |^the goal is broken|^\[log truncated/;
 
 /** The agent's messages, and each of its commands with the result, between the runner's steps, live. Give it the task's id as its key. */
 export function Activity({ task }: { task: Task }) {

@@ -51,7 +51,8 @@ pub struct ChangeMember {
 /// A text that goes with the diffs of some repositories.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ChangeText {
-    /// `tests`, `failed_tests`, `missing_tests`, `commands`, `not_covered`, `left_out`,
+    /// `tests`, `failed_tests`, `failed_old_tests`, `missing_tests`, `commands`, `commands_from`,
+    /// `not_covered`, `left_out`,
     /// `pull_request_title`, `labels`, `reviewers`, `commit_message`, `summary` or `reply`.
     pub kind: String,
     pub text: String,

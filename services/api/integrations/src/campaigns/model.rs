@@ -9,6 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use crate::assignments::reads::{AssignmentPullRequest, AssignmentWait};
+use crate::issues::verification::Verdict;
 
 /// The assignments of one run, or of all runs with one workflow's name.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -91,9 +92,11 @@ pub struct CampaignAssignment {
     pub needs_attention: Option<String>,
     /// `met`, `failed` or `not_run`, for its last proposal or else on the base. Null without a goal.
     pub goal: Option<String>,
-    /// `passed`, `failed` or `not_verified`, for its last proposal.
+    /// Of its last proposal.
+    pub verdict: Option<Verdict>,
+    /// `passed`, `failed` or `not_verified`. It follows from the verdict.
     pub verification: Option<String>,
-    /// Whether it passed with nothing in doubt, such as a missing test.
+    /// Whether the verdict is `verified`.
     pub is_verified: bool,
     /// Whether it failed only in tests that also fail without the change.
     pub has_no_new_failures: bool,
@@ -106,7 +109,7 @@ pub struct CampaignAssignment {
     /// Whether its tree passed only after it had failed.
     #[serde(default)]
     pub is_flaky: bool,
-    /// How many existing test files its change edits or deletes. 0 if the same tests ran.
+    /// How many existing test files and test settings its branch changes.
     #[serde(default)]
     pub edited_tests: i64,
     pub files: Option<i64>,

@@ -265,7 +265,7 @@ pub struct GithubRule {
     pub checkout: bool,
     /// For `work`: the private repositories that turns may fetch as submodules, as `owner/name`.
     pub submodules: Vec<String>,
-    /// For `work`: whether a pull request opens ready for review, unless its verification failed.
+    /// For `work`: whether a pull request opens ready for review, unless its commands did not verify it.
     pub ready: bool,
     /// For `work`: whether the project's supervisors and admins may start it with a prompt.
     pub assignable: bool,
@@ -316,7 +316,7 @@ pub struct NewGithubRule {
     pub checkout: Option<bool>,
     /// For `work`: the private repositories that turns may fetch as submodules, as `owner/name`.
     pub submodules: Option<Vec<String>>,
-    /// For `work`: whether a pull request opens ready for review, unless its verification failed.
+    /// For `work`: whether a pull request opens ready for review, unless its commands did not verify it.
     pub ready: Option<bool>,
     /// For `work`: whether the project's supervisors and admins may start it with a prompt.
     pub assignable: Option<bool>,

@@ -17,8 +17,15 @@ pub struct NewVerification {
     pub tree: Option<String>,
     /// The checkout's scripts in order, and then its goal. The list may end after a failure.
     pub commands: Option<Vec<VerificationRun>>,
-    /// The same scripts without the change.
+    /// The same scripts on the base. Without them, the verdict is at best `unproven`.
     pub parent_commands: Option<Vec<VerificationRun>>,
+    /// Up to 500 existing tests and test settings that the whole branch changes, and its new settings.
+    pub edited_tests: Option<Vec<String>>,
+    /// `services` and `verify` again, with the tests and their settings as they are on the base.
+    /// A change with edited tests needs them.
+    pub old_test_commands: Option<Vec<VerificationRun>>,
+    /// With inferred commands: up to 500 files of the branch's diff that they do not cover.
+    pub uncovered_paths: Option<Vec<String>>,
     /// An earlier run on the same tree, if that failed and this one passed.
     pub earlier_commands: Option<Vec<VerificationRun>>,
     pub repairs: Option<i32>,
@@ -56,11 +63,12 @@ pub struct VerificationRun {
 pub struct ReportedTests {
     pub passed: u32,
     pub failed: u32,
+    /// Without those that count as `missing`.
     pub skipped: u32,
     /// Whether the base has a report too.
     pub is_compared: bool,
     pub new_failures: u32,
-    /// The tests that passed on the base, and are now missing or skipped.
+    /// The tests that ran on the base, and are missing or skipped.
     pub missing: u32,
     /// Whether a program has printed only its totals.
     pub has_unnamed_passes: bool,
@@ -87,13 +95,39 @@ pub struct TestCounts {
     pub passed: u64,
     pub failed: u64,
     pub skipped: u64,
-    /// The tests that passed on the base, and are now missing or skipped.
+    /// The tests that ran on the base, and are missing or skipped.
     pub missing: u64,
     pub new_failures: u64,
 }
 
-/// `passed` means that all scripts of `.github/devart.yml` passed on the proposed tree, and
-/// so did a required goal.
+/// `verified`: the commands pass, the old tests pass on the new code, no test of the base is
+/// missing, and inferred commands cover the change. `tests_changed`: it passes with its own tests,
+/// but fails or drops old ones. `unproven`: the commands pass, but other evidence is missing.
+/// `no_new_failures`: only tests fail that also fail on the base. `not_run`: there is no complete
+/// record.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    Verified,
+    TestsChanged,
+    Unproven,
+    NoNewFailures,
+    Failed,
+    NotRun,
+}
+
+/// How a separate run of the base's tests on the change's code has ended.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum OldTests {
+    Passed,
+    Failed,
+    DidNotStart,
+    FailOnBaseToo,
+}
+
+/// What the commands did. It is `passed` for the verdicts `verified`, `tests_changed` and
+/// `unproven`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum VerificationStatus {
@@ -105,10 +139,11 @@ pub enum VerificationStatus {
 /// The result that devart derives from a runner's record.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Verification {
+    pub verdict: Verdict,
     pub status: VerificationStatus,
-    /// Whether it has passed, is not flaky, misses no test and has no `unchecked_test_changes`.
+    /// Whether the verdict is `verified`.
     pub is_verified: bool,
-    /// Whether it has failed, but only with tests that also fail on the base.
+    /// Whether the verdict is `no_new_failures`.
     pub has_no_new_failures: bool,
     /// The findings about the tests in sentences, with only counts.
     pub summary: Option<String>,
@@ -116,15 +151,23 @@ pub struct Verification {
     pub tests: Option<TestCounts>,
     /// The first of them. Empty for a caller who may not read prompts.
     pub failed_tests: Vec<FailedTest>,
-    /// The same for the tests that passed on the base, and are now missing or skipped.
+    /// The same for the tests that ran on the base, and are missing or skipped.
     pub missing_tests: Vec<String>,
-    /// Whether the reports show that every test that passed on the base has run again.
+    /// Null unless the old tests had a run of their own.
+    pub old_tests: Option<OldTests>,
+    /// The first failures of that run. Empty for a caller who may not read prompts.
+    pub failed_old_tests: Vec<FailedTest>,
+    pub old_test_commands: Vec<VerificationRun>,
+    /// Whether it is verified, and the reports name every test.
     pub ran_same_tests: bool,
-    /// Unless that is so: the deleted test files, and the changed settings and scripts of tests.
+    /// The `edited_tests`, if the verdict is `tests_changed` or `unproven`.
     pub unchecked_test_changes: Vec<String>,
+    /// The files of the branch's diff that inferred commands do not cover.
+    pub uncovered_paths: Vec<String>,
     /// What inferred commands leave untested, or why they were dropped.
     pub not_covered: Vec<String>,
-    /// Why it is not verified. It then lists no runs, unless a goal was to run.
+    /// Why the verdict is `tests_changed`, `unproven` or `not_run`. The last lists no runs, unless
+    /// a goal was to run.
     pub reason: Option<String>,
     /// Null without a goal.
     pub goal: Option<VerifiedGoal>,
@@ -135,19 +178,18 @@ pub struct Verification {
     pub agent: Option<String>,
     pub tree: Option<String>,
     pub commands: Vec<VerificationRun>,
-    /// The same scripts on the base. They are listed only after a failure.
+    /// The same scripts on the base. Null if the change is verified.
     pub parent_commands: Option<Vec<VerificationRun>>,
     /// Whether every failed command also failed without the change. The change may still have
     /// broken more.
     pub also_fails_without_change: bool,
-    /// Whether the tree passed only after it had failed. It then needs approval, and policies do not
-    /// count it as `verified`.
+    /// Whether the tree passed only after it had failed. It is then `unproven`.
     #[serde(default)]
     pub is_flaky: bool,
     /// The failed run of a flaky verification, including its goal.
     pub earlier_commands: Option<Vec<VerificationRun>>,
-    /// The existing test files that the change edits, renames or deletes, and its new settings for
-    /// tests. They are recognized by their paths.
+    /// The existing test files that the branch edits, renames or deletes, and its new or changed
+    /// settings for tests. They are recognized by their paths.
     #[serde(default)]
     pub edited_tests: Vec<String>,
     /// How often the agent was asked to repair a failure.

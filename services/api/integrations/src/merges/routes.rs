@@ -37,7 +37,8 @@ async fn act_on_assignment(Id(id): Id, change: Change<AssignmentAction>) -> ApiR
 
 /// Merge a campaign when ready
 ///
-/// Gives or stops a standing order. It merges only verified changes whose commits were all approved.
+/// Gives or stops a standing order. It merges only changes whose verdict is `verified` or
+/// `tests_changed`, and whose commits were all approved.
 #[utoipa::path(
     post, path = "/api/campaigns/{name}/merge-order", tag = "workflows",
     params(("name" = String, Path)), request_body = NewMergeOrder,

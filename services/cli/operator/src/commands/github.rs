@@ -106,7 +106,7 @@ pub struct SetRule {
     /// With --event work: publish changes without approval, so CI runs code that no user has read
     #[arg(long)]
     no_approval: bool,
-    /// With --event work: open pull requests ready for review, unless their verification failed
+    /// With --event work: open pull requests ready for review, unless their commands did not verify them
     #[arg(long)]
     ready: bool,
     /// With --event work: let the project's supervisors and admins start work with `devart assign`

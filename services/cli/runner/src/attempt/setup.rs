@@ -26,6 +26,16 @@ pub struct Ready {
     pub instructions: String,
 }
 
+/// What `setup` has left in a checkout, in which the other scripts can then run several times.
+#[derive(Clone)]
+pub struct SetUp {
+    variables: Variables,
+    pub runs: Vec<Run>,
+}
+
+/// The runs of some scripts, and the error that has ended them early.
+pub type Ran = (Vec<Run>, Option<ScriptFailed>);
+
 impl Attempt<'_> {
     pub(super) async fn set_up(
         &self,
@@ -48,17 +58,19 @@ impl Attempt<'_> {
         self.caches.map(|it| it.of(&inputs))
     }
 
-    /// Also returns the scripts, whose services start again before a repair.
+    /// Also returns the scripts, whose services start again before a repair. `done` is the setup
+    /// that the checkout already has.
     pub(super) async fn set_up_turn<'r>(
         &self,
         shell: &mut Shell<'_>,
         launcher: &Launcher<'_>,
         repository: &'r Repository<'r>,
+        done: Option<SetUp>,
     ) -> Result<(Ready, Scripts<'r>), Outcome> {
         let (checkout, file) = (repository.checkout, repository.checkout.file());
         let has_patch = checkout.patch.is_some();
-        let carries = has_patch || checkout.merge_commit.is_some() || checkout.plan.replaces_change;
-        let start = match checkout.is_at_base() && !carries && !launcher.continues_session {
+        let carries = checkout.carries_change();
+        let start = match starts_clean(checkout, launcher) {
             true => Start::Clean,
             false => Start::Changed,
         };
@@ -78,7 +90,10 @@ impl Attempt<'_> {
         if carries && is_confined {
             repository.run(shell, Stage::Carry).await?;
         }
-        scripts.set_up(shell, self.cache(checkout)).await?;
+        match done {
+            Some(it) => (scripts.variables, scripts.runs) = (it.variables, it.runs),
+            None => scripts.set_up(shell, self.cache(checkout)).await?,
+        }
         let group = scripts.start_services(shell, &launcher.access()).await?;
         if carries && !is_confined {
             repository.run(shell, Stage::Carry).await?;
@@ -109,16 +124,15 @@ impl Attempt<'_> {
         ))
     }
 
-    /// Runs the scripts in a checkout of their own. Also returns the error that has ended them early.
-    pub(super) async fn run_scripts(
+    /// Runs `setup` for scripts whose result counts. The inner error is its failure.
+    pub(super) async fn set_up_for_checks(
         &self,
         shell: &mut Shell<'_>,
         launcher: &Launcher<'_>,
         fresh: &Repository<'_>,
         start: Start,
-        checks: Checks,
         cache: Option<Cache<'_>>,
-    ) -> Result<(Vec<Run>, Option<ScriptFailed>)> {
+    ) -> Result<Result<SetUp, Ran>> {
         let (file, variables) = (
             fresh.checkout.file(),
             environment::with(&self.program.passed),
@@ -138,14 +152,14 @@ impl Attempt<'_> {
                     .conclude(shell, "--setup", ended.error("--setup"))
                     .await?;
             }
-            scripts.run_all(shell, cache, checks).await
+            scripts.set_up(shell, cache).await
         };
-        let failure = running
-            .await
-            .err()
-            .map(anyhow::Error::downcast)
-            .transpose()?;
-        Ok((scripts.runs, failure))
+        let failure = failure_of(running.await)?;
+        let (variables, runs) = (scripts.variables, scripts.runs);
+        Ok(match failure {
+            None => Ok(SetUp { variables, runs }),
+            failure => Err((runs, failure)),
+        })
     }
 
     /// Runs `--setup`, and returns its error.
@@ -168,6 +182,33 @@ impl Attempt<'_> {
         }
         Ok(ended.error("--setup"))
     }
+}
+
+impl SetUp {
+    /// Runs `services` and the checks. Their runs follow those of the setup.
+    pub(super) async fn check(
+        &self,
+        shell: &mut Shell<'_>,
+        repository: &Repository<'_>,
+        start: Start,
+        checks: Checks,
+    ) -> Result<Ran> {
+        let (file, variables) = (repository.checkout.file(), self.variables.clone());
+        let mut scripts = Scripts::new(file, repository, start, variables);
+        scripts.runs.clone_from(&self.runs);
+        let failure = failure_of(scripts.run_checks(shell, checks).await)?;
+        Ok((scripts.runs, failure))
+    }
+}
+
+/// Separates the error of a script from one of the runner.
+fn failure_of(result: Result<()>) -> Result<Option<ScriptFailed>> {
+    result.err().map(anyhow::Error::downcast).transpose()
+}
+
+/// Whether the turn's checkout has only the base branch's code.
+pub(super) fn starts_clean(checkout: &Checkout, launcher: &Launcher<'_>) -> bool {
+    checkout.is_at_base() && !checkout.carries_change() && !launcher.continues_session
 }
 
 /// Only the agent knows whether a lock file or generated code belongs to its change.

@@ -1,6 +1,7 @@
 //! The stages of a turn: check out, examine the base, set up, run, verify, repair, and propose.
 
 mod base;
+mod checks;
 mod draft;
 mod outputs;
 mod progress;
@@ -12,14 +13,16 @@ use anyhow::Context;
 
 use super::checkout::CheckedOut;
 use super::execution::Workspace;
-use super::setup::Ready;
+use super::setup::{Ready, SetUp};
 use super::{Attempt, Outcome};
 use crate::checkout::{AgentUse, Repository};
+use crate::detection::Coverage;
 use crate::launch::Launcher;
 use crate::scripts::{Run, Scripts};
 use crate::shell::Shell;
 use crate::summary;
 use crate::workspace::Saved;
+use checks::Evidence;
 use draft::{Draft, Maker};
 use verification::Repair;
 
@@ -39,6 +42,12 @@ struct Turn<'t, 's> {
     /// The scripts' runs without the change. A later attempt repeats them, because its runner may
     /// have a tool or a host that this one lacks.
     base_runs: Option<Vec<Run>>,
+    /// The setup that the base's runs have left in the turn's own checkout.
+    early_setup: Option<SetUp>,
+    /// Set if the commands are inferred.
+    coverage: Option<Coverage>,
+    /// What the last verification has found beside its runs.
+    evidence: Evidence,
     /// Whether verifications start with the cache.
     uses_cache: bool,
 }
@@ -101,6 +110,9 @@ impl<'t, 's> Turn<'t, 's> {
             script_run: None,
             has_run_agent: false,
             base_runs: None,
+            early_setup: None,
+            coverage: None,
+            evidence: Evidence::default(),
             uses_cache: true,
         })
     }
@@ -162,8 +174,9 @@ impl<'t, 's> Turn<'t, 's> {
             return Ok(None);
         }
         let (attempt, plan) = (self.attempt, &self.repository.checkout.plan);
+        let done = self.early_setup.take();
         let (ready, scripts) = attempt
-            .set_up_turn(self.shell, &self.launcher, self.repository)
+            .set_up_turn(self.shell, &self.launcher, self.repository, done)
             .await?;
         self.scripts = Some(scripts);
         if plan.script.is_none() && plan.agent == AgentUse::First {

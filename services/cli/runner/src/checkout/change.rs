@@ -97,10 +97,6 @@ impl Change {
         Ok(())
     }
 
-    pub fn paths(&self) -> impl Iterator<Item = &str> {
-        self.files.iter().map(|it| it.path.as_str())
-    }
-
     /// The paths whose content or mode differs between the two.
     pub fn difference(&self, other: &Self) -> Vec<String> {
         let [own, other] = [self, other].map(|it| BTreeSet::from_iter(&it.files));

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2030,SC2031
-# The stages that find the command's change. This file follows git.sh, and $1 names a stage of either.
+# The stages that find the command's change. This file is the last, and $1 names any stage.
 
 staged() { commands_git ls-files --stage 2>/dev/null | sort; }
 
@@ -109,6 +109,37 @@ without_staged() (
         git write-tree
 )
 
+# Whether the blob $2 is the blob $1 with the line ends that the attributes of the file $3 ask for.
+is_normalized() {
+    [ "$(GIT_INDEX_FILE="$GIT_DIR/none" git hash-object -w -- "$3" 2>/dev/null)" = "$2" ] &&
+        git diff --quiet --ignore-cr-at-eol "$1" "$2"
+}
+
+# Prints the tree $1 with the edits that only the command's index has: those of
+# `git update-index --chmod` and `git add --renormalize`. $2 is the tree of its files. An agent's
+# `git add --all` can stage line ends that were always wrong, and does not mean to change them.
+with_edits_of_index() (
+    export GIT_INDEX_FILE="$GIT_DIR/overlay"
+    [ -s "$GIT_DIR/staged" ] || exec echo "$1"
+    git read-tree "$2" && git ls-files --stage >"$GIT_DIR/found" &&
+        git read-tree "$1" && git ls-files --stage >"$GIT_DIR/raw" || exit
+    awk -F '\t' '{ sub(/ [0-9]$/, "", $1) }
+        FILENAME == ARGV[1] { old[$2] = substr($1, 1, 6); next }
+        FILENAME == ARGV[2] { found[$2] = $1; next }
+        FILENAME == ARGV[3] { own[$2] = $1; next }
+        $2 in own && $2 in found && $1 != own[$2] && $1 ~ /^100/ && own[$2] ~ /^100/ {
+            print ($2 in old ? old[$2] : 0), found[$2], own[$2], $1, $2 }' \
+        "$GIT_DIR/staged-before" "$GIT_DIR/found" "$GIT_DIR/raw" "$GIT_DIR/staged" |
+        while read -r old_mode found_mode found mode blob staged_mode staged path; do
+            case $staged_mode in "$old_mode" | "$found_mode") ;; *) mode=$staged_mode ;; esac
+            if [ "$staged" != "$blob" ] && { [ "$staged" != "$found" ] || [ -n "$HAS_SCRIPT" ]; } &&
+                is_normalized "$blob" "$staged" "$path"; then
+                blob=$staged
+            fi
+            printf '%s %s\t%s\n' "$mode" "$blob" "$path"
+        done | git update-index --index-info && git write-tree
+)
+
 # Writes the files from which the tree $1 is proposed. The patch is relative to the branch's head even
 # after a merge, so that a later turn can combine it with a user's push.
 describe() {
@@ -178,9 +209,11 @@ collect() {
     before=$(without_staged "$before")
     tree=$(overlay "$carried" "$before" "$after")
     tree=$(without_edits_of_scripts "$tree" "$before" "$after")
+    without_index=$tree
+    tree=$(with_edits_of_index "$tree" "$after")
     describe "$tree"
     rm -f "$GIT_DIR/untouched" "$GIT_DIR/stranded"
-    [ "$before" != "$after" ] || touch "$GIT_DIR/untouched"
+    [ "$before $tree" != "$after $without_index" ] || touch "$GIT_DIR/untouched"
     { tr '\n\0' '?\n' <"$GIT_DIR/nested" && left_out; } >"$GIT_DIR/left-out"
     reverted "$tree" >"$GIT_DIR/reverted"
     # The command may have amended devart's merge.
@@ -191,13 +224,37 @@ collect() {
     {
         ignored | grep -v -e __pycache__ -e "^$OWN_FOLDER/" |
             sed -n '1,20s/^/not proposed, because it is ignored or from --setup: /p'
-        git diff-tree -r --no-renames --name-only "$tree" "$after" |
+        git diff-tree -r --no-renames --name-only "$without_index" "$after" |
             sed -n '1,20s/^/not proposed, because they are from the setup: its changes to /p'
     } >"$GIT_DIR/notes"
-    if [ "$before" = "$after" ]; then
+    if [ -e "$GIT_DIR/untouched" ]; then
         git for-each-ref --format='^%(objectname)' |
             commands_git rev-list -1 --all ^HEAD "^$COMMIT" --stdin >"$GIT_DIR/stranded" 2>/dev/null || true
     fi
+}
+
+# Follows a collect that has found no change. Lists the ignored files that the script has written,
+# except for environments, caches and the output of Maven and Gradle, which run many codemods. Also
+# lists the paths that it has changed only in its index.
+list_lost() {
+    set -- ':(exclude,glob)**/.*cache*' ':(exclude,glob)**/.*cache*/**'
+    built=target
+    [ ! -d .gradle ] || built='.gradle build'
+    for name in "$OWN_FOLDER" $GENERATED_FOLDERS $built; do
+        set -- "$@" ":(exclude,glob)**/$name/**"
+    done
+    git ls-files --others -- "$@" >"$GIT_DIR/raw"
+    for marker in $MARKERS; do sed -n "s|/${marker#*:}\$|/|p" "$GIT_DIR/raw"; done >"$GIT_DIR/found"
+    {
+        # shellcheck disable=SC2016
+        awk 'FILENAME == ARGV[1] { folders[$0]; next }
+            { for (folder in folders) if (index($0, folder) == 1) next; print "./" $0 }' \
+            "$GIT_DIR/found" "$GIT_DIR/raw" | tr '\n' '\0' |
+            xargs -0r sh -c 'find "$@" -prune -newer "$GIT_DIR/before" 2>/dev/null; :' find | cut -c3-
+        commands_git diff-index --cached --name-only "$(start)" -- 2>/dev/null | sort >"$GIT_DIR/raw"
+        git diff-tree -r --name-only "$(start)" "$(cat "$GIT_DIR/before")" | sort |
+            comm -23 "$GIT_DIR/raw" -
+    } | sort -u | head -n 20 >"$GIT_DIR/lost"
 }
 
 "$@"

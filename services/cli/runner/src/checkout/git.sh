@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2030,SC2031
-# The runner's git commands, which changes.sh continues. The working directory is the command's.
+# The runner's git commands, which checks.sh and changes.sh continue. The working directory is the
+# command's.
 #
 # The shell has the option f, so the patterns in unquoted lists are not expanded.
 #
@@ -239,6 +240,7 @@ commit_change() {
     fetch
     patched "$COMMIT" "$REMOTE/proposal.patch" >"$GIT_DIR/carried"
     change=$(git commit-tree -p "$COMMIT" ${MERGE:+-p "$MERGE"} -m "$1" "$(carried)")
+    echo "$change" >"$GIT_DIR/change"
     # Every file is written again, because the change may have edited .gitattributes.
     git read-tree --reset -u "$(git mktree </dev/null)"
     git read-tree --reset -u "$change"

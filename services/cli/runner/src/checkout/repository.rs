@@ -21,7 +21,11 @@ use crate::shell::{Group, Shell};
 pub const CONFLICT_LABEL: &str = "the unpublished change of an earlier turn";
 /// Names the base branch's side.
 pub const MERGE_LABEL: &str = "the-base-branch-that-devart-merged";
-const SCRIPT: &str = concat!(include_str!("git.sh"), include_str!("changes.sh"));
+const SCRIPT: &str = concat!(
+    include_str!("git.sh"),
+    include_str!("checks.sh"),
+    include_str!("changes.sh")
+);
 const SETTINGS: [(&str, &str); 13] = [
     ("advice.addEmbeddedRepo", "false"),
     ("core.abbrev", "12"),
@@ -53,7 +57,7 @@ const OUTAGE_SIGNS: [&str; 12] = [
     "early EOF",
 ];
 
-/// The stages of `git.sh` and `changes.sh`.
+/// The stages of `git.sh`, `checks.sh` and `changes.sh`.
 #[derive(Clone, Copy)]
 pub enum Stage<'a> {
     Fetch(&'a Remote),
@@ -66,7 +70,17 @@ pub enum Stage<'a> {
     Reset,
     Restore,
     Inspect,
+    /// Notes the files as `setup` has left them.
+    Remember,
+    /// Returns to those files, but for the ignored ones.
+    Forget,
+    /// This and the next two take the base's commit.
+    ListChanges(&'a str),
+    ShowChange(&'a str, &'a str),
+    TakeOldTests(&'a str),
     Begin,
+    /// Lists a script's work that is not in its change.
+    ListLost,
     Collect,
     Recollect,
     MergeBase,
@@ -96,6 +110,12 @@ impl<'a> Repository<'a> {
         Ok(Self { checkout, path })
     }
 
+    /// The same repository for a checkout of the same commit, with other scripts or another goal.
+    pub fn with<'c>(&self, checkout: &'c Checkout) -> Repository<'c> {
+        let path = self.path.clone();
+        Repository { checkout, path }
+    }
+
     /// For a fresh checkout. A fetch computes the id of each object, so the copy can be trusted even
     /// if the command has found a way to alter this repository.
     pub fn as_remote(&self) -> Remote {
@@ -116,6 +136,12 @@ impl<'a> Repository<'a> {
             Stage::Reset => (vec!["reset"], None),
             Stage::Restore => (vec!["restore"], None),
             Stage::Inspect => (vec!["inspect"], None),
+            Stage::Remember => (vec!["remember"], None),
+            Stage::Forget => (vec!["forget"], None),
+            Stage::ListChanges(base) => (vec!["list_changes", base], None),
+            Stage::ShowChange(base, path) => (vec!["show_change", base, path], None),
+            Stage::TakeOldTests(base) => (vec!["take_old_tests", base], None),
+            Stage::ListLost => (vec!["list_lost"], None),
             Stage::Begin => (vec!["begin"], None),
             Stage::Collect => (vec!["collect"], None),
             Stage::Recollect => (vec!["recollect"], None),
@@ -230,7 +256,10 @@ impl<'a> Repository<'a> {
                     .replaces_change
                     .then_some(("REPLACES_CHANGE", "1")),
             )
-            .envs(checkout.plan.may_infer.then_some(("LISTS_FILES", "1")));
+            .envs(checkout.plan.script.as_ref().map(|_| ("HAS_SCRIPT", "1")));
+        if checkout.plan.may_infer || checkout.plan.is_inferred {
+            command.env("LISTS_FILES", "1");
+        }
         if let (Some(name), Some(commit)) = (&checkout.base_ref, &checkout.base_commit) {
             command.envs([("BASE", name), ("BASE_COMMIT", commit)]);
         }

@@ -43,7 +43,7 @@ fn detect(folder: &Folder) -> Result<Project> {
             return Ok(project);
         }
     };
-    let lines = tests(folder, &manifest, &members, &manager, &mut project.notes)?;
+    let lines = tests(folder, &manifest, &members, &manager, &mut project)?;
     if !lines.is_empty() {
         project.setup = [vec![NO_WATCHING.to_owned()], manager.setup()].concat();
         // The variables of a subfolder's setup end with it.
@@ -61,8 +61,9 @@ fn tests(
     manifest: &Value,
     members: &[Folder],
     manager: &Manager,
-    notes: &mut Vec<String>,
+    project: &mut Project,
 ) -> Result<Vec<String>> {
+    let (notes, untested) = (&mut project.notes, &mut project.untested);
     let (mut lines, mut scripts, mut without_script) = (Vec::new(), Vec::new(), Vec::new());
     // Whether one command can run the `test` of every member that has one.
     let mut is_uniform = true;
@@ -79,6 +80,7 @@ fn tests(
             Err(Problem::NoScript(_)) => without_script.push(member.path(MANIFEST)),
             Err(Problem::Unusable(reason)) => {
                 is_uniform = false;
+                untested.push(member.prefix.clone());
                 notes.push(reason);
             }
         }
@@ -90,6 +92,7 @@ fn tests(
         lines = vec![command];
     }
     let mut subject = "members with tests, but without a test script";
+    let mut may_test_members = false;
     match TestScript::of(root, manifest) {
         // It knows the order of the members, and what they must build first.
         Ok(script) if script.runs_members && is_uniform => {
@@ -102,6 +105,7 @@ fn tests(
         )),
         Ok(script) => {
             subject = "members without a test script, unless that of the root runs their tests";
+            may_test_members = true;
             lines.insert(0, manager.run(&script, REPORT));
             scripts.push(script);
         }
@@ -110,6 +114,8 @@ fn tests(
         Err(Problem::NoTests(it) | Problem::NoScript(it) | Problem::Unusable(it)) => notes.push(it),
     }
     notes.extend(listing(subject, &without_script));
+    let members = without_script.iter().filter(|_| !may_test_members);
+    untested.extend(members.map(|it| it.trim_end_matches(MANIFEST).to_owned()));
     lines = without_stopping(lines);
     if !scripts.is_empty() && scripts.iter().all(|it| it.passes_without_tests) {
         let command = format!("{{ {}; }}", lines.join("; "));

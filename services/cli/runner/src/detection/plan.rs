@@ -2,7 +2,7 @@
 
 use devart_common::output::shown;
 
-use super::{Folder, Project, change_to};
+use super::{Coverage, Folder, Project, change_to};
 
 /// Leaves room for the ecosystem in the name of a `verify` command.
 const LONGEST_FOLDER: usize = 80;
@@ -13,12 +13,18 @@ pub struct Plan {
     verify: Vec<(String, Vec<String>)>,
     /// What the scripts do not cover. Each is one line.
     pub notes: Vec<String>,
+    pub coverage: Coverage,
 }
 
 impl Plan {
-    pub(super) fn add(&mut self, ecosystem: &str, folder: &Folder, project: Project) {
+    pub(super) fn add(&mut self, ecosystem: &'static str, folder: &Folder, project: Project) {
         let (mut setup, mut tests) = (project.setup, project.tests);
         project.notes.iter().for_each(|it| self.note(it));
+        let command = Some(folder.path(ecosystem));
+        self.coverage.add(ecosystem, &folder.prefix, command);
+        for member in &project.untested {
+            self.coverage.add(ecosystem, member, None);
+        }
         if tests.is_empty() {
             return;
         }

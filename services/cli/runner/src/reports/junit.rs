@@ -18,12 +18,17 @@ pub(super) fn read(reader: &mut Reader, module: &str, text: &str) -> Result<()> 
         root.starts_with("testsuite"),
         "it has <{root:.50}> instead of <testsuites>"
     );
+    let mut named = 0;
     for case in document
         .descendants()
         .filter(|it| it.has_tag_name("testcase"))
     {
         let suites = case.ancestors().filter(|it| it.has_tag_name("testsuite"));
         let mut parts = Vec::from_iter(suites.filter_map(|it| it.attribute("name")));
+        // pytest has the file in the class's name.
+        let file = case.attribute("file");
+        let is_pytests = parts.last() == Some(&"pytest");
+        parts.extend(file.filter(|_| !is_pytests));
         parts.push(module);
         parts.reverse();
         parts.extend(case.attribute("classname"));
@@ -39,10 +44,23 @@ pub(super) fn read(reader: &mut Reader, module: &str, text: &str) -> Result<()> 
             (_, Some(skipped)) if skipped.attribute("type") == Some("todo") => {
                 reader.add(&parts, Outcome::Skipped, "todo");
             }
-            (Some(failure), _) => reader.add(&parts, Outcome::Failed, message(failure)),
+            (Some(failure), _) => {
+                named += 1;
+                reader.add(&parts, Outcome::Failed, message(failure));
+            }
             (None, Some(skipped)) => reader.add(&parts, Outcome::Skipped, message(skipped)),
             (None, None) => reader.add(&parts, Outcome::Passed, ""),
         }
+    }
+    let comments = document.descendants().filter(Node::is_comment);
+    let counts = comments.filter_map(|it| match it.text()?.trim().split_once(' ')? {
+        ("fail" | "cancelled", count) => count.parse::<u32>().ok(),
+        _ => None,
+    });
+    if let Some(counted) = counts.reduce(u32::saturating_add) {
+        let node = reader.node.get_or_insert_default();
+        node.counted = node.counted.saturating_add(counted);
+        node.named += named;
     }
     Ok(())
 }

@@ -60,6 +60,17 @@ pub(super) fn read(reader: &mut Reader, output: &str) {
     read_cargo(reader, output);
 }
 
+/// The length of the list with which `node --test` ends, if it has printed one.
+pub(super) fn failures_of_node(output: &str) -> Option<u32> {
+    let list = output.split_once("✖ failing tests:")?.1;
+    let pairs = list.lines().zip(list.lines().skip(1));
+    // A test that is marked as "todo" has a comment.
+    let is_failure = |(place, name): &(&str, &str)| {
+        place.starts_with("test at ") && name.starts_with('✖') && !name.contains("ms) # ")
+    };
+    pairs.filter(is_failure).count().try_into().ok()
+}
+
 fn read_go(reader: &mut Reader, output: &str) {
     // Without -v, it names only failures.
     if !output.contains("=== RUN ") {
@@ -123,6 +134,7 @@ fn read_cargo(reader: &mut Reader, output: &str) {
                 reader.results.add_unnamed(outcome, unnamed);
             }
             pending.end(reader, &place, totals.starts_with("ok"));
+            reader.results.has_tests_in_sources = true;
             reader.has_report = true;
         } else if let Some((name, result)) = line
             .strip_prefix("test ")

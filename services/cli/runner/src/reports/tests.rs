@@ -144,3 +144,45 @@ fn a_second_suite_without_a_report_adds_its_totals() {
     let tests = tests.expect("read").expect("a report");
     assert_eq!((tests.passed, tests.has_unnamed_passes), (13, true));
 }
+
+#[test]
+fn two_files_of_node_have_two_tests_and_a_failed_hook_has_no_name() {
+    let text = recorded("node-hooks.xml");
+    let report = [("tmp/devart-report.xml", text.as_str())];
+    let printed = recorded("node-hooks.txt");
+    let tests = run(&report, &[], &printed)
+        .expect("read")
+        .expect("a report");
+    assert_eq!((tests.passed, tests.failed), (3, 3));
+    assert!(tests.has_unnamed_failures);
+    assert_eq!(tests.failures.len(), 1);
+    assert_eq!(tests.failures[0].name, "/work/b.test.js > same");
+    // Without the printed list, only the parent's failure is known.
+    let tests = run(&report, &[], "").expect("read").expect("a report");
+    assert_eq!((tests.failed, tests.has_unnamed_failures), (2, true));
+}
+
+#[test]
+fn tap_names_each_test_if_it_has_a_plan() {
+    let tape = recorded("tape.txt");
+    let tests = run(&[], &[], &tape).expect("read").expect("a report");
+    assert_eq!((tests.passed, tests.failed, tests.skipped), (1, 1, 1));
+    assert_eq!(tests.failures[0].name, "rounds > wrong total");
+    assert!(!tests.has_unnamed_passes);
+    let cut = tape.split("1..3").next().expect("a start");
+    assert!(run(&[], &[], cut).expect("read").is_none());
+}
+
+#[test]
+fn the_totals_of_pytest_can_have_subtests() {
+    let tests = run(&[], &[], "3 passed, 2 subtests passed in 0.02s\n").expect("read");
+    assert_eq!(tests.map(|it| it.passed), Some(3));
+}
+
+#[test]
+fn the_request_for_names_keeps_the_flags_that_go_has_stored() {
+    let home = TempDir::new().expect("a folder");
+    write(&home, ".config/go/env", "GOFLAGS=-tags=fast\n");
+    let [_, go] = requests(&Variables::new(), home.path(), home.path());
+    assert_eq!(go, ("GOFLAGS", "-test.v=true -tags=fast".to_owned()));
+}

@@ -1,5 +1,5 @@
-//! The totals that Jest, Vitest, Mocha, `node --test`, pytest and unittest print. They show that
-//! fewer tests have run, but not which.
+//! The totals that Jest, Vitest, Mocha, `node --test`, tape, pytest and unittest print. They show
+//! that fewer tests have run, but not which.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -18,12 +18,12 @@ static LINES: LazyLock<Regex> = LazyLock::new(|| {
         r"(?m)\bTests: +(?<jest>\d.*\d+ total)\r?$",
         r"|\bTests  +(\d.*\(\d+\))\r?$",
         r"|^(?:\S+ test: )?  (\d+ (?:passing|pending|failing))\b",
-        r"|^(?:=+ )?((?:\d+ [a-z]+(?:, )?)+) in [\d.]+s\b",
+        r"|^(?:=+ )?((?:\d+ (?:subtests? )?[a-z]+(?:, )?)+) in [\d.]+s\b",
     ))
 });
 static PAIR: LazyLock<Regex> = LazyLock::new(|| regex(r"(\d+) ([a-z]+)"));
 static NODE: LazyLock<Regex> =
-    LazyLock::new(|| regex(r"(?m)^(?:\S+ test: )?[#ℹ] ([a-z]+) (\d+)\r?$"));
+    LazyLock::new(|| regex(r"(?m)^(?:\S+ test: )?[#ℹ] ([a-z]+) +(\d+)\r?$"));
 static UNITTEST: LazyLock<Regex> =
     LazyLock::new(|| regex(r"(?m)^Ran (\d+) tests? in [\d.]+s\s+(?:OK|FAILED)(?: \((.*)\))?"));
 

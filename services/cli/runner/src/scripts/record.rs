@@ -118,17 +118,23 @@ impl Run {
     }
 
     /// Compares its tests with those of the same command on the base. If it passes here without the
-    /// report that it had there, all of them are missing. `count` commands share the record.
-    pub fn compare_tests(&mut self, base: &[Self], count: usize, secrets: &[String]) {
-        let before = base.iter().find(|it| it.is_check() && it.name == self.name);
-        let before = before
-            .and_then(|it| it.results.as_deref())
-            .filter(|_| self.is_check());
-        let none = before.filter(|_| self.has_passed()).map(|_| Arc::default());
-        let Some(results) = self.results.clone().or(none) else {
+    /// report that it had there, all of them are missing. A base that fails may have stopped early,
+    /// so the run of its `old` tests then shows what it has. `count` commands share the record.
+    pub fn compare_tests(&mut self, base: &[Self], old: &[Self], count: usize, secrets: &[String]) {
+        let base = self.among(base);
+        let old = self.among(old);
+        let old = old.filter(|_| base.is_some_and(|it| !it.has_passed()));
+        let [before, old] = [base, old].map(|it| it.and_then(|it| it.results.as_deref()));
+        let none = before.or(old).filter(|_| self.has_passed());
+        let Some(results) = self.results.clone().or(none.map(|_| Arc::default())) else {
             return;
         };
-        let mut tests = results.compare(before, (NAMED_TESTS / count).max(1));
+        let most = (NAMED_TESTS / count).max(1);
+        let mut tests = results.compare(before, most);
+        let other = old.map(|it| results.compare(Some(it), most));
+        if let Some(other) = other.filter(|it| it.missing > tests.missing) {
+            tests = other;
+        }
         let masked = |text: &str| output::readable(text.as_bytes(), secrets);
         for failure in &mut tests.failures {
             failure.name = reports::short_name(&masked(&failure.name));
@@ -138,6 +144,20 @@ impl Run {
             *name = reports::short_name(&masked(name));
         }
         self.tests = Some(tests);
+    }
+
+    /// The run of the same `verify` command among these.
+    fn among<'a>(&self, runs: &'a [Self]) -> Option<&'a Self> {
+        let mut checks = runs.iter().filter(|it| it.is_check() && self.is_check());
+        checks.find(|it| it.name == self.name)
+    }
+
+    /// For the runs beside the change's own, which share the size of its record.
+    pub fn without_passing_output(mut self) -> Self {
+        if self.has_passed() {
+            self.output.clear();
+        }
+        self
     }
 
     /// Such as "208 passed, 140 skipped".

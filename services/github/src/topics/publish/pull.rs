@@ -1,5 +1,6 @@
 //! Opens and updates a proposal's pull request. Each call can be repeated.
 
+use devart_core::coding::verification::Verdict;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -79,14 +80,10 @@ pub async fn open(
     proposal: &Proposal,
     commit: &str,
 ) -> Result<Pull, Refusal> {
-    let has_failed = proposal
-        .verification
-        .as_ref()
-        .is_some_and(|it| !it.has_passed);
     let mut body = json!({
         "title": title(to, proposal), "body": text(to, proposal, commit),
         "head": proposal.branch, "base": proposal.base_ref,
-        "draft": !proposal.is_ready || has_failed,
+        "draft": !proposal.is_ready,
     });
     match remote.post("/pulls", &body).await {
         Err(refusal)
@@ -191,22 +188,25 @@ fn with_note(text: &str, proposal: &Proposal, commit: &str) -> String {
 }
 
 fn verification_note(it: &Verification, commit: &str) -> String {
-    let mut note = match it.has_passed {
-        true if it.is_verified => format!("devart verified commit {commit}."),
-        true => format!("**Commit {commit} is not verified, although its commands passed.**"),
-        false if it.is_flaky => format!(
-            "**Commit {commit} failed devart's verification, and passed when it was run again.** \
-             A test may be flaky, or the change may have added a race."
+    let mut note = match it.verdict {
+        Verdict::Verified => format!("devart verified commit {commit}."),
+        other => format!(
+            "**devart's verdict on commit {commit}: {}.**",
+            other.in_words()
         ),
-        false => format!("**Commit {commit} failed devart's verification.**"),
     };
-    note.extend(it.summary.iter().map(|it| format!(" {it}")));
+    note.extend(
+        it.reason
+            .iter()
+            .chain(&it.summary)
+            .map(|it| format!(" {it}")),
+    );
     note += match it.commands_from.as_deref() {
         Some("assignment") => " The requester chose the commands.",
         Some("inferred") => " devart inferred the commands.",
         _ => " The commands are the repository's own.",
     };
-    if it.also_fails_without_change && !it.has_no_new_failures {
+    if it.also_fails_without_change && it.verdict == Verdict::Failed {
         note += " It also fails without this change, so devart cannot tell whether the change \
             broke more.";
     }
@@ -214,7 +214,7 @@ fn verification_note(it: &Verification, commit: &str) -> String {
         ("Failed", &it.failed),
         ("Passed", &it.passed),
         (
-            "Tests or their settings that devart's commits have changed",
+            "Tests or their settings that the branch has changed",
             &it.edited_tests,
         ),
     ] {

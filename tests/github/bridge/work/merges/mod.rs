@@ -103,7 +103,9 @@ impl Work {
         let command = json!({
             "stage": "verify", "name": "tests", "command": "tests", "exit_code": code, "seconds": 1,
         });
-        let record = json!({"tree": change.tree, "commands": [command]});
+        let mut base = command.clone();
+        base["exit_code"] = json!(0);
+        let record = json!({"tree": change.tree, "commands": [command], "parent_commands": [base]});
         let arguments = format!("title => 'Greet', verification => '{record}'");
         let proposal = self.propose_with(&turn, &change, &arguments).await?;
         Ok((turn, proposal))

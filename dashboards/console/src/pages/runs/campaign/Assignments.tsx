@@ -61,7 +61,7 @@ function Rows({ all, rows, bulk }: AssignmentsProps & { rows: readonly CampaignR
   const hasKeys = all.some((it) => it.key !== all[0]?.key);
   const hasGoals = all.some((it) => it.goal !== null);
   const hasMarks = all.some((it) => !!it.edited_tests || it.changes_workflows);
-  const hasDoubts = all.some((it) => it.has_no_new_failures || (it.verification === "passed" && !it.is_verified));
+  const hasDoubts = all.some((it) => it.verdict === "no_new_failures" || it.verdict === "tests_changed");
   const hasTests = all.some((it) => it.tests !== null);
   const columns = useMemo(
     () => columnsOf({ hasCauses, hasKeys, hasGoals, hasMarks, hasDoubts, hasTests }),

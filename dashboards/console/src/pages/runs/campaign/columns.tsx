@@ -57,17 +57,17 @@ export function columnsOf({ hasKeys, hasGoals, hasTests, hasMarks, hasDoubts, ha
       cell: (it) => <Goal row={it} />,
     },
     {
-      id: "verification",
-      header: texts.verification,
+      id: "verdict",
+      header: texts.verdict,
       width: `${(hasDoubts ? 148 : 104) + (hasMarks ? 64 : 0)}px`,
       phone: "detail",
-      sort: (it) => (it.is_flaky ? "flaky" : it.verification),
-      cell: ({ verification: status, is_flaky, is_verified, has_no_new_failures, edited_tests, changes_workflows }) =>
-        status && (
+      sort: (it) => it.verdict,
+      cell: ({ verdict, edited_tests, changes_workflows }) =>
+        verdict && (
           <span className="flex gap-1">
-            <Verdict status={status} label={texts.verdicts[status]} isFlaky={is_flaky} isVerified={is_verified} hasNoNewFailures={has_no_new_failures} />
+            <Verdict verdict={verdict} />
             {changes_workflows && <EditsWorkflows />}
-            <EditsTests count={edited_tests} />
+            {verdict !== "tests_changed" && <EditsTests count={edited_tests} />}
           </span>
         ),
     },
@@ -149,7 +149,7 @@ function State({ row }: { row: CampaignRow }) {
         </span>
       )}
       {line && (
-        <span title={spelledOut(whole)} className={cx("ml-2 line-clamp-2 leading-4 wrap-anywhere whitespace-normal text-muted max-sm:line-clamp-1", row.verification && "max-sm:hidden")}>
+        <span title={spelledOut(whole)} className={cx("ml-2 line-clamp-2 leading-4 wrap-anywhere whitespace-normal text-muted max-sm:line-clamp-1", row.verdict && "max-sm:hidden")}>
           {spelledOut(line)}
         </span>
       )}

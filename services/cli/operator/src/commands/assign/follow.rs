@@ -74,8 +74,7 @@ pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
     let goal = &verification["goal"];
     let misses_goal = goal["is_required"] == true && goal["status"] != "met";
     ensure!(!misses_goal, "the diff does not meet its goal");
-    let has_failed =
-        verification["status"] == "failed" && verification["has_no_new_failures"] != true;
+    let has_failed = verification["verdict"] == "failed";
     ensure!(!has_failed, "the diff failed its verification");
     let is_flaky = verification["is_flaky"] == true;
     ensure!(

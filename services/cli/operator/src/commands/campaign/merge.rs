@@ -14,7 +14,8 @@ use crate::table::{self, counted, plain};
 pub struct Merge {
     #[command(flatten)]
     action: Action,
-    /// Keep merging each verified and approved pull request when it becomes ready
+    /// Keep merging each approved pull request when it becomes ready, if its verdict is
+    /// "verified" or "tests changed"
     #[arg(long, conflicts_with_all = ["repositories", "states"])]
     when_ready: bool,
     /// End the order of --when-ready
@@ -49,8 +50,8 @@ pub async fn run(it: &Merge) -> Result<()> {
             .for_each(|it| warn!("{it}"));
         let open = found.rows.iter().filter(|it| it.has_open_pull()).count();
         actions::ask(&format!(
-            "Mark the verified and approved pull requests of {name} as ready, update them and \
-             merge them, from now on? {} open.",
+            "Mark the approved pull requests of {name} whose verdict is \"verified\" or \"tests \
+             changed\" as ready, update them and merge them, from now on? {} open.",
             counted(open, "is", "are")
         ))?;
     }

@@ -17,7 +17,7 @@ const COLUMNS: [Column; 11] = [
     ("REPOSITORY", "repository"),
     ("STATE", "state"),
     ("GOAL", "goal"),
-    ("VERIFICATION", "verification"),
+    ("VERDICT", "verdict"),
     ("TESTS", "tests"),
     ("MADE BY", "made_by"),
     ("SIZE", "size"),
@@ -226,9 +226,10 @@ impl Campaign {
                 causes.entry(short).or_default().push(&row.repository);
             }
         }
-        let lines = causes
-            .iter()
-            .map(|(cause, names)| format!("{}:\n    {}", waits::some_of(names), one_line(cause)));
+        let lines = causes.iter().map(|(cause, names)| {
+            let lines = cause.lines().map(|it| format!("\n    {}", one_line(it)));
+            format!("{}:{}", waits::some_of(names), String::from_iter(lines))
+        });
         Vec::from_iter(lines).join("\n")
     }
 
@@ -341,7 +342,7 @@ mod tests {
             it.totals(),
             "3 assignments: 2 failed, 1 needs approval. 1 file, +2 -3. $0.25 of $100 spent."
         );
-        assert_eq!(it.causes(), "a/failed, a/failed:\n    setup failed");
+        assert_eq!(it.causes(), "a/failed, a/failed:\n    setup\n    failed");
         let [diffs, others] = it.decisions(None);
         assert!(diffs.ends_with("\n    devart inbox p  # a/b"), "{diffs}");
         assert_eq!(others, "");
@@ -359,7 +360,7 @@ mod tests {
             ("failed", &pull, true),
         ] {
             let diff = json!({
-                "has_waiting_diff": true, "verification": "not_verified", "goal": goal,
+                "has_waiting_diff": true, "verdict": "not_run", "goal": goal,
                 "pull_request": pull,
             });
             let found = campaign(&[&diff]).require_no_failure();

@@ -275,7 +275,10 @@ impl Group {
         let options = String::from_iter(options);
         say!("\nApproving pushes this code, which then runs in CI with each repository's secrets.");
         if is_merged {
-            say!("A merge order stands, so approving a verified change also merges it.");
+            say!(
+                "A merge order stands, so approving also merges a change whose verdict is \"verified\" \
+                 or \"tests changed\"."
+            );
         }
         say!("    devart campaign approve {name} {id}{options}");
         say!("    devart campaign revise {name} --group {id}{options} --comment WHAT");

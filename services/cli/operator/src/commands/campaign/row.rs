@@ -1,6 +1,7 @@
 //! One assignment in a campaign's table.
 
 use devart_common::output::one_line;
+use devart_core::coding::verification::Verdict;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -26,9 +27,7 @@ pub struct Row {
     pub why_not_needed: Option<String>,
     pub has_earlier_instructions: bool,
     goal: Option<String>,
-    verification: Option<String>,
-    is_verified: bool,
-    has_no_new_failures: bool,
+    verdict: Option<Verdict>,
     is_flaky: bool,
     tests: Option<Tests>,
     edited_tests: usize,
@@ -97,21 +96,18 @@ impl Row {
     pub fn has_failing_diff(&self) -> bool {
         let misses_goal = self.goal.as_ref().is_some_and(|it| it != "met");
         self.has_waiting_diff
-            && (self.verification.as_deref() == Some("failed") && !self.has_no_new_failures
+            && (self.verdict == Some(Verdict::Failed)
                 || self.is_flaky
                 || misses_goal && self.pull_request.is_null())
     }
 
     fn verdict(&self) -> Option<String> {
-        let status = match self.verification.as_deref()? {
-            _ if self.is_flaky => "flaky",
-            _ if self.has_no_new_failures => "no new failures",
-            "passed" if !self.is_verified => "passed, not verified",
-            status => status,
-        };
+        let verdict = self.verdict?;
+        let edits_tests = self.edited_tests > 0 && verdict != Verdict::TestsChanged;
         let marks = [
-            Some(words(status)),
-            (self.edited_tests > 0).then(|| "edits tests".to_owned()),
+            Some(verdict.in_words().to_owned()),
+            self.is_flaky.then(|| "flaky".to_owned()),
+            edits_tests.then(|| "edits tests".to_owned()),
             self.changes_workflows.then(|| "edits workflows".to_owned()),
         ];
         Some(Vec::from_iter(marks.into_iter().flatten()).join(", "))
@@ -125,7 +121,7 @@ impl Row {
         json!({
             "key": self.key, "repository": self.repository,
             "state": words(self.shown_state()) + mark, "goal": self.goal.as_deref().map(words),
-            "verification": self.verdict(), "tests": self.tests.as_ref().map(Tests::counts),
+            "verdict": self.verdict(), "tests": self.tests.as_ref().map(Tests::counts),
             "made_by": self.made_by, "size": size([self]),
             "cost_usd": decimal(&self.cost_usd).filter(|it| !it.is_zero()).map(|_| &self.cost_usd),
             "id": self.id, "pull_request": self.pull_request["url"],
@@ -170,24 +166,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_verified_change_reads_as_a_plain_pass() {
+    fn the_verdict_comes_before_its_marks() {
         for (row, verdict) in [
             (
-                json!({"verification": "passed", "is_verified": true}),
-                "passed",
-            ),
-            (json!({"verification": "passed"}), "passed, not verified"),
-            (
-                json!({"verification": "failed", "has_no_new_failures": true}),
-                "no new failures",
+                json!({"verdict": "verified", "edited_tests": 1}),
+                "verified, edits tests",
             ),
             (
-                json!({"verification": "failed", "edited_tests": 1}),
-                "failed, edits tests",
+                json!({"verdict": "tests_changed", "edited_tests": 1}),
+                "tests changed",
             ),
+            (
+                json!({"verdict": "unproven", "is_flaky": true}),
+                "unproven, flaky",
+            ),
+            (json!({"verdict": "no_new_failures"}), "no new failures"),
         ] {
             let row: Row = serde_json::from_value(row).expect("a row");
-            assert_eq!(row.cells()["verification"], verdict);
+            assert_eq!(row.cells()["verdict"], verdict);
         }
     }
 }

@@ -2,28 +2,20 @@
 
 use devart_common::colors::without_colors;
 use devart_common::output::one_line;
+use devart_core::coding::verification::Verdict;
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::{print_exactly, print_paths};
 use crate::table::plain;
 
-fn verdict(verification: &Value) -> String {
-    match plain(&verification["status"]).as_str() {
-        _ if verification["is_flaky"] == true => "FLAKY",
-        _ if verification["has_no_new_failures"] == true => "found no new failures",
-        "passed" if verification["is_verified"] == false => "passed but is INCOMPLETE",
-        status => status,
-    }
-    .to_owned()
+fn verdict(verification: &Value) -> &'static str {
+    Verdict::deserialize(&verification["verdict"]).map_or("unknown", Verdict::in_words)
 }
 
 /// Prints what equal changes have in common.
 pub(in crate::commands) fn print_verdict(verification: &Value) {
-    match verification["status"] == "not_verified" {
-        true => say!("\nNot verified."),
-        false => say!("\nVerification {}.", verdict(verification)),
-    }
-    print_source(verification);
+    say!("\nVerdict: {}.", verdict(verification));
     match verification["goal"]["status"].as_str() {
         None => (),
         Some("met") => say!("The goal is met."),
@@ -36,22 +28,32 @@ pub(in crate::commands) fn print_verdict(verification: &Value) {
 pub(super) fn print(verification: &Value, task_id: &str) {
     let [reason, agent, tree] =
         ["reason", "agent", "tree"].map(|it| one_line(&plain(&verification[it])));
-    match verification["status"] == "not_verified" {
-        true => say!("\nNot verified. {reason}"),
-        false => say!(
-            "\nVerification {}, run by {agent} on the tree {tree}",
-            verdict(verification)
-        ),
-    }
+    let line = format!("\nVerdict: {}. {reason}", verdict(verification));
+    say!("{}", line.trim_end());
+    print_test_changes(verification);
+    print_paths(
+        "files that are not covered",
+        &verification["uncovered_paths"],
+    );
     print_tests(verification);
     print_source(verification);
+    if verification["verdict"] != "not_run" {
+        say!("Run by {agent} on the tree {tree}:");
+    }
     let print_runs = |key: &str| {
         let runs = verification[key].as_array().into_iter().flatten();
         runs.for_each(|it| print_run(it, task_id));
     };
     print_runs("commands");
     for text in verification["not_covered"].as_array().into_iter().flatten() {
-        say!("  not covered: {}", one_line(&plain(text)));
+        let text = without_colors(text.as_str().unwrap_or_default());
+        let (cause, output) = text.split_once('\n').unwrap_or((&text, ""));
+        say!("  not covered: {}", one_line(cause));
+        print_output(output);
+    }
+    if verification["old_tests"].is_string() {
+        say!("The old tests on the new code:");
+        print_runs("old_test_commands");
     }
     if verification["also_fails_without_change"] == true && verification["tests"].is_null() {
         say!(
@@ -60,12 +62,9 @@ pub(super) fn print(verification: &Value, task_id: &str) {
     }
     print_goal(&verification["goal"], task_id);
     if verification["is_flaky"] == true {
-        say!(
-            "The same tree failed before. A test may be flaky, or the change may have added a race:"
-        );
+        say!("The run that failed:");
         print_runs("earlier_commands");
     }
-    print_test_changes(verification);
     if verification["repairs"] != 0 {
         say!("repairs: {}", verification["repairs"]);
         print_paths("changed by repairs", &verification["repaired_paths"]);
@@ -78,13 +77,20 @@ fn print_tests(verification: &Value) {
         say!("{}", one_line(summary));
     }
     let list = |key: &str| verification[key].as_array().into_iter().flatten();
-    for (is_new, label) in [(true, "FAILED"), (false, "also fails without this change")] {
-        for test in list("failed_tests").filter(|it| it["is_new"] == is_new) {
+    for (key, is_new, label) in [
+        ("failed_tests", true, "FAILED"),
+        ("failed_tests", false, "also fails without this change"),
+        ("failed_old_tests", true, "OLD TEST FAILS"),
+        ("failed_old_tests", false, "old test fails, on the base too"),
+    ] {
+        for test in list(key).filter(|it| it["is_new"] == is_new) {
             say!("  {label}: {}", one_line(&plain(&test["name"])));
-            let message = without_colors(test["message"].as_str().unwrap_or_default());
-            for line in message.lines().filter(|_| is_new) {
-                print_exactly(&format!("  > {line}"));
-            }
+            print_output(
+                test["message"]
+                    .as_str()
+                    .filter(|_| is_new)
+                    .unwrap_or_default(),
+            );
         }
     }
     for name in list("missing_tests") {
@@ -106,16 +112,16 @@ fn print_source(verification: &Value) {
 }
 
 fn print_test_changes(verification: &Value) {
-    if verification["ran_same_tests"] != true {
-        print_paths(
-            "existing tests and test settings that it changes",
-            &verification["edited_tests"],
-        );
-    }
     print_paths(
-        "changes after which devart cannot tell whether the same tests ran",
-        &verification["unchecked_test_changes"],
+        "existing tests and test settings that it changes",
+        &verification["edited_tests"],
     );
+}
+
+fn print_output(output: &str) {
+    for line in without_colors(output).lines() {
+        print_exactly(&format!("  > {line}"));
+    }
 }
 
 fn print_goal(goal: &Value, task_id: &str) {
@@ -151,9 +157,7 @@ fn print_run(run: &Value, task_id: &str) {
         (problem, _) => one_line(problem.unwrap_or("no exit code")),
     };
     say!("  {name} FAILED in {seconds:.1} s ({problem}): {command}");
-    for line in without_colors(run["output"].as_str().unwrap_or_default()).lines() {
-        print_exactly(&format!("  > {line}"));
-    }
+    print_output(run["output"].as_str().unwrap_or_default());
     if let Some(name) = run["output_file"].as_str() {
         say!(
             "  The whole output: devart task download {task_id} {}",

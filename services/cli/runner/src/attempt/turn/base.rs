@@ -1,5 +1,5 @@
 //! What a turn does on the base before any change: it infers commands where there are none, and runs
-//! a goal that needs them. Each run has a checkout of its own, so nothing of it can be proposed.
+//! a goal that needs them.
 
 use std::io::Read;
 
@@ -14,7 +14,7 @@ use tokio::task::block_in_place;
 use super::Turn;
 use crate::attempt::Outcome;
 use crate::checkout::{Checkout, Plan, Repository, Stage};
-use crate::detection::{Files, detect};
+use crate::detection::{Coverage, Files, detect};
 use crate::directory::Directory;
 use crate::files::MAX_BYTES;
 use crate::output::{self, ERROR_BYTES};
@@ -29,6 +29,7 @@ const NOTE_CHARACTERS: usize = 2000;
 struct Inference {
     file: Option<RepositoryFile>,
     not_covered: Vec<String>,
+    coverage: Coverage,
 }
 
 impl Inference {
@@ -57,6 +58,12 @@ impl Turn<'_, '_> {
             true => self.infer().await?,
             false => Inference::default(),
         };
+        if may_infer {
+            self.coverage = Some(std::mem::take(&mut inference.coverage));
+        } else if checkout.plan.is_inferred && self.verifies() {
+            // An earlier attempt has fixed the commands.
+            self.coverage = Some(self.infer().await?.coverage);
+        }
         if let Some(goal) = checkout
             .goal
             .as_ref()
@@ -68,6 +75,9 @@ impl Turn<'_, '_> {
                 .await?;
         }
         self.try_commands(&mut inference).await?;
+        if may_infer && inference.file.is_none() {
+            self.undo_early_setup().await?;
+        }
         if inference.file.is_some() || !inference.not_covered.is_empty() {
             self.report_commands(inference).await?;
         }
@@ -106,7 +116,7 @@ impl Turn<'_, '_> {
         loop {
             let base = inference.apply_to(checkout.for_goal().context("the goal is not due")?);
             let (runs, failure) = self
-                .run_in_fresh(&base, "base", None, Start::Clean, Checks::OnlyGoal)
+                .run_on_base(&base, Start::Clean, Checks::OnlyGoal)
                 .await?;
             match failure {
                 None => {
@@ -138,15 +148,14 @@ impl Turn<'_, '_> {
             .log("trying the inferred commands on the base")
             .await;
         let base = inference.apply_to(self.repository.checkout.at(&self.repository.fork_point()?));
-        let (runs, failure) = self
-            .run_in_fresh(&base, "parent", None, Start::Trial, Checks::All)
-            .await?;
+        let (runs, failure) = self.run_on_base(&base, Start::Trial, Checks::All).await?;
         if let Some(failure) = failure.filter(|_| !runs.iter().any(Run::is_check)) {
             inference.drop_all(&failure);
         }
         let Inference {
             file: Some(file),
             not_covered,
+            ..
         } = inference
         else {
             return Ok(());
@@ -232,12 +241,13 @@ fn infer_in(repository: &Repository<'_>, work: &std::path::Path) -> Result<Infer
         Ok(Inference {
             file: file.transpose()?,
             not_covered: plan.notes,
+            coverage: plan.coverage,
         })
     });
     Ok(inferred.unwrap_or_else(|error| Inference {
-        file: None,
         not_covered: vec![format!(
             "everything, because no command can be inferred: {error:#}"
         )],
+        ..Inference::default()
     }))
 }

@@ -14,7 +14,7 @@ use crate::summary;
 const REPAIRED_PATHS: usize = 500;
 
 impl Turn<'_, '_> {
-    /// `runs` are those of the draft's verification. The database decides whether it has passed.
+    /// `runs` are those of the draft's verification. The database decides on the verdict.
     pub(super) async fn propose(&self, draft: Draft, runs: &[Run]) -> Result<Outcome> {
         let (
             checkout,
@@ -48,13 +48,11 @@ impl Turn<'_, '_> {
             request["reply"] = json!(text.summary);
         }
         if self.verifies() {
-            request["verification"] = json!({
-                "tree": change.tree,
-                "commands": runs,
-                "parent_commands": self.base_runs.as_ref().filter(|_| runs.iter().any(|it| !it.has_passed() && !it.is_goal())),
-                "repairs": repairs.count,
-                "repaired_paths": Vec::from_iter(repairs.paths.iter().take(REPAIRED_PATHS)),
-            });
+            let mut record = self.record(&change.tree, runs);
+            record["repairs"] = json!(repairs.count);
+            record["repaired_paths"] =
+                json!(Vec::from_iter(repairs.paths.iter().take(REPAIRED_PATHS)));
+            request["verification"] = record;
             let earlier = repairs.failures.get(&change.tree);
             if let Some(earlier) = earlier.filter(|_| !self.has_failed(runs)) {
                 request["verification"]["earlier_commands"] = json!(earlier);

@@ -3,9 +3,9 @@
 use super::draft::Maker;
 use super::{Draft, Turn};
 use crate::attempt::Outcome;
-use crate::checkout::AgentUse;
-use crate::files;
+use crate::checkout::{AgentUse, Stage};
 use crate::scripts::{Run, indented};
+use crate::{files, secrets};
 
 pub(super) fn unmet_goal() -> Outcome {
     Outcome::FailedPermanently("The script changed nothing, and the goal is not met.".to_owned())
@@ -33,6 +33,7 @@ impl Turn<'_, '_> {
                 .leave_to_agent(Outcome::FailedPermanently(problem.to_owned()))
                 .await;
         }
+        self.test_base_before_script().await?;
         self.prepare().await?;
         if let Some(run) = self.script_run.clone().filter(|it| !it.has_passed()) {
             return self.leave_to_agent(failure(&run, "")).await;
@@ -46,8 +47,12 @@ impl Turn<'_, '_> {
             .script_run
             .clone()
             .filter(|_| !checkout.plan.replaces_change);
+        if !self.is_empty(&draft) {
+            return Ok(Some(draft));
+        } else if let Some(failure) = self.find_lost_work().await? {
+            return self.leave_to_agent(failure).await;
+        }
         match is_first {
-            _ if !self.is_empty(&draft) => Ok(Some(draft)),
             Some(_) if checkout.goal.is_some() => self.leave_to_agent(unmet_goal()).await,
             Some(run) => {
                 self.attempt.report_on_base(&run).await?;
@@ -57,6 +62,23 @@ impl Turn<'_, '_> {
             None if checkout.requires_goal() => Ok(Some(draft)),
             None => Err(self.end_without_change(String::new()).await?),
         }
+    }
+
+    /// A script whose work cannot be proposed must not pass for one that had nothing to do.
+    async fn find_lost_work(&mut self) -> Result<Option<Outcome>, Outcome> {
+        if self.script_run.is_none() || !self.repository.has("untouched") {
+            return Ok(None);
+        }
+        self.repository.run(self.shell, Stage::ListLost).await?;
+        let paths = self.repository.text("lost")?.replace('\n', ", ");
+        let paths = secrets::masked(&paths, &self.shell.secrets);
+        Ok((!paths.is_empty()).then(|| {
+            Outcome::FailedPermanently(format!(
+                "The script changed only ignored files or git's index, which are not proposed: \
+                 {paths:.900}. End it with `git add --force FILE` to propose such a file, or with \
+                 `rm FILE` if it is temporary."
+            ))
+        }))
     }
 
     async fn leave_to_agent(&self, otherwise: Outcome) -> Result<Option<Draft>, Outcome> {

@@ -1,15 +1,13 @@
 //! Runs a repository's scripts on a fresh checkout of the change, and lets the agent repair it.
 
-use anyhow::{Result, ensure};
-use devart_core::coding::test_files::{is_manifest, is_test_file};
-use devart_core::coding::verification::{self, Finding};
+use anyhow::Result;
+use devart_core::coding::verification::{self, Finding, Source};
+use serde_json::{Value, json};
 
 use super::draft::Maker;
 use super::{Draft, Turn};
 use crate::attempt::Outcome;
-use crate::checkout::{Checkout, Repository, Stage};
-use crate::directory::Directory;
-use crate::scripts::{Checks, Run, ScriptFailed, Start};
+use crate::scripts::{Checks, Run, Start};
 use crate::summary;
 
 const MAX_REPAIRS: u32 = 2;
@@ -34,7 +32,8 @@ impl Turn<'_, '_> {
         attempt
             .log(&format!("verifying the tree {tree} in a fresh checkout"))
             .await;
-        let mut runs = self.run_afresh(Some(draft)).await?;
+        let mut runs = self.run_on_change(draft).await?;
+        self.store_outputs(tree, &mut runs).await?;
         self.compare_with_base(draft, &mut runs).await?;
         if self.has_failed(&runs) {
             attempt.log("the verification failed").await;
@@ -45,36 +44,61 @@ impl Turn<'_, '_> {
                 .log("the verification is flaky: it passed on a tree on which it had failed")
                 .await;
         } else if runs.iter().any(Run::is_check) {
-            attempt.log("the verification passed").await;
+            let record = serde_json::from_value(self.record(tree, &runs))?;
+            let edits_tests = !self.evidence.edited_tests.is_empty();
+            let source = match self.repository.checkout.is_inferred() {
+                true => Source::Inferred,
+                false => Source::BaseBranch,
+            };
+            let note = match verification::doubt(&record, source, edits_tests) {
+                None => "the verification passed".to_owned(),
+                Some(it) => format!("verdict: {}. {}", it.verdict().in_words(), it.reason()),
+            };
+            attempt.log(&note).await;
         }
         Ok(runs)
     }
 
-    /// The base runs once in an attempt, and only if there is something to compare.
+    /// The base runs once in an attempt.
     async fn compare_with_base(&mut self, draft: &Draft, runs: &mut [Run]) -> Result<()> {
-        let checks = &self.repository.checkout.file().verify;
-        let is_run = |path: &str| checks.iter().any(|it| it.command.contains(path));
-        let mut paths = draft.change.paths();
-        let has_earlier_commits = self.repository.fork_point()? != self.repository.checkout.commit;
-        let may_stop_tests = has_earlier_commits
-            || paths
-                .any(|it| is_test_file(it) || is_manifest(it) || is_run(it) && it.ends_with(".sh"));
-        let differs = |it: &Run| {
-            !it.has_passed() && !it.is_goal()
-                || it.tests.is_some()
-                || it.is_check() && may_stop_tests
-        };
-        if self.base_runs.is_none() && runs.iter().any(differs) {
+        let is_compared = |it: &Run| it.is_check() || !it.has_passed() && !it.is_goal();
+        if self.base_runs.is_none() && runs.iter().any(is_compared) {
             self.attempt
                 .log("running the same scripts without the change")
                 .await;
-            self.base_runs = Some(self.run_afresh(None).await?);
+            let base = self.repository.checkout.at(&self.repository.fork_point()?);
+            let running = self.run_on_base(&base, Start::Verification, Checks::All);
+            let (mut runs, _) = running.await?;
+            self.store_outputs(&base.commit, &mut runs).await?;
+            self.base_runs = Some(runs);
         }
+        let mut old = std::mem::take(&mut self.evidence.old_test_runs);
+        let id = format!("old{}", draft.change.tree);
+        self.store_outputs(&id, &mut old).await?;
         let (base, count) = (self.base_runs.as_deref().unwrap_or_default(), runs.len());
-        for run in runs {
-            run.compare_tests(base, count, &self.shell.secrets);
+        for run in &mut old {
+            run.compare_tests(base, &[], count, &self.shell.secrets);
         }
+        for run in runs {
+            run.compare_tests(base, &old, count, &self.shell.secrets);
+        }
+        self.evidence.old_test_runs = old;
         Ok(())
+    }
+
+    /// What the database judges. `runs` are those of the last verification.
+    pub(super) fn record(&self, tree: &str, runs: &[Run]) -> Value {
+        let short =
+            |runs: &[Run]| Vec::from_iter(runs.iter().cloned().map(Run::without_passing_output));
+        let evidence = &self.evidence;
+        json!({
+            "tree": tree,
+            "commands": runs,
+            "parent_commands": short(self.base_runs.as_deref().unwrap_or_default()),
+            "edited_tests": evidence.edited_tests,
+            "old_test_commands": short(&evidence.old_test_runs),
+            "uncovered_paths": evidence.uncovered_paths,
+        })
     }
 
     /// A repair is of no use if the only failures are those of the base. For the change of a script
@@ -99,7 +123,7 @@ impl Turn<'_, '_> {
         {
             return Ok(self.has_failed(&goal));
         }
-        let record = serde_json::json!([scripts, self.base_runs.as_deref().unwrap_or_default()]);
+        let record = json!([scripts, self.base_runs.as_deref().unwrap_or_default()]);
         let [scripts, base]: [Vec<verification::Run>; 2] = serde_json::from_value(record)?;
         let is_old = verification::finding(&scripts, &base) == Finding::OldFailures;
         Ok(self.has_failed(if is_old { &goal } else { runs }))
@@ -231,62 +255,6 @@ impl Turn<'_, '_> {
             true => Repair::Changed,
             false => Repair::Declined,
         })
-    }
-
-    /// Runs the scripts in a new directory, with the change or on the base.
-    async fn run_afresh(&mut self, draft: Option<&Draft>) -> Result<Vec<Run>> {
-        let own = self.repository.checkout;
-        let base = own.at(&self.repository.fork_point()?);
-        let checks = match draft.is_some_and(|it| self.lacks_change(it)) {
-            true => Checks::OnlyGoal,
-            false => Checks::All,
-        };
-        let (checkout, name) = draft.map_or((&base, "parent"), |_| (own, "change"));
-        let running = self.run_in_fresh(checkout, name, draft, Start::Verification, checks);
-        let mut runs = running.await?.0;
-        let id = draft.map_or(&checkout.commit, |it| &it.change.tree);
-        self.store_outputs(id, &mut runs).await?;
-        Ok(runs)
-    }
-
-    /// The checkout comes from the turn's own repository, so the history is downloaded only once.
-    pub(super) async fn run_in_fresh(
-        &mut self,
-        checkout: &Checkout,
-        name: &str,
-        draft: Option<&Draft>,
-        start: Start,
-        checks: Checks,
-    ) -> Result<(Vec<Run>, Option<ScriptFailed>)> {
-        let directory =
-            Directory::for_verification(self.shell.directory, name, self.attempt.options.keep)?;
-        let shell = &mut self.shell.within(&directory.path);
-        let (source, fresh) = (
-            self.repository.as_remote(),
-            Repository::create(checkout, &directory.path)?,
-        );
-        if let Some(Draft { change, text, .. }) = draft {
-            let message = text
-                .commit_message
-                .as_deref()
-                .unwrap_or("The proposed change");
-            fresh
-                .run(shell, Stage::CommitChange(&source, message))
-                .await?;
-            ensure!(
-                fresh.text("carried")? == change.tree,
-                "the fresh checkout does not have the proposed tree"
-            );
-        } else {
-            fresh.run(shell, Stage::Fetch(&source)).await?;
-        }
-        for path in &self.checked_out.submodules {
-            fresh.run(shell, Stage::Submodule(&source, path)).await?;
-        }
-        let cache = self.attempt.cache(checkout).filter(|_| self.uses_cache);
-        self.attempt
-            .run_scripts(shell, &self.launcher, &fresh, start, checks, cache)
-            .await
     }
 }
 
