@@ -86,7 +86,8 @@ comment on column devart.github_rules.needs_approval is
 comment on column devart.github_rules.checkout is
     'For pull requests, whether a review may fetch the repository.';
 comment on column devart.github_rules.ready is
-    'For work, whether a pull request opens ready for review, unless its commands did not verify it.';
+    'For work, whether a pull request opens ready for review, unless its commands did not '
+    'verify it.';
 comment on column devart.github_rules.assignable is
     'For work, whether the project''s supervisors and admins may start it with a prompt.';
 comment on column devart.github_rules.base is

@@ -157,8 +157,8 @@ mod tests {
             ("+package.json!", ""),
             ("a.js.snap +b.js", "a.js.snap"),
             (
-                "tests/a.rs +src/b/tests.rs +tests/b.rs",
-                "tests/a.rs tests/b.rs",
+                "a/tests/a.rs +src/b/tests.rs +a/tests/b.rs",
+                "a/tests/a.rs a/tests/b.rs",
             ),
         ] {
             let files = files(changed);
@@ -194,7 +194,7 @@ mod tests {
             a.js.snap vitest.config.ts src/test/java/A.java CartTest.kt CartIT.java TestCart.java \
             src/androidTest/A.kt Shop.Tests/Cart.cs Tests/Cart.swift spec/cart_spec.rb \
             cart_unittest.cc t/01.t cart.cy.js integration-tests/a.sh test.js \
-            tests/cases/table.md out.golden";
+            a/tests/cases/table.md out.golden";
         for path in tests.split(' ') {
             assert!(is_test_file(path), "{path}");
         }
