@@ -35,7 +35,7 @@ export function allowAssignments(project = "default", repositories = "acme/shop"
     const commands = [{ stage: "verify", name: "tests", command: "pytest -q", exit_code: 0, seconds: 2, output: "31 passed" }];
     run(`select devart.upload_file('proposal.blobs', '', null, ${held});
       select devart.propose_change(${held}, '${parent}', '${tree}', ${json(files)}, 'Round totals to cents',
-        '${body}', ${json({ tree, commands: goal ? [...commands, goal] : commands })});
+        '${body}', ${json({ tree, commands: goal ? [...commands, goal] : commands, parent_commands: commands })});
       select devart_private.store_proposal_diff(id,
         ${json(files.map((file) => ({ ...file, old_mode: file.mode, status: "modified", additions: 1, deletions: 1, patch })))})
       from devart_private.proposals where task_id = '${task}'`);
