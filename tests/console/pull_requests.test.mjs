@@ -199,8 +199,10 @@ test("a proposal is edited, returned with line comments, and approved once it is
   await button("Request changes").click();
   await until("it is returned", () => column("state", first) === "returned");
 
+  const revised = "f".repeat(40);
   const second = await propose([{ ...cart, blob: "e".repeat(40) }, ...others], {
-    verification: { tree, commands: [{ ...failed, exit_code: 0 }], parent_commands: [failed] },
+    tree: revised,
+    verification: { tree: revised, commands: [{ ...failed, exit_code: 0 }], parent_commands: [failed] },
   });
   assert.deepEqual(sql(`select description from devart.tasks where id = '${second}'`).split("\n\n").slice(1), [
     "Almost.",
