@@ -28,13 +28,15 @@ const GATE: &str = "
         deferrable initially deferred for each row execute function public.stall();
     select devart.set_setting('lease_seconds', '3600')";
 
-const STALLED: &str = "select from pg_stat_activity where wait_event = 'PgSleep' having count(*) > 0";
+const STALLED: &str =
+    "select from pg_stat_activity where wait_event = 'PgSleep' having count(*) > 0";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_result_that_a_handler_got_is_stored() -> Result<()> {
     let cluster = cluster::durable().await?;
     let sql = |sql: &str| cluster.psql(DATABASE, sql);
-    let holds = |query: &str| sql(&format!("select exists ({query})")).is_ok_and(|it| it.trim() == "t");
+    let holds =
+        |query: &str| sql(&format!("select exists ({query})")).is_ok_and(|it| it.trim() == "t");
     sql(GATE)?;
     let key = sql("select devart.register_agent('a') ->> 'api_key'")?;
     let mut api = Api::start_with(&cluster.authenticator_url(DATABASE), &[]).await?;
@@ -80,7 +82,8 @@ async fn every_result_that_a_handler_got_is_stored() -> Result<()> {
         })
         .await;
     }
-    let stored = sql("select concat_ws(' ', task_id, key, result #>> '{}') from devart.task_steps")?;
+    let stored =
+        sql("select concat_ws(' ', task_id, key, result #>> '{}') from devart.task_steps")?;
     let printed = std::fs::read_to_string(printed)?;
     assert_eq!(
         BTreeSet::from_iter(printed.lines()),

@@ -57,7 +57,11 @@ async fn a_batch_saves_only_new_steps_of_held_tasks_and_waits_for_no_lock() -> R
     // The API remembers the key's owner after this request, and the next statement checks the key.
     let items = |key| json!({"items": [step(&held, key)]});
     http.post("/api/steps", items("b")).await?.expect(200);
-    sql(&db, "update devart_private.agent_api_keys set revoked_at = now()").await?;
+    sql(
+        &db,
+        "update devart_private.agent_api_keys set revoked_at = now()",
+    )
+    .await?;
     http.post("/api/steps", items("c")).await?.expect(401);
     Ok(())
 }

@@ -1218,7 +1218,10 @@ pub const MAY: &[(&str, &str)] = &[
         "read: select from devart.call_numbers('{own}')",
         "-++++--+++-",
     ),
-    ("select devart.read_steps('{own}', '{token}')", "----+--+---"),
+    (
+        "select devart.read_steps('{own}', '{token}')",
+        "----+--+---",
+    ),
     (
         "select devart.save_steps(array['{own}']::uuid[], array['{token}']::uuid[], array['new'], array['pure'], array['1'], array[0.5])",
         "----++-+---",
