@@ -87,8 +87,11 @@ class Worker:
         return [(whole - first) / (order.count * order.replays) for whole, first in pairs]
 
     def close(self) -> None:
-        """Wait for the worker to end."""
-        self._process.communicate()
+        """End the worker, which stops by itself unless an order has failed."""
+        try:
+            self._process.communicate(timeout=30)
+        except subprocess.TimeoutExpired:
+            self._process.kill()
 
     def _run(self, order: Order) -> list[float]:
         before = [used_ms([it]) for it in self._pids]

@@ -292,7 +292,7 @@ pub struct IssuerArgs {
 /// Rate limits for callers.
 #[derive(Debug, Clone, clap::Args)]
 pub struct LimitArgs {
-    /// Requests per second per user or agent.
+    /// Requests per second per user or agent, apart from an agent's steps and tool calls.
     #[arg(long, env = "API_RATE_LIMIT_PER_PRINCIPAL", default_value = "1000")]
     pub requests_per_principal: NonZeroU32,
 
