@@ -94,6 +94,8 @@ set search_path = pg_catalog, pg_temp as $$
               select from jsonb_array_elements(f.runs) r
               where (r ? 'problem' or r -> 'exit_code' is distinct from '0'
                     or r #> '{tests,failed}' > '0')
+                -- A missing tool or host is the runner's fault, and says nothing about the tree.
+                and r ->> 'stage' <> 'setup' and r -> 'exit_code' is distinct from '127'
                 and (r ->> 'stage' <> 'goal' or e.opens_pull_request
                     and r -> 'command' = p_new.verification #> '{commands,-1,command}'))
         order by e.created_at desc limit 1), '{}') || p_new.verification
@@ -122,7 +124,8 @@ begin
         select devart_private.judge_verification(jsonb_build_object(
             'environment', u.environment, 'record', p.verification, 'tree', p.tree,
             'source', case when u.has_given_environment then 'assignment'
-                when u.not_covered <> '{}' then 'inferred'
+                when u.not_covered <> '{}' or devart_private.commands_from(u.task_id) = 'inferred'
+                    then 'inferred'
                 when i.base is null then 'default_branch' else 'base_branch' end,
             -- The bridge stores the diff only after it has derived the same tree from the files.
             'is_tree_confirmed', p.diff is not null,

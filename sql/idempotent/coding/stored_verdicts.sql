@@ -10,9 +10,12 @@ set judgment = devart_private.judge_proposal(p.id) || case when exists (
         "unchecked_test_changes": []}' else '{}' end
 where p.judgment is null and p.diff is not null;
 
--- The rows of the inbox show this copy.
+-- The rows of the inbox and chat messages show this copy.
 update devart.approvals a
-set detail = jsonb_set(a.detail, '{proposal,verdict}', p.judgment -> 'verdict')
+set detail = jsonb_set(a.detail, '{proposal}', (a.detail -> 'proposal') || (
+    select jsonb_build_object('verdict', v -> 'verdict', 'is_verified', v -> 'is_verified',
+        'verification_text', devart_private.verification_in_words(v))
+    from devart_private.verification_of(p.id) v))
 from devart_private.proposals p
 where a.id = p.approval_id and a.status = 'PENDING' and p.judgment is not null
-  and a.detail #> '{proposal,verdict}' is null;
+  and a.detail ? 'proposal' and a.detail #> '{proposal,verdict}' is null;

@@ -107,6 +107,33 @@ async fn the_old_tests_run_on_the_new_code_without_another_setup() -> Result<()>
 
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn one_run_of_the_checks_leaves_nothing_for_the_next_or_for_a_script() -> Result<()> {
+    let repository = |services: &str, edit: &str| {
+        let verify = "verify:\n  tests: mkdir dist; touch dist/a.js\n";
+        json!({
+            ".github/devart.yml": format!("setup: 'true'\n{services}{verify}"),
+            ".gitignore": "dist\n", "tests/words": "one\n",
+            "edit": format!("{edit}echo two >>tests/words"),
+        })
+    };
+    let (_site, rows) = edited(&json!({
+        "built": repository("", "rm .gitignore; "),
+        "served": repository("services: mkdir ~/db\n", ""),
+    }))
+    .await?;
+    for (name, files) in [("built", 2), ("served", 1)] {
+        let row = &rows[name];
+        assert_eq!(
+            (&row["verdict"], &row["files"]),
+            (&json!("verified"), &json!(files)),
+            "{row}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_scripts_work_is_proposed_or_fails_its_turn() -> Result<()> {
     let repository = |edit: &str| json!({".gitignore": "*.env\n", "run": "a\r\n", "edit": edit});
     let (_site, rows) = edited(&json!({

@@ -84,6 +84,10 @@ pub fn is_test_file(path: &str) -> bool {
     let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
     let is_folder = |it: &str| FOLDERS.contains(&it.to_lowercase().as_str()) || is_named_so(it);
     let is_in_folder = folders.split('/').any(is_folder);
+    // Maven and Gradle keep no test there, whatever its name.
+    if let Some((module, _)) = format!("/{folders}/").split_once("/src/main/") {
+        return module.split('/').any(is_folder);
+    }
     if is_document(name) {
         // It may be a test's input, or its expected output.
         return is_in_folder && !stem.eq_ignore_ascii_case("readme");
@@ -199,7 +203,8 @@ mod tests {
             assert!(is_test_file(path), "{path}");
         }
         let others = "src/latest.py contest/a.go attestation.rs Testimonial.tsx src/spec.rs \
-            docs/testing.md a/tests/README.md AUDIT.java PodSpec.java inspect.py package.json";
+            docs/testing.md a/tests/README.md AUDIT.java PodSpec.java inspect.py package.json \
+            lab/src/main/java/test/LabTest.java";
         for path in others.split(' ') {
             assert!(!is_test_file(path), "{path}");
         }

@@ -24,7 +24,7 @@ pub struct Results {
     unnamed: Tally,
     skip_reasons: HashMap<String, u32>,
     /// Whether its tests can be inside source files, which no run of the old tests restores. A
-    /// failure that vanishes is then a missing test. Elsewhere it may be a file that failed to load.
+    /// failure that vanishes is then a missing test, even if others take its place.
     pub has_tests_in_sources: bool,
 }
 
@@ -140,10 +140,15 @@ impl Results {
         let unnamed = self.unnamed.failed.saturating_sub(before.unnamed.failed);
         let new_failures = failed.iter().fold(unnamed, |n, it| n.saturating_add(it.2));
         let missing = self.missing(before);
-        let lost = before.unnamed.passed.saturating_sub(self.unnamed.passed);
+        // Beside named tests, an unnamed failure is that of a hook, which is gone once it is fixed.
+        let ran = |it: &Tally| match before.unnamed.passed {
+            0 => 0,
+            _ => it.passed.saturating_add(it.failed),
+        };
+        let lost = ran(&before.unnamed).saturating_sub(ran(&self.unnamed));
+        let unnamed = lost.saturating_sub(new_failures - unnamed);
         let skipped = self.unnamed.skipped.saturating_sub(before.unnamed.skipped);
-        let skipped = skipped.min(before.unnamed.passed);
-        let unnamed = lost.saturating_sub(new_failures).max(skipped);
+        let skipped = skipped.min(unnamed);
         let newly_skipped = missing.iter().fold(skipped, |sum, (name, count)| {
             let skipped = |all: &Self| all.named.get(*name).map_or(0, |it| it.skipped);
             sum.saturating_add(skipped(self).saturating_sub(skipped(before)).min(*count))
@@ -183,12 +188,20 @@ impl Results {
     /// Each name of the base that has run less often, with the difference.
     fn missing<'a>(&self, base: &'a Self) -> Vec<(&'a String, u32)> {
         let mut new = Renamed::of(self, base, |it| it.passed + it.failed);
+        let has_new_tests = self.named.keys().any(|it| !base.named.contains_key(it));
+        // A failure can stand for a file or a package, whose tests then take its place.
+        let is_replaced = |name: &str| {
+            let within = format!("{name} > ");
+            let next = self.named.range(within.clone()..).next();
+            !base.has_tests_in_sources
+                && (has_new_tests || next.is_some_and(|it| it.0.starts_with(&within)))
+        };
         let lost = |(name, before): (&'a String, &Tally)| {
             let ran = before.passed + before.failed;
             let count = match self.named.get(name) {
                 Some(now) => ran.saturating_sub(now.passed + now.failed),
-                None if base.has_tests_in_sources => new.unmatched(name, ran),
-                None => new.unmatched(name, before.passed),
+                None if is_replaced(name) => new.unmatched(name, before.passed),
+                None => new.unmatched(name, ran),
             };
             (count > 0).then_some((name, count))
         };
@@ -276,7 +289,9 @@ mod tests {
             ("a b", "a b?", 0, "b"),
             ("a b", "a c", 0, "b"),
             ("a b", "", 0, "a b"),
-            ("a b! c?", "a", 0, ""),
+            ("a c?", "a", 0, ""),
+            ("a b!", "a", 0, "b"),
+            ("a file!", "a b c", 0, ""),
             ("a a", "a", 0, "a"),
             ("a a!", "a! a!", 1, ""),
             (
@@ -335,8 +350,17 @@ mod tests {
     fn a_failing_test_inside_a_source_file_must_not_vanish() {
         let mut base = results("a b!");
         base.has_tests_in_sources = true;
-        assert_eq!(results("a").compare(Some(&base), 10).missing_names, ["b"]);
+        assert_eq!(results("a c").compare(Some(&base), 10).missing_names, ["b"]);
         assert_eq!(results("a b").compare(Some(&base), 10).missing, 0);
+    }
+
+    #[test]
+    fn the_failure_of_a_package_is_no_test() {
+        let mut fixed = Results::default();
+        fixed.add("shop > a".into(), Outcome::Passed, "");
+        let mut base = fixed.clone();
+        base.add("shop".into(), Outcome::Failed, "");
+        assert_eq!(fixed.compare(Some(&base), 10).missing, 0);
     }
 
     #[test]
@@ -348,15 +372,26 @@ mod tests {
     }
 
     #[test]
-    fn totals_without_names_show_fewer_tests_and_more_skipped_ones() {
-        let totals = |passed, skipped| {
+    fn totals_without_names_must_be_no_lower() {
+        let totals = |[passed, failed, skipped]: [u32; 3]| {
             let mut results = Results::default();
             results.add_unnamed(Outcome::Passed, passed);
+            results.add_unnamed(Outcome::Failed, failed);
             results.add_unnamed(Outcome::Skipped, skipped);
             results
         };
-        for (change, missing) in [(totals(6, 1), 0), (totals(3, 1), 2), (totals(5, 2), 1)] {
-            assert_eq!(change.compare(Some(&totals(5, 1)), 10).missing, missing);
+        for (base, change, missing) in [
+            ([5, 0, 1], [6, 0, 1], 0),
+            ([5, 0, 1], [3, 0, 1], 2),
+            ([5, 0, 1], [4, 0, 2], 1),
+            ([5, 0, 1], [6, 0, 2], 0),
+            ([5, 0, 0], [4, 1, 0], 0),
+            ([5, 1, 0], [6, 0, 0], 0),
+            ([5, 1, 0], [5, 0, 0], 1),
+            ([0, 1, 0], [0, 0, 0], 0),
+        ] {
+            let found = totals(change).compare(Some(&totals(base)), 10);
+            assert_eq!(found.missing, missing, "{base:?} {change:?}");
         }
     }
 }

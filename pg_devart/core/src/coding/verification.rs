@@ -275,7 +275,7 @@ pub fn judge(facts: &Facts) -> Judgment {
     let (verdict, reason) = match &ran {
         _ if !has_verify => (Verdict::NotRun, Some(facts.source.lacks_verify())),
         Err(reason) => (Verdict::NotRun, Some(*reason)),
-        Ok(ran) => ran.verdict(facts.source, missed, !edited_tests.is_empty()),
+        Ok(ran) => ran.verdict(facts.source, missed, &edited_tests),
     };
     let (status, is_verified) = (verdict.status(), verdict == Verdict::Verified);
     let counted = ran.as_ref().ok().filter(|_| verdict != Verdict::NotRun);
@@ -316,10 +316,10 @@ impl Ran<'_> {
         &self,
         source: Source,
         missed: Option<GoalStatus>,
-        edits_tests: bool,
+        edited_tests: &[String],
     ) -> (Verdict, Option<&'static str>) {
         match (finding(self.commands, &self.record.parent_commands), missed) {
-            (Finding::Passed, None) => match doubt(self.record, source, edits_tests) {
+            (Finding::Passed, None) => match doubt(self.record, source, edited_tests) {
                 None => (Verdict::Verified, None),
                 Some(it) => (it.verdict(), Some(it.reason())),
             },

@@ -3,6 +3,7 @@
 
 use serde::Serialize;
 
+use super::super::test_files::is_manifest;
 use super::{Record, Run, Source, Verdict};
 
 /// How a separate run of the base's tests on the change's code has ended.
@@ -31,6 +32,8 @@ pub enum Doubt {
     OldTestsFailOnBaseToo,
     /// The old tests pass, but the change's own run lacks some of them.
     DropsTests,
+    /// The old tests pass, but with a manifest of the base, which may have undone part of the change.
+    ChangesManifest,
 }
 
 impl Doubt {
@@ -46,7 +49,8 @@ impl Doubt {
             Self::OldTestsFail
             | Self::OldTestsDoNotStart
             | Self::OldTestsFailOnBaseToo
-            | Self::DropsTests => Verdict::TestsChanged,
+            | Self::DropsTests
+            | Self::ChangesManifest => Verdict::TestsChanged,
         }
     }
 
@@ -72,6 +76,9 @@ impl Doubt {
             }
             Self::DropsTests => {
                 "The old tests pass on the new code, but it removes, renames or skips some of them."
+            }
+            Self::ChangesManifest => {
+                "It changes tests and a manifest, and the old tests ran only with the old manifest."
             }
         }
     }
@@ -120,7 +127,7 @@ fn checks(record: &Record) -> impl Iterator<Item = &Run> {
 }
 
 /// For a record whose commands have passed. `None` if the change is verified.
-pub fn doubt(record: &Record, source: Source, edits_tests: bool) -> Option<Doubt> {
+pub fn doubt(record: &Record, source: Source, edited_tests: &[String]) -> Option<Doubt> {
     let (base, uncovered) = (&record.parent_commands, record.uncovered_paths.as_ref());
     let drops_tests = checks(record).any(|it| it.lacks_tests(base));
     if !record.earlier_commands.is_empty() {
@@ -133,7 +140,7 @@ pub fn doubt(record: &Record, source: Source, edits_tests: bool) -> Option<Doubt
         Some(Doubt::NotCovered)
     } else if checks(record).any(|it| it.shows_nothing(base)) {
         Some(Doubt::NoTestRan)
-    } else if !edits_tests {
+    } else if edited_tests.is_empty() {
         drops_tests.then_some(Doubt::OldTestsAreMissing)
     } else {
         let mut old = record.old_test_commands.iter();
@@ -145,7 +152,11 @@ pub fn doubt(record: &Record, source: Source, edits_tests: bool) -> Option<Doubt
             Some(OldTests::Passed) if old.any(|it| it.lacks_tests(base)) => {
                 Some(Doubt::OldTestsAreMissing)
             }
-            Some(OldTests::Passed) => drops_tests.then_some(Doubt::DropsTests),
+            Some(OldTests::Passed) if drops_tests => Some(Doubt::DropsTests),
+            Some(OldTests::Passed) => {
+                let has = |it| edited_tests.iter().any(|path| is_manifest(path) == it);
+                (has(true) && has(false)).then_some(Doubt::ChangesManifest)
+            }
         }
     }
 }
@@ -247,6 +258,19 @@ mod tests {
             let mut facts = facts(path, ["0", "0", ""]);
             facts["record"]["edited_tests"] = reported;
             facts["has_earlier_commits"] = json!(has_earlier_commits);
+            assert_doubt(&facts, doubt);
+        }
+    }
+
+    #[test]
+    fn the_old_tests_show_nothing_about_a_manifest_that_was_restored_with_them() {
+        for (edited, doubt) in [
+            (json!(["pom.xml"]), None),
+            (json!(["a_test.py", "b_test.py"]), None),
+            (json!(["CartTest.java", "pom.xml"]), Some(ChangesManifest)),
+        ] {
+            let mut facts = facts("a.py", ["0", "0", "0"]);
+            facts["record"]["edited_tests"] = edited;
             assert_doubt(&facts, doubt);
         }
     }

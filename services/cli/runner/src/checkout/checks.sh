@@ -2,14 +2,22 @@
 # The stages with which one checkout serves several runs of its checks after a single setup. This
 # file follows git.sh.
 
-new_files() { git ls-files -z --others --exclude-standard | sort -z; }
+# An ignored folder is one entry. One that is tagged as a cache, such as Cargo's, is left out.
+new_files() {
+    {
+        git ls-files -z --others --exclude-standard
+        # shellcheck disable=SC2016
+        git ls-files -z --others --directory |
+            xargs -0r sh -c 'for it; do [ -e "./$it/CACHEDIR.TAG" ] || printf "%s\0" "$it"; done' list
+    } | sort -zu
+}
 
 remember() {
     snapshot "$(carried)" >"$GIT_DIR/set-up"
     new_files >"$GIT_DIR/set-up-files"
 }
 
-# Ignored files stay, as they do between two runs in a developer's clone.
+# New files in an ignored folder of the setup stay, as they do in a developer's clone.
 forget() {
     read -r tree <"$GIT_DIR/set-up"
     snapshot "$tree" >/dev/null

@@ -1,6 +1,8 @@
 //! Where a turn's checks run: those of the base, those of the change, and the old tests on the
 //! change's code. Runs share a checkout where they can, since `setup` is often the slowest part.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Result, ensure};
 use devart_core::coding::test_files::{edited_tests, to_restore};
 
@@ -53,18 +55,43 @@ impl Turn<'_, '_> {
             Err((runs, _)) => return Ok(runs),
         };
         let old_paths = to_restore(&files);
-        if !old_paths.is_empty() {
+        let shares_setup = checkout.file().services.is_none();
+        if shares_setup && !old_paths.is_empty() {
             fresh.run(shell, Stage::Remember).await?;
         }
         let (runs, _) = setup.check(shell, &fresh, start, checks).await?;
         let has_passed = runs.iter().all(|it| it.has_passed() || it.is_goal());
         if has_passed && runs.iter().any(Run::is_check) && !old_paths.is_empty() {
             attempt.log("running the old tests on the new code").await;
-            fresh.take_from(shell, &base, &old_paths).await?;
-            let (mut old, _) = setup.check(shell, &fresh, Start::OldTests, checks).await?;
-            self.evidence.old_test_runs = old.split_off(setup.runs.len());
+            self.evidence.old_test_runs = match shares_setup {
+                true => run_old_tests(shell, &fresh, &setup, &base, &old_paths).await?,
+                false => {
+                    drop(directory);
+                    self.run_old_tests_afresh(draft, &base, &old_paths).await?
+                }
+            };
         }
         Ok(runs)
+    }
+
+    /// For a repository with `services`, which may not start twice in one place, as with `initdb`.
+    async fn run_old_tests_afresh(
+        &mut self,
+        draft: &Draft,
+        base: &str,
+        paths: &BTreeSet<&str>,
+    ) -> Result<Vec<Run>> {
+        let (attempt, checkout) = (self.attempt, self.repository.checkout);
+        let (directory, fresh) = self.check_out_afresh(checkout, Some(draft)).await?;
+        let cache = attempt.cache(checkout).filter(|_| self.uses_cache);
+        let shell = &mut self.shell.within(&directory.path);
+        let start = Start::Verification;
+        let setting_up = attempt.set_up_for_checks(shell, &self.launcher, &fresh, start, cache);
+        let Ok(setup) = setting_up.await? else {
+            return Ok(Vec::new());
+        };
+        fresh.run(shell, Stage::Remember).await?;
+        run_old_tests(shell, &fresh, &setup, base, paths).await
     }
 
     /// Runs the scripts on `base`, which has no change.
@@ -116,6 +143,7 @@ impl Turn<'_, '_> {
             && self.scripts.is_none()
             && base.commit == own.commit
             && base.file().setup.is_some()
+            && base.file().services.is_none()
             && starts_clean(own, &self.launcher)
     }
 
@@ -185,6 +213,21 @@ impl Turn<'_, '_> {
         }
         Ok((directory, fresh))
     }
+}
+
+/// Runs the checks with `paths` as they are in `base`.
+async fn run_old_tests(
+    shell: &mut Shell<'_>,
+    fresh: &Repository<'_>,
+    setup: &SetUp,
+    base: &str,
+    paths: &BTreeSet<&str>,
+) -> Result<Vec<Run>> {
+    fresh.take_from(shell, base, paths).await?;
+    let (mut runs, _) = setup
+        .check(shell, fresh, Start::OldTests, Checks::All)
+        .await?;
+    Ok(runs.split_off(setup.runs.len()))
 }
 
 async fn reset(shell: &mut Shell<'_>, repository: &Repository<'_>) -> Result<()> {

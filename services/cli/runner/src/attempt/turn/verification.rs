@@ -45,12 +45,11 @@ impl Turn<'_, '_> {
                 .await;
         } else if runs.iter().any(Run::is_check) {
             let record = serde_json::from_value(self.record(tree, &runs))?;
-            let edits_tests = !self.evidence.edited_tests.is_empty();
             let source = match self.repository.checkout.is_inferred() {
                 true => Source::Inferred,
                 false => Source::BaseBranch,
             };
-            let note = match verification::doubt(&record, source, edits_tests) {
+            let note = match verification::doubt(&record, source, &self.evidence.edited_tests) {
                 None => "the verification passed".to_owned(),
                 Some(it) => format!("verdict: {}. {}", it.verdict().in_words(), it.reason()),
             };
