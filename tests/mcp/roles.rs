@@ -18,7 +18,7 @@ const CALLERS: [&str; 6] = [
 ];
 
 /// Every tool, with `+` for each of [`CALLERS`] who has it.
-const MAY: [(&str, &str); 17] = [
+const MAY: [(&str, &str); 18] = [
     ("search_knowledge", "++++++"),
     ("get_budget", "++++++"),
     ("list_tasks", "++++++"),

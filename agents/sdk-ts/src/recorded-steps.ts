@@ -34,6 +34,7 @@ export class RecordedSteps {
     for (let pages = 0; pages < MAX_PAGES; pages++) {
       const page = await this.lease.send<Api["RecordedSteps"]>("recorded-steps", { cursor });
       for (const step of page.items) this.#steps.set(step.key, step.is_replayable ? step : undefined);
+      this.lease.unbegunSteps.confirmLease();
       cursor = page.next_cursor;
       if (!cursor) return true;
     }

@@ -68,6 +68,7 @@ export async function refuseRepeated(lease: Lease, key: string): Promise<never> 
 async function send(lease: Lease, body: { repeated?: string }): Promise<void> {
   const { naming, has_steps } = await lease.persist<Api["StepNaming"]>("step-names", body);
   if (naming === "waiting") lease.leave("a user to see what ran before a repeated name");
+  lease.unbegunSteps.confirmLease();
   lease.recordedSteps ??= new RecordedSteps(lease, has_steps);
   lease.hasUniqueNames = naming === "unique";
 }

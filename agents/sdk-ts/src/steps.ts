@@ -166,6 +166,7 @@ export class Steps {
       const result = recordStepResult(value, classes);
       const isSaved = await this.lease.unbegunSteps.save(name, result);
       if (!isSaved) await this.lease.persist(route(name, "complete"), { result });
+      this.lease.unbegunSteps.confirmLease();
       return result;
     } catch (error) {
       if (!(error instanceof TypeError || error instanceof RangeError || hasStatus(error, 400, 413, 422))) throw error;

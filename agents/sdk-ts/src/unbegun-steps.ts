@@ -25,12 +25,19 @@ const batchesByApi = new WeakMap<Transport, Batches<Finished>>();
 export class UnbegunSteps {
   readonly #steps = new Map<string, Step>();
   #requests = 0;
+  #confirmed = -Infinity;
 
   constructor(private readonly lease: Lease) {}
 
-  /** Notes a step that is about to run, unless a request that may end the lease is under way. */
+  /** Notes that the API has just accepted a request under the lease. */
+  confirmLease(): void {
+    this.#confirmed = performance.now();
+  }
+
+  /** Notes a step that is about to run, unless the lease may have ended or be about to. */
   add(key: string, effect: Api["StepEffect"]): boolean {
-    if (this.#requests > 0) return false;
+    if (this.#requests > 0 || performance.now() - this.#confirmed > SHOW_AFTER_MS) return false;
+    if (!key.isWellFormed()) return false;
     const timer = setTimeout(() => void this.#begin(key, {}).catch(() => undefined), SHOW_AFTER_MS);
     this.#steps.set(key, { effect, started: performance.now(), timer, request: Promise.resolve() });
     return true;
@@ -60,7 +67,7 @@ export class UnbegunSteps {
   }
 
   /** Rejects only if the API does not respond. */
-  #begin(key: string, options: RequestOptions): Promise<boolean> {
+  async #begin(key: string, options: RequestOptions): Promise<boolean> {
     const { api, task, signal } = this.lease;
     const path = `/api/tasks/${task.task_id}/steps/${encodeURIComponent(key)}/begin`;
     return this.#inTurn(key, async ({ effect }) => {

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pickle
+import time
 import uuid
 from collections import Counter
 from collections.abc import Callable
@@ -87,6 +89,31 @@ def test_a_result_is_not_returned_after_the_lease_is_lost(
     with pytest.raises(LeaseLost):
         client.step("a", effect="pure", task=task)(lambda: admin.cancel(task.id))
     assert "DONE" not in {status for status, _ in steps(admin, task.id).values()}
+
+
+def test_no_step_starts_in_a_task_that_was_cancelled_between_two_steps(
+    admin: Admin, agent: Agent, client: Client
+) -> None:
+    admin.create_task(agent)
+    [task], published = client.claim(), []
+    client.step("draft", effect="pure", task=task)(int)
+    admin.cancel(task.id)
+    time.sleep(0.3)
+    with pytest.raises(LeaseLost):
+        client.step("publish", effect="idempotent", task=task)(lambda: published.append(1))
+    assert published == []
+
+
+@pytest.mark.usefixtures("requests")
+def test_a_step_that_a_copy_of_the_task_has_saved_is_replayed(
+    admin: Admin, agent: Agent, client: Client
+) -> None:
+    admin.create_task(agent)
+    [task] = client.claim()
+    client.step("first", effect="pure", task=task)(int)
+    copy = pickle.loads(pickle.dumps(task))
+    client.step("item", effect="pure", task=copy)(lambda: "copy")
+    assert client.step("item", effect="pure", task=task)(lambda: "again") == "copy"
 
 
 @pytest.mark.parametrize("loses_request", [False, True])

@@ -92,23 +92,8 @@ begin
 end
 $$;
 
--- Whether policies need to know of a replay (replay/reached_calls.sql): that of a step with tool
--- calls, or of the wait that ended the previous attempt.
-create or replace function devart_private.is_replay_noted(p_step devart.task_steps, p_attempt int)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
-begin
-    return p_step.attempt < p_attempt and exists (
-        select from devart.tool_calls c
-        where c.task_id = p_step.task_id and case p_step.effect
-            when 'wait' then p_step.attempt = p_attempt - 1
-            else p_step.key = any (c.nested_in)
-                or c.created_at between p_step.started_at and p_step.finished_at end);
-end
-$$;
-
--- Records a replay that policies need to know of. Any replay prolongs wait_for_replays.
+-- Records a replay that policies need to know of (replay/reached_calls.sql): that of a step with
+-- tool calls, or of the wait that ended the previous attempt. Any replay prolongs wait_for_replays.
 create or replace function devart_private.note_replayed_step(
     p_task_id uuid, p_key text, p_attempt int
 )
@@ -118,7 +103,12 @@ set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 a
 begin
     insert into devart_private.replayed_steps (task_id, key, attempt)
     select s.task_id, s.key, p_attempt from devart.task_steps s
-    where s.task_id = p_task_id and s.key = p_key and devart_private.is_replay_noted(s, p_attempt)
+    where s.task_id = p_task_id and s.key = p_key and s.attempt < p_attempt and exists (
+        select from devart.tool_calls c
+        where c.task_id = p_task_id and case s.effect
+            when 'wait' then s.attempt = p_attempt - 1
+            else s.key = any (c.nested_in) or c.created_at between s.started_at and s.finished_at
+            end)
     on conflict do nothing;
     update devart_private.replay_attempts a set step_replayed_at = clock_timestamp()
     where a.task_id = p_task_id and a.attempt = p_attempt and a.delayed_calls is not null;
@@ -138,11 +128,15 @@ set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_variable
 declare
-    v_attempt constant int := devart_private.lock_lease(task_id, lease_token);
+    v_call_times tstzmultirange;
 begin
+    perform devart_private.lock_lease(task_id, lease_token);
     if coalesce(max_steps, 0) not between 1 and 1000 then
         perform devart_private.refuse_argument('max_steps', 'must be from 1 to 1000');
     end if;
+    -- The calls and chunks are read once. A search for each step would take quadratic time.
+    select range_agg(tstzrange(c.created_at, c.created_at, '[]')) into v_call_times
+    from devart.tool_calls c where c.task_id = task_id;
     return query
     select s.key, r.is_replayable, case when r.is_replayable then
             case when s.result_json::jsonb = s.result then s.result_json else s.result::json end
@@ -152,10 +146,13 @@ begin
             when s.status <> 'DONE' or s.effect = 'wait' or s.trust = 'external' then false
             when pg_column_size(s.result) > 8192 then false
             when octet_length(coalesce(s.result_json::text, s.result::text)) > 8192 then false
-            when exists (select from devart.tool_calls c where c.task_id = task_id)
-                and devart_private.is_replay_noted(s, v_attempt) then false
-            when exists (select from devart_private.streams o where o.task_id = task_id)
-                and devart_private.has_streamed(task_id, s.key) then false
+            when v_call_times && tstzrange(least(s.started_at, s.finished_at), s.finished_at, '[]')
+                then false
+            when s.key in (
+                select unnest(c.nested_in) from devart.tool_calls c where c.task_id = task_id
+                union
+                select jsonb_array_elements_text(c.scopes)
+                from devart_private.stream_chunks c where c.task_id = task_id) then false
             else true end
         offset 0) r (is_replayable)
     where s.task_id = task_id and s.key > coalesce(after_key, '')

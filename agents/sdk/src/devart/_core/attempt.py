@@ -8,6 +8,7 @@ import itertools
 import os
 import threading
 import time
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from typing import Any
@@ -16,6 +17,10 @@ from devart._core.step_names import StepNames
 
 _enclosing: ContextVar[tuple[Work, ...]] = ContextVar("devart_enclosing", default=())
 _handled: set[Attempt] = set()
+# Holds the time of this process's latest fork.
+_forked: deque[float] = deque([0.0], maxlen=1)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=lambda: _forked.append(time.time()))
 
 
 class _Numbering:
@@ -42,6 +47,8 @@ class Attempt(_Numbering):
         waits: whether the task has started to wait.
         gateway_key: this attempt's key, once it was requested.
         has_task_token: whether a token for the task was requested.
+        was_pickled: whether another process may have a copy of it.
+        lease_confirmed: when the API last accepted a request about steps, from `time.monotonic`.
         is_reporting: whether the request that ends it is under way.
         missed_heartbeat: whether a heartbeat failed during it.
         running: the steps and tool calls that are starting or running, and have not yielded.
@@ -68,6 +75,8 @@ class Attempt(_Numbering):
         self.waits = False
         self.gateway_key: str | None = None
         self.has_task_token = False
+        self.was_pickled = False
+        self.lease_confirmed = 0.0
         self.is_reporting = False
         self.missed_heartbeat = False
         self.running: set[Work] = set()
@@ -111,8 +120,9 @@ class Attempt(_Numbering):
             self.is_reporting = False
 
     def is_seen_elsewhere(self) -> bool:
-        """Return whether a step may lead to requests for the task that this SDK does not send."""
-        return bool(self.gateway_key or self.has_task_token or self.files)
+        """Return whether there may be requests for the task that this process does not send."""
+        is_shared = self.was_pickled or _forked[0] >= self.started
+        return bool(is_shared or self.gateway_key or self.has_task_token or self.files)
 
     def note_reported(self) -> None:
         """End an attempt that has no handler, because its task has left the agent."""
@@ -161,6 +171,7 @@ class Attempt(_Numbering):
         return self
 
     def __reduce__(self) -> tuple[type[Attempt], tuple[()], dict[str, None]]:
+        self.was_pickled = True
         return Attempt, (), {"process_id": None}
 
 

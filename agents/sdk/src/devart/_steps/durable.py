@@ -6,6 +6,7 @@ import contextlib
 import hashlib
 import math
 import os
+import time
 import uuid
 from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
@@ -288,8 +289,6 @@ class Durable(Calls):
             body["hold_id"] = hold_id
             body["amount_usd"] = exact_usd("amount_usd", amount_usd)
         path, read = _step_path(task, key, "complete"), _settlement if hold_id else _nothing
-        if hold_id is None and self._save_unbegun(task, key, body):
-            return None
 
         def send(units: Units | None) -> Settlement | None:
             sent = body if hold_id is None else {**body, "usage": units}
@@ -304,7 +303,10 @@ class Durable(Calls):
                     if task.lease_lost.wait(delay_seconds(4)):
                         raise
 
-        return at_known_prices(send, usage)
+        is_saved = hold_id is None and self._save_unbegun(task, key, body)
+        settlement = None if is_saved else at_known_prices(send, usage)
+        task.attempt_state.lease_confirmed = time.monotonic()
+        return settlement
 
     def _save_unbegun(self, task: Task[Any], key: str, body: Mapping[str, Any]) -> bool:
         self._flush_before("/complete", body)
@@ -369,6 +371,7 @@ def _send_naming(client: Calls, task: Task[Any], body: Mapping[str, str]) -> Non
     if response.get("naming") == "waiting":
         _leave(task, "for a user to see what ran before a repeated name")
     attempt = task.attempt_state
+    attempt.lease_confirmed = time.monotonic()
     # The test harness does not say, since it must see each step begin.
     if "has_steps" in response and attempt.recorded_steps is None:
         attempt.recorded_steps = RecordedSteps(has_steps=response["has_steps"] is not False)

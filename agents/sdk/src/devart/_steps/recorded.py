@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+import time
 from collections.abc import Mapping
 from typing import Any
 
@@ -40,6 +41,7 @@ class RecordedSteps:
             self._permits.update(permits)
             if cursor is None:
                 break
+        task.attempt_state.lease_confirmed = time.monotonic()
         self._is_read, self._is_complete = True, cursor is None
 
 

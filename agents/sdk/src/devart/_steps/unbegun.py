@@ -33,7 +33,8 @@ class _Step:
         self.effect = effect
         self.begin = begin
         self.started = time.monotonic()
-        self.lock = threading.Lock()
+        # Reentrant, since a signal handler may send a request.
+        self.lock = threading.RLock()
 
 
 class _UnbegunSteps:
@@ -54,10 +55,12 @@ class _UnbegunSteps:
     def add(
         self, task: Task[Any], key: str, effect: str, begin: Callable[[Patience], object]
     ) -> bool:
-        """Note a step that is about to run, unless a request that may end its lease is under way.
+        """Note a step that is about to run, unless its lease may have ended or be about to.
 
         `begin` tells the API of the step.
         """
+        if time.monotonic() - task.attempt_state.lease_confirmed > _SHOW_AFTER_SECONDS:
+            return False
         with self._lock:
             if task.lease_token in self._requests:
                 return False
@@ -105,7 +108,7 @@ class _UnbegunSteps:
         with step.lock:
             if name not in self._steps or not batches.submit(item, lambda it: _send(call, it)):
                 return False
-            del self._steps[name]
+            self._steps.pop(name, None)
             return True
 
     def _begin(self, name: tuple[str, str], step: _Step, patience: Patience) -> None:
@@ -119,7 +122,7 @@ class _UnbegunSteps:
                 if isinstance(error, DevartError) and may_pass(error):
                     raise
                 _log.info("could not begin step %s: %s", name[1], error)
-            del self._steps[name]
+            self._steps.pop(name, None)
 
     def _watch(self) -> None:
         while True:

@@ -5,7 +5,6 @@ use devart_api_base::model::Validate;
 use devart_api_base::model::scalar::Usd;
 use devart_api_base::model::step::StepEffect;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use serde_json::value::RawValue;
 use sqlx::FromRow;
 use sqlx::types::Json;
