@@ -9109,6 +9109,21 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1441_lapsed_roles.sql', 'b078f222e077ba4c0f1fba1da10bf1ea034b19a5171a7461b4ec6848062bdd59');
 commit;
 
+-- ---- sql/incremental/1460_verdicts.sql ----
+
+begin;
+-- A proposal's verdict is decided once, so that a later release's rules cannot rewrite its history.
+
+set local role devart_owner;
+
+alter table devart_private.proposals
+    -- The core's Judgment. It is null until the bridge has derived the diff.
+    -- stored_verdicts.sql fills it in for the proposals of earlier releases.
+    add column judgment jsonb;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1460_verdicts.sql', '6b2301a9b0006e4112faf856d5e63cbfb20f18d30deb082f2174436d716f19ff');
+commit;
+
 -- ---- sql/incremental/1300_obsolete.drops.sql ----
 
 begin;
@@ -19520,8 +19535,8 @@ begin
 end
 $$;
 
--- Records a replay that policies need to know of (replay/reached_calls.sql): of a step with tool
--- calls, or of the wait that ended the previous attempt. Any replay prolongs wait_for_replays.
+-- Records a replay that policies need to know of (replay/reached_calls.sql): that of a step with
+-- tool calls, or of the wait that ended the previous attempt. Any replay prolongs wait_for_replays.
 create or replace function devart_private.note_replayed_step(
     p_task_id uuid, p_key text, p_attempt int
 )
@@ -19533,12 +19548,59 @@ begin
     select s.task_id, s.key, p_attempt from devart.task_steps s
     where s.task_id = p_task_id and s.key = p_key and s.attempt < p_attempt and exists (
         select from devart.tool_calls c
-        where c.task_id = p_task_id and case s.effect when 'wait' then s.attempt = p_attempt - 1
-            else p_key = any (c.nested_in) or c.created_at between s.started_at and s.finished_at
-        end)
+        where c.task_id = p_task_id and case s.effect
+            when 'wait' then s.attempt = p_attempt - 1
+            else s.key = any (c.nested_in) or c.created_at between s.started_at and s.finished_at
+            end)
     on conflict do nothing;
     update devart_private.replay_attempts a set step_replayed_at = clock_timestamp()
     where a.task_id = p_task_id and a.attempt = p_attempt and a.delayed_calls is not null;
+end
+$$;
+
+-- Returns the task's steps and waits whose keys follow after_key, for an attempt that replays them.
+-- is_replayable says that the attempt may use result without calling begin_step: the step is done,
+-- its result has at most 8 KiB, and its replay has no other consequence. The steps of tool calls
+-- are left out. Errors: those of lock_lease, 22023.
+create or replace function devart.read_steps(
+    task_id uuid, lease_token uuid, after_key text default '', max_steps int default 1000
+)
+returns table (key text, is_replayable boolean, result json, tries int, cost_usd numeric)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_call_times tstzmultirange;
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    if coalesce(max_steps, 0) not between 1 and 1000 then
+        perform devart_private.refuse_argument('max_steps', 'must be from 1 to 1000');
+    end if;
+    -- The calls and chunks are read once. A search for each step would take quadratic time.
+    select range_agg(tstzrange(c.created_at, c.created_at, '[]')) into v_call_times
+    from devart.tool_calls c where c.task_id = task_id;
+    return query
+    select s.key, r.is_replayable, case when r.is_replayable then
+            case when s.result_json::jsonb = s.result then s.result_json else s.result::json end
+        end, s.tries, s.cost_usd
+    from devart.task_steps s, lateral (
+        select case
+            when s.status <> 'DONE' or s.effect = 'wait' or s.trust = 'external' then false
+            when pg_column_size(s.result) > 8192 then false
+            when octet_length(coalesce(s.result_json::text, s.result::text)) > 8192 then false
+            when v_call_times && tstzrange(least(s.started_at, s.finished_at), s.finished_at, '[]')
+                then false
+            when s.key in (
+                select unnest(c.nested_in) from devart.tool_calls c where c.task_id = task_id
+                union
+                select jsonb_array_elements_text(c.scopes)
+                from devart_private.stream_chunks c where c.task_id = task_id) then false
+            else true end
+        offset 0) r (is_replayable)
+    where s.task_id = task_id and s.key > coalesce(after_key, '')
+      and s.key !~ '^tool:.*:[0-9a-f]{32}:[0-9]+$'
+    order by s.key limit max_steps;
 end
 $$;
 reset role;
@@ -38539,10 +38601,56 @@ begin
 end
 $$;
 
+-- Locks an approval after its task, for that task's agent or an operator. Errors: P0002, 42501.
+create or replace function devart_private.lock_own_approval(p_approval_id uuid)
+returns devart.approvals language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+begin
+    perform from devart.tasks t
+    where t.id = (select a.subject_id from devart.approvals a where a.id = p_approval_id)
+      and devart_private.in_project(t.project_id)
+    for no key update;
+    select a.* into v_approval from devart.approvals a
+    where a.id = p_approval_id and devart_private.in_project(a.project_id)
+    for update;
+    if not found then
+        perform devart_private.refuse_argument(
+            'approval_id', format('No approval has the id %s.', p_approval_id), 'P0002');
+    end if;
+    if devart_private.is_api_caller()
+       and not devart.is_my_task_in_progress(v_approval.subject_id) then
+        raise exception 'only the agent that works on the task may use its approval'
+            using errcode = '42501';
+    end if;
+    return v_approval;
+end
+$$;
+
+-- Records that the action of a used approval has succeeded, so that later attempts skip it without
+-- a question. It can be repeated. Only the task's agent and operators may call it.
+-- Errors: P0002 no such approval, 42501, 55000 it was not used.
+create or replace function devart.finish_approval(approval_id uuid)
+returns devart.approvals language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals := devart_private.lock_own_approval(approval_id);
+begin
+    if v_approval.consumed_at is null then
+        perform devart_private.refuse_argument(
+            'approval_id', 'The approval has not been used. Use it before its action.', '55000');
+    end if;
+    update devart.approvals a set detail = coalesce(a.detail, '{}') || '{"completed": true}'
+    where a.id = v_approval.id
+    returning a.* into v_approval;
+    return v_approval;
+end
+$$;
+
 -- Marks an approval as used, just before its action. digest is the SHA-256 of the bytes that are
--- about to be sent or run, not of those that were requested. completes says that the action is done
--- once this call commits, as when both are in one transaction. Nobody is then asked about it after
--- a failed attempt. Only the task's agent and operators may call it.
+-- about to be sent or run, not of those that were requested. completes also finishes it, for an
+-- action that is done once this call commits. Only the task's agent and operators may call it.
 -- Errors: P0002 no such approval, 42501, 55000 it is not approved, is for another action, was
 -- already used, has expired or lost its votes, a precondition is false, or the work is stopped.
 create or replace function devart.consume_approval(
@@ -38551,28 +38659,9 @@ create or replace function devart.consume_approval(
 returns devart.approvals language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_approval devart.approvals;
-    v_agent_id uuid;
+    v_approval devart.approvals := devart_private.lock_own_approval(approval_id);
     v_objection text;
 begin
-    select t.agent_id into v_agent_id from devart.tasks t
-    where t.id = (
-        select a.subject_id from devart.approvals a where a.id = consume_approval.approval_id)
-      and devart_private.in_project(t.project_id)
-    for no key update;
-    select a.* into v_approval from devart.approvals a
-    where a.id = consume_approval.approval_id and devart_private.in_project(a.project_id)
-    for update;
-    if not found then
-        perform devart_private.refuse_argument(
-            'approval_id',
-            format('No approval has the id %s.', consume_approval.approval_id), 'P0002');
-    end if;
-    if devart_private.is_api_caller()
-       and not devart.is_my_task_in_progress(v_approval.subject_id) then
-        raise exception 'only the agent that works on the task may use its approval'
-            using errcode = '42501';
-    end if;
     perform devart_private.require_same_by_now(
         'select devart_private.objection_to_use(a, a.digest) from devart.approvals a
          where a.id = $1', v_approval.id);
@@ -38580,7 +38669,9 @@ begin
     if v_objection is not null then
         perform devart_private.refuse_argument('approval_id', v_objection, '55000');
     end if;
-    perform devart_private.begin_action(v_agent_id, v_approval.subject_id);
+    perform devart_private.begin_action(
+        (select t.agent_id from devart.tasks t where t.id = v_approval.subject_id),
+        v_approval.subject_id);
     update devart.approvals a
     set consumed_at = clock_timestamp(), consumed_by = devart_private.actor(),
         detail = case when consume_approval.completes
@@ -40525,10 +40616,8 @@ begin
     elsif p_approval.detail ? 'proposal_id' then
         return (
             select format('%s (+%s -%s%s%s%s)', t.title, p.arguments -> 'added_lines',
-                p.arguments -> 'deleted_lines', ', verification '
-                    || case when p_approval.detail #> '{proposal,is_flaky}' = 'true' then 'flaky'
-                        else nullif(
-                            p_approval.detail #>> '{proposal,verification}', 'not_verified') end,
+                p.arguments -> 'deleted_lines',
+                ', verdict: ' || replace(p.judgment ->> 'verdict', '_', ' '),
                 case when p_approval.detail #> '{proposal,edited_tests}' > '0'
                     then ', edits tests' end,
                 ', goal ' || replace(p_approval.detail #>> '{proposal,goal}', '_', ' '))
@@ -40935,22 +41024,15 @@ begin;
 -- again, approvers decide whether it took effect (see approval_answers.sql). The question is a
 -- request for the same action, whose detail.unfinished_use has the id of the used approval.
 
--- Whether there is evidence that the agent got past the action of a used approval: the use itself
--- completed it, or its attempt still runs, or the agent ended that attempt with a wait of its own.
--- A wait for budget, a step or a tool call can interrupt the action, so it is no evidence.
+-- Whether the agent has reported the end of a used approval's action, or its attempt still runs.
+-- That the attempt went on is no evidence, since its code may have caught the action's error.
 create or replace function devart_private.is_use_finished(p_used devart.approvals)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(p_used.detail ? 'completed', false) or coalesce((
-        select e.to_status = 'WAITING' or e.to_status = 'AWAITING_APPROVAL' and (
-            select a.id <> p_used.id and a.action is not null
-                and coalesce(a.detail, '{}') - '{completed,unfinished_use}'::text[] = '{}'
-            from devart.approvals a
-            where a.subject_id = e.task_id and a.created_at <= e.at order by a.id desc limit 1)
-        from devart.task_events e
+    select coalesce(p_used.detail ? 'completed', false) or not exists (
+        select from devart.task_events e
         where e.task_id = p_used.subject_id and e.at >= p_used.consumed_at
-          and e.from_status = 'IN_PROGRESS'
-        order by e.id limit 1), true)
+          and e.from_status = 'IN_PROGRESS')
 $$;
 
 -- The approval with which the task last began this action, if the outcome is unknown. A sandbox
@@ -41002,7 +41084,9 @@ set search_path = pg_catalog, pg_temp as $$
                 where u.id = (p_approval.detail ->> 'unfinished_use')::uuid))
             || devart_private.evidence_line('Last error', (
                 select left(split_part(t.last_error, e'\n', 1), 300)
-                from devart.tasks t where t.id = p_approval.subject_id)))
+                from devart.tasks t where t.id = p_approval.subject_id))
+            || devart_private.evidence_line('Cause',
+                'The agent did not call finish_approval after the action.'))
 $$;
 
 create or replace function devart_private.approval_rejected_use(
@@ -42051,7 +42135,6 @@ $$;
 --             parallel calls may still be replayed
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
 --   other_files  only if patient: it was recorded with other files, so let parallel calls go first
--- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
 -- Errors: those of begin_step.
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
@@ -42066,7 +42149,8 @@ returns table (
     task_occurrence int, streamed boolean, denied boolean, by_code boolean
 )
 language plpgsql security definer
-set search_path = pg_catalog, pg_temp set jit = off as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_variable
 declare
     v_call devart.tool_calls;
@@ -45951,6 +46035,9 @@ declare
     v_related uuid[] := devart_private.lock_related_tasks(p_task_id);
     v_run devart.tool_calls;
 begin
+    if v_related = '{}' then
+        return;
+    end if;
     for v_run in
         select c.* from devart.tool_calls c
         where c.task_id = any (v_related) and c.effect = 'once' and c.replay_of is null
@@ -47569,7 +47656,7 @@ begin
     for v_old.server, v_old.tool in
         select distinct c.server, c.tool from devart.tool_calls c
         where c.task_id = p_call.task_id and c.attempt < p_call.attempt and c.effect = 'once'
-          and devart_private.tool_name(c) <> devart_private.tool_name(p_call)
+          and (c.server, c.tool) is distinct from (p_call.server, p_call.tool)
           and p_call.asked_by is not null
     loop
         return query
@@ -47673,14 +47760,18 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_own devart_private.conversation_turns := devart_private.turn_of_task(p_call.task_id);
     v_turn record;
-    v_ids uuid[] := array(
+    v_ids uuid[];
+begin
+    if v_own.task_id is null then
+        return;
+    end if;
+    v_ids := array(
         select e.task_id from devart_private.conversation_turns e
         where e.key_id = v_own.key_id and e.replaced_by <= v_own.turn and not v_own.is_copy
         union all
         select e.task_id from devart_private.conversation_turns e
         where e.key_id = v_own.key_id and not e.is_copy and e.turn > v_own.turn
           and not v_own.is_copy);
-begin
     for v_turn in
         select e.task_id, (select t.status from devart.tasks t where t.id = e.task_id)
         from devart_private.conversation_turns e
@@ -47724,7 +47815,7 @@ begin
     for v_old.server, v_old.tool in
         select c.server, c.tool from devart.tool_calls c
         where c.task_id = p_call.task_id and c.effect = 'once'
-          and devart_private.tool_name(c) <> devart_private.tool_name(p_call)
+          and (c.server, c.tool) is distinct from (p_call.server, p_call.tool)
         group by c.server, c.tool having max(c.attempt) < p_call.attempt
     loop
         exit when devart_private.times_requested(p_call) is distinct from 0;
@@ -47745,23 +47836,37 @@ $$;
 -- p_options is as for decide_tool_call. If the customer confirms the tool, earlier turns are
 -- mentioned in the confirmation instead.
 create or replace function devart_private.suspect_runs(p_call devart.tool_calls, p_options jsonb)
-returns table (id uuid, reason text) language sql stable
+returns table (id uuid, reason text) language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_column
+declare
+    v_has_failure boolean;
+    v_has_other_attempt boolean;
+begin
+    -- These spare most calls the searches that cannot find anything.
+    select bool_or(c.outcome in ('failed', 'unknown')), bool_or(c.attempt <> p_call.attempt)
+    into v_has_failure, v_has_other_attempt
+    from devart.tool_calls c where c.task_id = p_call.task_id;
+    return query
     select distinct on (s.id) s.id, s.reason from (
         select r, 'failed', 1 from devart_private.failed_runs(p_call) r
-        where not devart_private.is_settled(p_call, r)
+        where v_has_failure and not devart_private.is_settled(p_call, r)
         union all
         select r, null, 4 from unnest(devart_private.repeated_runs(p_call, p_options)) r
+        where v_has_other_attempt
         union all
         -- If a response names the tool, the rules for a model's calls take precedence.
         select r, 'by_code',
             case (select devart_private.times_requested(p_call)) when 0 then 3 else 5 end
         from devart_private.runs_repeated_by_code(p_call, p_options) r
+        where v_has_other_attempt
         union all
         select r, 'restarted', 6
         from devart_private.runs_of_other_conversations(p_call, p_options) r
+        where p_call.asked_by is not null
         union all
         select r, 'renamed', 6 from devart_private.runs_under_other_names(p_call, p_options) r
+        where v_has_other_attempt
         union all
         select r, 'earlier_turn', 7 from devart_private.runs_of_earlier_turns(p_call) r
         where not p_options ? 'approver' and not devart_private.is_settled(p_call, r)
@@ -47773,8 +47878,10 @@ set search_path = pg_catalog, pg_temp as $$
           and not devart_private.is_settled(p_call, c.id)
         union all
         select r, 'by_code', 9 from devart_private.runs_renamed_in_code(p_call, p_options) r
+        where v_has_other_attempt
     ) s (id, reason, rank)
-    order by s.id, s.rank
+    order by s.id, s.rank;
+end
 $$;
 reset role;
 commit;
@@ -48156,7 +48263,8 @@ create or replace function devart.use_unique_names(
     task_id uuid, lease_token uuid, repeated text default null
 )
 returns text language plpgsql security definer
-set search_path = pg_catalog, pg_temp set jit = off as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_variable
 declare
     v_attempt constant int := devart_private.lock_lease(task_id, lease_token);
@@ -63880,7 +63988,7 @@ commit;
 -- ---- sql/idempotent/coding/proposal_verification.sql ----
 
 begin;
--- A runner's record of the commands that it ran on a proposed tree, and the status that follows.
+-- A runner's record of the commands that it ran on a proposed tree, and the verdict that follows.
 
 -- An error names a member of `changes` by itself, as check_changes does. Errors: 22023.
 create or replace function devart_private.check_proposed_json(
@@ -63936,6 +64044,8 @@ declare
         "additionalProperties": false, "properties": {
             "tree": {"type": "string", "pattern": "^[0-9a-f]{40}$"},
             "repairs": {"type": "integer", "minimum": 0, "maximum": 1000},
+            "edited_tests": {"type": "array", "maxItems": 500, "items": {"type": "string"}},
+            "uncovered_paths": {"type": "array", "maxItems": 500, "items": {"type": "string"}},
             "repaired_paths": {"type": "array", "maxItems": 500, "items": {"type": "string"}}}}';
 begin
     if coalesce(p_record, 'null') = 'null' then
@@ -63947,6 +64057,7 @@ begin
     v_schema['properties']['commands'] := v_runs;
     v_schema['properties']['parent_commands'] := v_runs;
     v_schema['properties']['earlier_commands'] := v_runs;
+    v_schema['properties']['old_test_commands'] := v_runs;
     p_record := jsonb_strip_nulls(p_record);
     perform devart_private.check_proposed_json('verification', p_record, v_schema)
     where p_record <> '{"skipped": "no_sandbox"}';
@@ -63955,7 +64066,8 @@ end
 $$;
 
 -- Adds the failure of an earlier turn on the same tree to a record that has none. Otherwise a mere
--- question about a flaky change would verify it. The files with whole outputs are that turn's.
+-- question about a flaky change, or a redo, would verify it. The files with whole outputs are that
+-- turn's.
 create or replace function devart_private.with_earlier_failure(p_new devart_private.proposals)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -63968,11 +64080,14 @@ set search_path = pg_catalog, pg_temp as $$
         join devart_private.proposals e on e.task_id = u.task_id,
             coalesce(e.verification -> 'earlier_commands', e.verification -> 'commands') f (runs)
         where own.task_id = p_new.task_id and p_new.verification ? 'commands'
-          and e.tree = p_new.tree and e.files = p_new.files and exists (
+          and e.tree = p_new.tree and exists (
               select from jsonb_array_elements(f.runs) r
               where (r ? 'problem' or r -> 'exit_code' is distinct from '0'
                     or r #> '{tests,failed}' > '0')
-                and (r ->> 'stage' <> 'goal' or e.opens_pull_request))
+                -- A missing tool or host is the runner's fault, and says nothing about the tree.
+                and r ->> 'stage' <> 'setup' and r -> 'exit_code' is distinct from '127'
+                and (r ->> 'stage' <> 'goal' or e.opens_pull_request
+                    and r -> 'command' = p_new.verification #> '{commands,-1,command}'))
         order by e.created_at desc limit 1), '{}') || p_new.verification
 $$;
 
@@ -63990,8 +64105,8 @@ begin
 end
 $$;
 
--- The Verdict of pg_devart/core/src/coding/verification.rs.
-create or replace function devart_private.verdict_of_proposal(p_id uuid)
+-- The Judgment of pg_devart/core/src/coding/verification.rs.
+create or replace function devart_private.judge_proposal(p_id uuid)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -63999,35 +64114,46 @@ begin
         select devart_private.judge_verification(jsonb_build_object(
             'environment', u.environment, 'record', p.verification, 'tree', p.tree,
             'source', case when u.has_given_environment then 'assignment'
-                when u.not_covered <> '{}' then 'inferred'
+                when u.not_covered <> '{}' or devart_private.commands_from(u.task_id) = 'inferred'
+                    then 'inferred'
                 when i.base is null then 'default_branch' else 'base_branch' end,
             -- The bridge stores the diff only after it has derived the same tree from the files.
             'is_tree_confirmed', p.diff is not null,
             'changes_only_title', p.files = '[]' and p.merge_commit is null,
-            'edited_paths', array(
-                select coalesce(f.previous_path, f.path)
-                from jsonb_to_recordset(p.diff) f (path text, previous_path text, status text)
-                where f.status <> 'added'),
-            'added_paths', jsonb_path_query_array(
-                coalesce(p.diff, '[]'), '$[*] ? (@.status == "added").path'),
-            'removed_paths', array(
-                select coalesce(f.previous_path, f.path)
+            'has_earlier_commits', b.has_earlier_commits,
+            'files', array(
+                select jsonb_build_object('path', c.path, 'is_new', c.is_new,
+                    'edits_test_settings', f.edits_test_settings is true)
                 from devart_private.coding_turns o
                 join devart_private.proposals e on e.task_id = o.task_id,
-                    jsonb_to_recordset(e.diff) f (path text, previous_path text, status text)
-                where o.issue_id = u.issue_id and f.status in ('deleted', 'renamed')
-                  and (e.id = p.id
-                    or e.state = 'published' and e.created_at < p.created_at
-                        and u.runs_script is not true)),
-            'edited_manifests', jsonb_path_query_array(
-                coalesce(p.diff, '[]'), '$[*] ? (@.edits_test_settings == true).path'),
+                    jsonb_to_recordset(e.diff)
+                        f (path text, previous_path text, status text, edits_test_settings boolean),
+                    lateral (values (f.path, f.status in ('added', 'renamed') is true),
+                        (f.previous_path, false)) c (path, is_new)
+                where o.issue_id = u.issue_id and c.path is not null and (e.id = p.id
+                    or b.has_earlier_commits and e.state = 'published'
+                        and e.created_at < p.created_at)),
             'goal', (
                 select jsonb_build_object(
                     'command', g -> 'goal', 'is_required', p.opens_pull_request or u.kind = 'redo')
                 from devart_private.instructions_of_turn(u) g where g ? 'goal')))
         from devart_private.proposals p join devart_private.coding_turns u on u.task_id = p.task_id
-        join devart_private.coding_conversations i on i.id = u.issue_id
+        join devart_private.coding_conversations i on i.id = u.issue_id,
+            -- The diff of a merge is that of the whole branch.
+            lateral (select u.is_on_branch is true and p.merge_commit is null)
+                b (has_earlier_commits)
         where p.id = p_id);
+end
+$$;
+
+-- The stored Judgment, which a proposal has once its diff is known.
+create or replace function devart_private.verdict_of_proposal(p_id uuid)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select coalesce(p.judgment, devart_private.judge_proposal(p.id))
+        from devart_private.proposals p where p.id = p_id);
 end
 $$;
 
@@ -64081,6 +64207,10 @@ begin
             'missing_tests', jsonb_path_query_array(
                 coalesce(case when p_has_output then v.record end, '{}'),
                 '$.commands.tests.missing_names[*]'),
+            'failed_old_tests', jsonb_path_query_array(
+                coalesce(case when p_has_output then v.record end, '{}'),
+                '$.old_test_commands.tests.failures[*]'),
+            'uncovered_paths', coalesce(v.record -> 'uncovered_paths', '[]'),
             'not_covered', array(
                 select case when p_has_output then n
                     else regexp_replace(n, e'(\n|, most often because of ).*', '') end
@@ -64095,8 +64225,10 @@ begin
             'commands',
                 devart_private.verification_runs(
                     coalesce(v.record -> 'commands', '[]'), p_has_output),
-            'parent_commands',
-                devart_private.verification_runs(v.record -> 'parent_commands', p_has_output),
+            'parent_commands', case when w.verdict -> 'is_verified' = 'false' then
+                devart_private.verification_runs(v.record -> 'parent_commands', p_has_output) end,
+            'old_test_commands', devart_private.verification_runs(
+                coalesce(v.record -> 'old_test_commands', '[]'), p_has_output),
             'earlier_commands', case when w.verdict -> 'is_flaky' = 'true' then
                 devart_private.verification_runs(v.record -> 'earlier_commands', p_has_output, true)
                 end,
@@ -64113,29 +64245,28 @@ $$;
 create or replace function devart_private.verification_in_words(p_verification jsonb)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce('Not verified. ' || (p_verification ->> 'reason'), concat(
-        'Verification ', case when p_verification -> 'is_flaky' = 'true' then 'flaky'
-            else p_verification ->> 'status' end,
-        ': ' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300), '.',
+    select concat(
+        'Verdict: ', replace(p_verification ->> 'verdict', '_', ' '),
+        ' (' || left(string_agg(c.run ->> 'name', ', ' order by c.place), 300) || ')', '.',
+        ' ' || (p_verification ->> 'reason'),
         ' ' || (p_verification ->> 'summary'),
         case when p_verification
                 @> '{"also_fails_without_change": true, "has_no_new_failures": false}'
             then ' It also fails without this change, so devart cannot tell whether the change '
                 'broke more.' end,
         ' Repairs: ' || nullif(p_verification ->> 'repairs', '0') || '.',
-        case p_verification ->> 'commands_from'
-            when 'assignment' then ' The requester chose these commands.'
-            when 'inferred' then ' devart inferred these commands.' end))
+        case when p_verification ->> 'verdict' <> 'not_run' then
+            case p_verification ->> 'commands_from'
+                when 'assignment' then ' The requester chose the commands.'
+                when 'inferred' then ' devart inferred the commands.' end end)
         || case p_verification #>> '{goal,status}' when 'met' then ' The goal is met.'
             when 'failed' then ' The goal is not met.'
             when 'not_run' then ' The goal was not checked.' else '' end
-        || concat(case when p_verification -> 'is_flaky' = 'true'
-                then ' The same tree failed before, so the change may have added a race.' end,
-            ' Existing tests and test settings that it changes: '
-                || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
+        || concat(' Existing tests and test settings that it changes: '
+            || nullif(jsonb_array_length(p_verification -> 'edited_tests'), 0) || '.')
     from jsonb_array_elements(p_verification -> 'commands') with ordinality c (run, place)
-    where p_verification ->> 'status' <> 'failed' or c.run -> 'exit_code' <> '0'
-       or c.run ->> 'problem' is not null or c.run #> '{tests,failed}' > '0'
+    where p_verification ->> 'status' = 'failed' and (c.run -> 'exit_code' <> '0'
+       or c.run ->> 'problem' is not null or c.run #> '{tests,failed}' > '0')
 $$;
 reset role;
 commit;
@@ -64672,7 +64803,7 @@ create or replace function devart_private.carried_approval(p_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     with published as materialized (
-        select e.id, e.files, e.approval_id, e.commit_id, e.created_at
+        select e.id, e.files, e.verification, e.approval_id, e.commit_id, e.created_at
         from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
         join devart_private.coding_turns u on u.issue_id = i.id
         join devart_private.proposals e on e.task_id = u.task_id and e.state = 'published'
@@ -64688,10 +64819,12 @@ set search_path = pg_catalog, pg_temp as $$
     where p.id = p_id and p.parent = l.commit_id
       and not exists (select from published e where e.approval_id is null)
       and not exists (select jsonb_array_elements(p.files) except select a.f from approved a)
-      and (v -> 'is_verified' = 'true' or o -> 'is_verified' = 'false'
-          and v ->> 'status' = o ->> 'status'
-          and (v ->> 'status' <> 'failed' or v -> 'has_no_new_failures' = 'true')
-          and v -> 'is_flaky' = 'false'
+      and (v ->> 'verdict' = 'verified'
+          or v ->> 'verdict' = o ->> 'verdict' and v ->> 'verdict' <> 'failed'
+          and v -> 'is_flaky' = 'false' and v -> 'reason' = o -> 'reason'
+          and jsonb_path_query_array(p.verification, '$.old_test_commands.tests.failed')
+              is not distinct from
+              jsonb_path_query_array(l.verification, '$.old_test_commands.tests.failed')
           and (v #> '{tests,missing}') is not distinct from (o #> '{tests,missing}'))
       and (v #>> '{goal,status}' = 'met'
           or v #>> '{goal,status}' is not distinct from o #>> '{goal,status}')
@@ -64722,7 +64855,8 @@ returns jsonb language sql
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'repository', p.arguments -> 'repository',
-        'title', coalesce(p.pull_request_title, p.title), 'verification', v -> 'status',
+        'title', coalesce(p.pull_request_title, p.title), 'verdict', v -> 'verdict',
+        'verification', v -> 'status',
         'verification_text', devart_private.verification_in_words(v), 'goal', v #> '{goal,status}',
         'is_flaky', v -> 'is_flaky', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
         'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
@@ -64907,29 +65041,19 @@ end
 $$;
 
 -- What a pull request may say about a verification: the names of its commands, but no output.
--- Null if the proposal is not verified.
+-- Null if its commands did not run.
 create or replace function devart_private.public_verification(p_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
-        'has_passed', v @> '{"status": "passed", "is_flaky": false}', 'is_flaky', v -> 'is_flaky',
-        'is_verified', v -> 'is_verified', 'summary', v -> 'summary',
-        'has_no_new_failures', v -> 'has_no_new_failures', 'commands_from', v -> 'commands_from',
+        'verdict', v -> 'verdict', 'reason', v -> 'reason', 'summary', v -> 'summary',
+        'commands_from', v -> 'commands_from', 'edited_tests', v -> 'edited_tests',
         'also_fails_without_change', v -> 'also_fails_without_change',
-        -- The line replaces that of the earlier commits, whose edits are still there.
-        'edited_tests', array(
-            select distinct t from devart_private.proposals own
-            join devart_private.coding_turns u
-                on u.issue_id = (devart_private.issue_of_task(own.task_id)).id
-            join devart_private.proposals e on e.task_id = u.task_id, jsonb_array_elements_text(
-                devart_private.verdict_of_proposal(e.id) -> 'edited_tests') t
-            where own.id = p_id and (e.id = p_id or e.state = 'published')
-              and v -> 'ran_same_tests' = 'false' order by t),
         'passed', jsonb_path_query_array(v, '$.commands[*] ? (@.stage == "verify"
             && @.exit_code == 0 && @.problem == null && !(@.tests.failed > 0)).name'),
         'failed', jsonb_path_query_array(v, '$.commands[*] ? (!(@.exit_code == 0)
             || @.problem != null || @.tests.failed > 0).name'))
-    from devart_private.verification_of(p_id) v where v ->> 'status' in ('passed', 'failed')
+    from devart_private.verification_of(p_id) v where v ->> 'verdict' <> 'not_run'
 $$;
 
 -- Returns no row if there is nothing to do. A withdrawn proposal with a commit may be on GitHub.
@@ -64993,6 +65117,8 @@ begin
         from devart_private.issue_of_task(p.task_id) i, (
             select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
             from jsonb_array_elements(files) f) l)
+    where p.id = id;
+    update devart_private.proposals p set judgment = devart_private.judge_proposal(id)
     where p.id = id;
     if exists (
         select from devart_private.proposals p
@@ -66228,7 +66354,7 @@ begin
         'is_empty', exists (
             select from devart_private.pull_readings r
             where r.issue_id = p_issue.id and r.pull -> 'changed_files' = '0'),
-        'is_verified', (v_verdict -> 'is_verified' = 'true') is true,
+        'verdict', coalesce(v_verdict ->> 'verdict', 'not_run'),
         'is_each_commit_approved', v_ids is not null and not exists (
             select from devart_private.proposals p
             where p.id = any (v_ids) and p.approval_id is null),
@@ -66697,7 +66823,8 @@ $$;
 create or replace function devart_private.merge_notice()
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select ' A standing order also merges it, once it is verified and its checks pass.'
+    select ' A standing order also merges it once its checks pass, if its verdict is "verified" or '
+        '"tests changed".'
 $$;
 
 -- The sentence that a conversation's approval requests end with, or null.
@@ -66714,7 +66841,7 @@ create or replace function devart_private.renew_merge_notices(p_project_id uuid,
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     update devart.approvals a
-    set summary = concat(replace(a.summary, devart_private.merge_notice(), ''),
+    set summary = concat(regexp_replace(a.summary, ' A standing order also merges it[^.]*[.]', ''),
         case when devart_private.merge_order_of(p_project_id, p_name) is not null
             then devart_private.merge_notice() end)
     where a.id = any (array(
@@ -66904,7 +67031,8 @@ begin
         'repository', p_issue.name, 'pull_number', p_issue.pull_number, 'branch', p_issue.branch,
         'base', devart_private.pull_state_facts(p_issue) -> 'base', 'commit', p_action.head,
         'method', p_action.method, 'by_order', p_action.order_id is not null,
-        'verified', devart_private.change_to_merge(p_issue) -> 'is_verified', 'paths', array(
+        'verified', devart_private.change_to_merge(p_issue) ->> 'verdict' = 'verified',
+        'paths', array(
             select distinct f ->> 'path'
             from devart_private.proposals p, jsonb_array_elements(p.diff) f
             where p.id = any (devart_private.proposals_up_to(p_issue.id, p_action.head))
@@ -68243,15 +68371,39 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return (
         select encode(sha256(convert_to(jsonb_build_array(
-            d, p_it.state, p_it.opens_pull_request, v -> 'status', v -> 'is_verified',
-            v -> 'has_no_new_failures', v -> 'is_flaky', v #> '{goal,status}', v -> 'commands_from',
-            v -> 'also_fails_without_change', v -> 'ran_same_tests', v -> 'edited_tests',
-            v -> 'unchecked_test_changes', v #> '{tests,missing}' > '0')::text, 'UTF8')), 'hex')
+            d, p_it.state, v -> 'verdict', v #> '{goal,status}')::text, 'UTF8')), 'hex')
         from coalesce(p_verification) v, devart_private.digest_of_diff(p_it.diff,
             not v @> '{"is_verified": true}' or devart_private.changes_workflows(p_it.id)) d
         where p_it.merge_commit is null and d is not null);
 end
 $$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/stored_verdicts.sql ----
+
+begin;
+-- Stores the verdicts of the proposals that a release before 0.13.0 has inspected. An open change
+-- is judged by today's rules. A finished one that was published as verified stays so.
+
+update devart_private.proposals p
+set judgment = devart_private.judge_proposal(p.id) || case when exists (
+        select from devart.tool_calls c, devart_private.issue_of_task(p.task_id) i
+        where c.id = p.call_id and c.arguments ~ '"verified": true'
+          and p.state = 'published' and i.pull_state = 'merged')
+    then jsonb '{"verdict": "verified", "is_verified": true, "reason": null,
+        "unchecked_test_changes": []}' else '{}' end
+where p.judgment is null and p.diff is not null;
+
+-- The rows of the inbox and chat messages show this copy.
+update devart.approvals a
+set detail = jsonb_set(a.detail, '{proposal}', (a.detail -> 'proposal') || (
+    select jsonb_build_object('verdict', v -> 'verdict', 'is_verified', v -> 'is_verified',
+        'verification_text', devart_private.verification_in_words(v))
+    from devart_private.verification_of(p.id) v))
+from devart_private.proposals p
+where a.id = p.approval_id and a.status = 'PENDING' and p.judgment is not null
+  and a.detail ? 'proposal' and a.detail #> '{proposal,verdict}' is null;
 reset role;
 commit;
 
@@ -68723,8 +68875,7 @@ begin
             'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
             'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
             'tests', v -> 'tests', 'is_flaky', v -> 'is_flaky', 'made_by', p.made_by,
-            'edited_tests', case when v -> 'ran_same_tests' = 'true' then 0
-                else jsonb_array_length(v -> 'edited_tests') end,
+            'verdict', v -> 'verdict', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
             'changes_workflows', devart_private.changes_workflows(p.id),
             'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
             'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
@@ -68733,7 +68884,8 @@ begin
             'turn_id', case when p.state = 'pending' then p.task_id end,
             'same_change', case when p.state in ('pending', 'previewed')
                 then devart_private.digest_of_change(p, v) end))
-        from devart_private.proposals p, devart_private.verification_of(p.id) v where p.id = v_id);
+        from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) v
+        where p.id = v_id);
 end
 $$;
 
@@ -68803,7 +68955,7 @@ begin
             else 'not_run' end,
         'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
         'has_no_new_failures', false, 'tests', null, 'made_by', null, 'changes_workflows', false,
-        'has_preview', false,
+        'has_preview', false, 'verdict', null,
         'files', null, 'additions', null, 'deletions', null,
         'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
         'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,
@@ -69116,15 +69268,20 @@ returns table (place bigint, kind text, text text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select t.place, t.kind, t.text
     from coalesce(p_verification) v, unnest(
-        '{tests,failed_tests,missing_tests,commands,not_covered,left_out,pull_request_title,'
-            'labels,reviewers,commit_message,summary,reply}'::text[],
+        '{tests,failed_tests,failed_old_tests,missing_tests,commands,commands_from,not_covered,'
+            'left_out,pull_request_title,labels,reviewers,commit_message,summary,reply}'::text[],
         array[
-            coalesce(v ->> 'summary', v ->> 'reason'),
+            concat_ws(' ', v ->> 'reason', v ->> 'summary'),
             (select string_agg(concat_ws(': ', f ->> 'name', nullif(f ->> 'message', '')), e'\n')
              from jsonb_path_query(v, '$.failed_tests[*] ? (@.is_new == true)') f),
+            (select string_agg(concat_ws(': ', f ->> 'name', nullif(f ->> 'message', '')), e'\n')
+             from jsonb_path_query(v, '$.failed_old_tests[*]') f),
             (select string_agg(m #>> '{}', e'\n') from jsonb_path_query(v, '$.missing_tests[*]') m),
             (select string_agg(concat(c ->> 'name', ': ', c ->> 'command'), e'\n')
              from jsonb_path_query(v, '$.commands[*] ? (@.stage == "verify")') c),
+            case when v ->> 'tree' is not null then case v ->> 'commands_from'
+                when 'assignment' then 'The requester chose the commands.'
+                when 'inferred' then 'devart inferred the commands.' end end,
             (select string_agg(n #>> '{}', e'\n') from jsonb_path_query(v, '$.not_covered[*]') n),
             array_to_string(p_it.left_out, e'\n'),
             coalesce(
@@ -75139,6 +75296,85 @@ begin
 end
 $$;
 
+create or replace function devart_private.save_steps_as(
+    caller_role text, caller_claims text, task_ids uuid[], lease_tokens uuid[], keys text[],
+    effects text[], results text[], seconds float8[]
+)
+returns boolean[] language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    caller_claims := set_config('request.jwt.claims', caller_claims, true);
+    caller_role := set_config('role', caller_role, true);
+    return devart.save_steps(task_ids, lease_tokens, keys, effects, results, seconds);
+end
+$$;
+
+create or replace function devart_private.read_steps_as(
+    caller_role text, caller_claims text, task_id uuid, lease_token uuid, after_key text,
+    max_steps int
+)
+returns table (key text, is_replayable boolean, result json, tries int, cost_usd numeric)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    caller_claims := set_config('request.jwt.claims', caller_claims, true);
+    caller_role := set_config('role', caller_role, true);
+    return query select * from devart.read_steps(task_id, lease_token, after_key, max_steps);
+end
+$$;
+
+-- Also returns whether read_steps has any rows, which saves a first attempt that request.
+create or replace function devart_private.use_unique_names_as(
+    caller_role text, caller_claims text, task_id uuid, lease_token uuid, repeated text,
+    out naming text, out has_steps boolean
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    caller_claims := set_config('request.jwt.claims', caller_claims, true);
+    caller_role := set_config('role', caller_role, true);
+    naming := devart.use_unique_names(task_id, lease_token, repeated);
+    has_steps := naming = 'waiting'
+        or exists (select from devart.read_steps(task_id, lease_token, max_steps => 1));
+end
+$$;
+
+create or replace function devart_private.begin_tool_call_as(
+    caller_role text, caller_claims text, task_id uuid, lease_token uuid, tool text, arguments text,
+    occurrence int, effect text, approval boolean, wait int, replay boolean, nested_in text[],
+    replayed_steps text[], approver text, context jsonb, untrusted boolean, question text,
+    full_arguments text, files jsonb, identified_by text[]
+)
+returns table (
+    verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
+    task_occurrence int, streamed boolean, denied boolean, by_code boolean
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    caller_claims := set_config('request.jwt.claims', caller_claims, true);
+    caller_role := set_config('role', caller_role, true);
+    return query select * from devart.begin_tool_call(
+        task_id, lease_token, tool, arguments, occurrence, effect, approval, wait, replay,
+        nested_in, replayed_steps, approver, context, untrusted, question, full_arguments, files,
+        identified_by);
+end
+$$;
+
+create or replace function devart_private.finish_tool_call_as(
+    caller_role text, caller_claims text, task_id uuid, lease_token uuid, call_id uuid, result text,
+    error text, extra text, context jsonb, had_no_effect boolean
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    caller_claims := set_config('request.jwt.claims', caller_claims, true);
+    caller_role := set_config('role', caller_role, true);
+    perform devart.finish_tool_call(
+        task_id, lease_token, call_id, result, error, extra, context, had_no_effect);
+end
+$$;
+
 create or replace function devart_private.agent_heartbeat_as(
     caller_role text, caller_claims text, detail jsonb
 )
@@ -78686,6 +78922,12 @@ begin;
 comment on function devart.begin_step is
     'Starts a step. Returns RUNNING if the agent should run it, DONE with the saved result, or '
     'ASKED if the task now awaits approval. effect is pure, idempotent or once.';
+comment on function devart.read_steps is
+    'Returns a page of the task''s steps, by key. An attempt may use the result of one that '
+    'is_replayable without begin_step.';
+comment on function devart.save_steps is
+    'Saves pure and idempotent steps that read_steps does not list, without begin_step. Returns '
+    'for each whether it was saved. Begin and complete the others.';
 comment on function devart.use_unique_names is
     'For SDKs, before an attempt''s first step or tool call. Returns unique if the task names '
     'steps within their enclosing work, numbered if an older SDK began it, or waiting if a user '
@@ -78894,6 +79136,9 @@ comment on function devart.decide_approval is
 comment on function devart.consume_approval is
     'Uses an approval, once, just before its action. digest is the SHA-256 of the bytes about to '
     'be sent or run. Set completes if the same transaction performs the action.';
+comment on function devart.finish_approval is
+    'Records that the action of a used approval has succeeded. Without this, the next attempt asks '
+    'the approvers whether it took effect.';
 comment on function devart.find_approvals is
     'Returns the ids of visible approvals with a status, newest first.';
 comment on function devart.approval_trust is
@@ -79638,7 +79883,8 @@ comment on column devart.github_rules.needs_approval is
 comment on column devart.github_rules.checkout is
     'For pull requests, whether a review may fetch the repository.';
 comment on column devart.github_rules.ready is
-    'For work, whether a pull request opens ready for review, unless its verification failed.';
+    'For work, whether a pull request opens ready for review, unless its commands did not '
+    'verify it.';
 comment on column devart.github_rules.assignable is
     'For work, whether the project''s supervisors and admins may start it with a prompt.';
 comment on column devart.github_rules.base is
@@ -80190,6 +80436,7 @@ grant execute on function
         uuid, uuid, bytea, devart.approval_subject, text, text, numeric, text[], int,
         devart.app_role, uuid[], interval, text),
     devart.consume_approval(uuid, bytea, boolean),
+    devart.finish_approval(uuid),
     devart.agent_heartbeat(uuid, jsonb),
     devart.charge_service(uuid, numeric, uuid, text, boolean),
     devart.reserve_charge(uuid, numeric, jsonb, uuid, uuid, text, interval, boolean),
@@ -80234,6 +80481,8 @@ grant execute on function
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
     devart_private.release_task_as, devart_private.complete_tasks_as,
     devart_private.begin_step_json_as, devart_private.complete_step_json_as,
+    devart_private.save_steps_as, devart_private.read_steps_as, devart_private.use_unique_names_as,
+    devart_private.begin_tool_call_as, devart_private.finish_tool_call_as,
     devart_private.agent_heartbeat_as, devart_private.charge_service_as,
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
     devart_private.release_charge_as, devart_private.mark_dispatched_as,
@@ -80482,7 +80731,8 @@ grant select on devart.tool_calls to authenticated, devart_agent;
 grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authenticated;
 grant execute on function devart.begin_tool_call, devart.finish_tool_call, devart.yield_tool_call
     to devart_agent;
-grant execute on function devart.use_unique_names to devart_agent;
+grant execute on function devart.use_unique_names, devart.read_steps, devart.save_steps
+    to devart_agent;
 grant execute on function devart.fork_task, devart.export_task to authenticated;
 grant execute on function devart.call_numbers to authenticated, devart_agent;
 grant execute on function

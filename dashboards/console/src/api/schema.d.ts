@@ -1102,6 +1102,43 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/approvals/{id}/finish": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Finish an approval */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Approval"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/approvals/{id}/policies": {
         parameters: {
             query?: never;
@@ -7209,6 +7246,45 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/steps": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Save steps that were not begun */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["FinishedSteps"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["SavedSteps"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/stop": {
         parameters: {
             query?: never;
@@ -8791,6 +8867,47 @@ export interface paths {
         };
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/recorded-steps": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Read the steps to replay */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["RecordedStepsRequest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["RecordedSteps"];
+                    };
+                };
+            };
+        };
         delete?: never;
         options?: never;
         head?: never;
@@ -14679,6 +14796,26 @@ export interface components {
             call_id: string;
             explanation: string;
         };
+        /** @description A step that ran without having been begun. */
+        FinishedStep: {
+            /** @description `pure` or `idempotent`. */
+            effect: components["schemas"]["StepEffect"];
+            key: string;
+            /** Format: uuid */
+            lease_token: string;
+            /**
+             * Format: int32
+             * @description How long it took.
+             */
+            milliseconds?: number;
+            result?: unknown;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description Steps to save, of any of the agent's tasks. */
+        FinishedSteps: {
+            items: components["schemas"]["FinishedStep"][];
+        };
         /** @description A new folder whose path matches `folder` is left out if it has `file`. */
         FolderMarker: {
             file: string;
@@ -19122,6 +19259,33 @@ export interface components {
          * @enum {string}
          */
         RateLimitScope: "agent" | "key" | "project" | "deployment" | "tool_server";
+        /** @description A step that the task has begun or finished. */
+        RecordedStep: {
+            cost_usd: components["schemas"]["Usd"] | null;
+            /** @description True: use `result`. False: begin the step. */
+            is_replayable: boolean;
+            key: string;
+            /** @description With the keys in the order in which they were saved. */
+            result: unknown;
+            /**
+             * Format: int32
+             * @description How many times it started.
+             */
+            tries: number;
+        };
+        /** @description Up to 1,000 steps and waits, by key. */
+        RecordedSteps: {
+            items: components["schemas"]["RecordedStep"][];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+        };
+        /** @description A request for a page of a task's steps. */
+        RecordedStepsRequest: {
+            /** @description `next_cursor` of the previous page. */
+            cursor?: string | null;
+            /** Format: uuid */
+            lease_token: string;
+        };
         /** @description A password reset request. */
         RecoveryRequest: {
             /** @description The PKCE challenge. The email link then returns a code that only this browser can use. */
@@ -19697,6 +19861,11 @@ export interface components {
             /** Format: uuid */
             task_id: string;
         };
+        /** @description The outcome of each item, in the order of the request. */
+        SavedSteps: {
+            /** @description False: begin and complete that step by itself. */
+            saved: boolean[];
+        };
         /** @description A view of a list. */
         SavedView: {
             /** Format: uuid */
@@ -20172,6 +20341,8 @@ export interface components {
         };
         /** @description How a task names its steps. */
         StepNaming: {
+            /** @description Whether `POST /api/tasks/{id}/recorded-steps` has any items. */
+            has_steps: boolean;
             /**
              * @description `unique`: within their enclosing step or tool call. `numbered`: by their order, since an
              *     older SDK began the task. `waiting`: the lease has ended, and the task waits for a user.
