@@ -4,9 +4,10 @@ import type * as http from "node:http";
 /** What `fetch` sends. Firewalls refuse a request without a user agent. */
 const DEFAULT_HEADERS = { "user-agent": "node", accept: "*/*" };
 const HAVE_NO_BODY = new Set([204, 205, 304]);
+const runtime: { navigator?: { userAgent?: string } } = globalThis;
 
 /** Like `fetch`, for a request and a response that are both small. Undefined outside Node.js. */
-export const nodeFetch = /^Node\.js/.test(globalThis.navigator?.userAgent) ? send : undefined;
+export const nodeFetch = runtime.navigator?.userAgent?.startsWith("Node.js") ? send : undefined;
 
 function send(url: string, { method, headers, body, signal }: RequestInit): Promise<Response> {
   const { request } = process.getBuiltinModule(/^https/i.test(url) ? "node:https" : "node:http") as typeof http;

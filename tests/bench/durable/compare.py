@@ -21,6 +21,7 @@ HERE = Path(__file__).parent
 PEERS = Path(os.environ["PEERS"])
 ROUNDS = 3
 TICK_MS = 1000 / os.sysconf("SC_CLK_TCK")
+TIMES = "\N{MULTIPLICATION SIGN}"
 STEPS = Order("step", 200, tasks=5)
 
 
@@ -125,7 +126,7 @@ def start(contender: str) -> Worker:
 def row(line: Line, workers: dict[str, Worker]) -> str:
     """Measure a line. Its contenders take turns, and another one is first in each round."""
     ours = line.contenders[0]
-    orders = {it: line.peers_order or line.order for it in line.contenders} | {ours: line.order}
+    orders = dict.fromkeys(line.contenders, line.peers_order or line.order) | {ours: line.order}
     rounds: dict[str, list[list[float]]] = defaultdict(list)
     for name, order in orders.items():
         workers[name].measure(order._replace(count=min(order.count, 200)))  # To warm up.
@@ -142,8 +143,9 @@ def row(line: Line, workers: dict[str, Worker]) -> str:
         line.name,
         f"{times[0]} ({parts})",
         *[*times[1:], ""][:2],
-        f"{ratio:.2f} × {line.baseline.split()[0]} ({min(ratios):.2f} to {max(ratios):.2f})",
-        *(("", "") if line.target is None else (f"{line.target} ×", verdict(ratio, line.target))),
+        f"{ratio:.2f} {TIMES} {line.baseline.split()[0]} ({min(ratios):.2f} to {max(ratios):.2f})",
+        f"{line.target} {TIMES}" if line.target else "",
+        verdict(ratio, line.target) if line.target else "",
     ]
     return f"| {' | '.join(cells)} |"
 

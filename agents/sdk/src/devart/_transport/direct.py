@@ -91,7 +91,7 @@ class Direct:
             connection.close()
 
     def _request(self, target: str) -> Request:
-        return Request(f"{self._url.scheme}://{self._url.netloc}{target}")  # noqa: S310 - not sent
+        return Request(f"{self._url.scheme}://{self._url.netloc}{target}")
 
     @contextlib.contextmanager
     def _connection(self, connect_seconds: float) -> Iterator[http.client.HTTPConnection]:
