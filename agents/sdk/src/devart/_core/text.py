@@ -23,12 +23,12 @@ def storable(text: str) -> str:
 
     Postgres can store neither, and an error text is worth more than its exact form.
     """
-    return _NOT_STORABLE.sub(_escaped, with_pairs_joined(text))
+    return text if _is_storable(text) else _NOT_STORABLE.sub(_escaped, with_pairs_joined(text))
 
 
 def first_not_storable(text: str) -> str | None:
     """Return the escape of the first character that cannot be stored, None without one."""
-    found = _NOT_STORABLE.search(text)
+    found = None if _is_storable(text) else _NOT_STORABLE.search(text)
     return None if found is None else _escaped(found)
 
 
@@ -50,6 +50,14 @@ def text_of(error: object) -> str:
         return str(error)
     except Exception:
         return f"a {type(error).__name__} that cannot be shown"
+
+
+def _is_storable(text: str) -> bool:
+    # Encoding a long text is many times faster than searching it with a pattern.
+    try:
+        return b"\0" not in text.encode()
+    except UnicodeEncodeError:
+        return False
 
 
 def _escaped(found: re.Match[str]) -> str:
