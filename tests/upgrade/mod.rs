@@ -191,6 +191,12 @@ async fn keeps_each_value(version: &str) -> Result<Database> {
             "devart_private.model_messages" => "r @> (old - 'previous')",
             // An agent with capabilities must ask for general tasks.
             "devart.agents" => "r @> (old - 'takes_general_tasks')",
+            // A waiting diff shows the verdict that today's rules give it.
+            "devart.approvals" => {
+                "r @> old or old ->> 'status' = 'PENDING' and r #> '{detail,proposal}' ? 'verdict'
+                 and r @> (old #- '{detail,proposal,is_verified}'
+                     #- '{detail,proposal,verification_text}')"
+            }
             // The ETag was only a cache.
             "devart_private.issues" => "r @> (old - 'pull_etag')",
             // The role has moved to pending_members, which pending_roles.rs reads.

@@ -70,12 +70,12 @@ async fn approvers_decide_whether_the_action_of_a_failed_attempt_took_effect() -
 
 #[tokio::test]
 async fn only_an_action_that_the_agent_finished_raises_no_question() -> Result<()> {
-    let finish = "select devart.finish_approval(id) from devart.approvals";
     for report in ["nothing", "finish", "completes"] {
         let work = Work::create().await?;
         let approval = approved(&work).await?;
         let mut agent = work.db.session_as(work.agent.caller()).await?;
-        let unused = sqlx::query(finish).execute(&mut agent).await;
+        let finish = || sqlx::query("select devart.finish_approval($1)").bind(approval.id);
+        let unused = finish().execute(&mut agent).await;
         assert_eq!(sqlstate(&unused), "55000");
         if report == "completes" {
             let complete = "select devart.consume_approval(id, digest, true) from devart.approvals";
@@ -84,7 +84,7 @@ async fn only_an_action_that_the_agent_finished_raises_no_question() -> Result<(
             begin(&work, &approval).await?;
         }
         if report == "finish" {
-            sqlx::query(finish).execute(&mut agent).await?;
+            finish().execute(&mut agent).await?;
         }
         // The code may have caught the action's error before it waits.
         end_attempt(&work, "await_event", "'checked'").await?;
