@@ -19,7 +19,7 @@ async fn a_turn_is_done_only_when_github_has_the_approved_commit() -> Result<()>
     it.finish(proposal).await?;
     assert_eq!(it.status(task).await?, "AWAITING_APPROVAL");
     let inbox = it.read("select call from devart.inbox()", task).await?;
-    assert_eq!(inbox, "acme/app#1: Greet (+2 -1)");
+    assert_eq!(inbox, "acme/app#1: Greet (+2 -1, verdict: not run)");
 
     it.decide(proposal, "approve").await?;
     it.world.db.maintain().await?;
