@@ -63,6 +63,9 @@ const OTHERS: &[&str] = &[
     "insert into devart.tasks (title, parent_task_id) values ('child', '{other}')",
 ];
 
+const SAVE_STEP: &str = "select devart.save_steps(
+    array['{own}']::uuid[], array['{token}']::uuid[], '{s}', '{pure}', '{1}', '{0}')";
+
 /// Each function that takes a lease token. `{hold}`: held for the task.
 const UNDER_A_LEASE: &[&str] = &[
     "select devart.extend_lease('{own}', '{token}')",
@@ -90,6 +93,7 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.yield_tool_call('{own}', '{token}', (devart.begin_tool_call('{own}', '{token}', 't')).call_id)",
     "select devart.complete_task('{own}', '{token}')",
     "select devart.complete_tasks(array['{own}']::uuid[], array['{token}']::uuid[])",
+    SAVE_STEP,
     "select devart.report_task_failure('{own}', '{token}', 'e')",
     "select devart.begin_step('{own}', '{token}', 'k')",
     "select devart.complete_step('{own}', '{token}', 'k')",
@@ -535,6 +539,11 @@ async fn every_lease_function_is_tested_with_a_foreign_token() -> Result<()> {
     Ok(())
 }
 
+async fn save_step(work: &Work, session: &mut sqlx::PgConnection) -> sqlx::Result<Vec<bool>> {
+    let save = sqlx::query_scalar(sqlx::AssertSqlSafe(work.fill(SAVE_STEP)));
+    save.fetch_one(session).await
+}
+
 /// Whoever may read tasks sees it through PostgREST (docs/design/claiming.md).
 #[tokio::test]
 async fn lease_token_shown_in_a_row_is_unusable() -> Result<()> {
@@ -547,8 +556,9 @@ async fn lease_token_shown_in_a_row_is_unusable() -> Result<()> {
     work.replacements.insert(0, ("{token}", read.to_string()));
     // A batch answers for each task.
     let mut calls = UNDER_A_LEASE.to_vec();
-    calls.retain(|call| !call.contains("complete_tasks"));
+    calls.retain(|call| !call.contains("complete_tasks") && *call != SAVE_STEP);
     let mut session = work.db.session_as(work.agent.caller()).await?;
+    assert_eq!(save_step(&work, &mut session).await?, [false]);
     work.assert_all(&mut session, &calls, "55P03").await?;
     let unseal = ["select devart_private.unseal_lease_token('{token}')"];
     work.assert_all(&mut session, &unseal, "42501").await?;
@@ -579,7 +589,7 @@ async fn leaked_lease_token_is_useless_to_other_callers() -> Result<()> {
     let viewer = work.db.person("viewer").await?;
     let (in_batches, alone): (Vec<&str>, Vec<&str>) = UNDER_A_LEASE
         .iter()
-        .partition(|call| call.contains("complete_tasks"));
+        .partition(|call| call.contains("complete_tasks") || **call == SAVE_STEP);
     for caller in [
         viewer,
         work.db.person("admin").await?,
@@ -606,6 +616,8 @@ async fn leaked_lease_token_is_useless_to_other_callers() -> Result<()> {
     .fetch_one(&mut work.db.session_as(other).await?)
     .await?;
     assert_eq!(outcome, "LEASE_LOST");
+    let mut session = work.db.session_as(other).await?;
+    assert_eq!(save_step(&work, &mut session).await?, [false]);
     let exchange = json!({"task_id": work.own, "lease_token": work.lease});
     let api = Api::start(&work.db).await?;
     let viewer = api.client(viewer);

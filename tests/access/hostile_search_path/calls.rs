@@ -355,8 +355,10 @@ pub const CALLS: &[(&str, &str)] = &[
         devart.request_approval(
             t.id, '{token}', 'ls', preconditions => array['task.priority == ''MEDIUM''']) a
         where t.id = '{message}'"),
-    ("devart_agent", "select devart.finish_approval(a.id) from devart.approvals a
-        where a.subject_id = '{message}' and a.consumed_at is not null"),
+    ("devart_agent", "select devart.finish_approval(a.id) from devart.tasks t,
+        devart.request_approval(
+            t.id, '{token}', 'ls', preconditions => array['task.priority == ''MEDIUM''']) a
+        where t.id = '{message}'"),
     ("authenticated", "select devart.end_grant(g.id) from devart.approval_grants g"),
     // steps and waits
     ("devart_agent", "select devart.begin_step(t.id, '{token}', 'read')
