@@ -539,7 +539,7 @@ async fn every_lease_function_is_tested_with_a_foreign_token() -> Result<()> {
     Ok(())
 }
 
-async fn save_step(work: &Work, session: &mut sqlx::PgConnection) -> sqlx::Result<Vec<bool>> {
+async fn save_step(work: &Work, session: &mut PgConnection) -> sqlx::Result<Vec<bool>> {
     let save = sqlx::query_scalar(sqlx::AssertSqlSafe(work.fill(SAVE_STEP)));
     save.fetch_one(session).await
 }

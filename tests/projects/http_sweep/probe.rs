@@ -44,7 +44,7 @@ pub async fn tools(client: &Http) -> Result<Vec<Probe>> {
         "task_id": "{own}", "parent_task_id": "{own}", "lease_token": "{token}",
         "depends_on": ["{task}"], "run_id": "{open_run}", "workflow_run_id": "{open_run}",
         "name": "{flow}", "sandbox_id": "{sandbox}", "query": "document", "title": "t",
-        "action": "ls", "command": ["ls"],
+        "action": "ls", "command": ["ls"], "approval_id": "{used}",
     });
     let listed = mcp::request(client, "tools/list", json!({}))
         .await?
