@@ -190,6 +190,9 @@ async fn approvals() -> Result<()> {
     let guide = include_str!("../../docs/guides/approvals.md");
     let printed = follow_with(&db, &api, guide, &before).await?;
     assert_eq!(printed.matches("\nDeploying 1.2").count(), 1, "{printed}");
+    let result = sqlx::query_scalar("select result #>> '{}' from devart.tasks");
+    let result: Option<String> = result.fetch_one(&db.owner).await?;
+    assert_eq!(result.as_deref(), Some("Released"), "{printed}");
     Ok(())
 }
 

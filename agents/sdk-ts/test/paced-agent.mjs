@@ -3,7 +3,7 @@ import { text } from "node:stream/consumers";
 import { Agent } from "devart";
 
 function printLease(url, request) {
-  if (url.endsWith("/first/begin")) console.log(`lease ${JSON.parse(request.body).lease_token}`);
+  if (url.endsWith("/step-names")) console.log(`lease ${JSON.parse(request.body).lease_token}`);
   return fetch(url, request);
 }
 

@@ -114,6 +114,7 @@ test("steps, waits, approvals and children happen once although responses are lo
     await task.sleepUntil(new Date(0));
     const approval = await task.requestApproval("deploy");
     await task.useApproval(approval, "deploy");
+    await task.finishApproval(approval);
     return [page, Object.keys(page), second, children.map((it) => it.result), event.payload];
   }
 

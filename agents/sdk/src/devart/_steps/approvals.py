@@ -216,7 +216,7 @@ class Approvals(Calls):
             Forbidden: the task's lease was lost.
         """
         path = f"/api/approvals/{quote(approval.id, safe='')}/finish"
-        self._call("POST", path, None, read=Approval.from_json)
+        self._call("POST", path, {}, read=Approval.from_json)
 
 
 def _as_bytes(action: object) -> bytes:
