@@ -43,8 +43,16 @@ async fn succeeds(what: &str, command: &mut Command) -> Result<()> {
 
 #[tokio::test]
 async fn the_typescript_sdk_passes_its_tests() -> Result<()> {
-    let names = "sdk workflow tools batches replay application chat proposals version";
-    passes(names, &[]).await
+    passes(
+        "sdk workflow batches application chat proposals version",
+        &[],
+    )
+    .await
+}
+
+#[tokio::test]
+async fn the_typescript_sdk_replays_steps_and_tools() -> Result<()> {
+    passes("tools replay", &[]).await
 }
 
 in_two_sizes!(a_long_conversation_has_a_bounded_history, "60", "200");
