@@ -116,7 +116,7 @@ is_normalized() {
 }
 
 # Prints the tree $1 with the edits that only the command's index has: those of
-# `git update-index --chmod` and `git add --renormalize`. $2 is the tree of its files. A plain
+# `git update-index --chmod` and `git add --renormalize`. $2 is the tree of its files. An agent's
 # `git add --all` can stage line ends that were always wrong, and does not mean to change them.
 with_edits_of_index() (
     export GIT_INDEX_FILE="$GIT_DIR/overlay"
@@ -132,7 +132,7 @@ with_edits_of_index() (
         "$GIT_DIR/staged-before" "$GIT_DIR/found" "$GIT_DIR/raw" "$GIT_DIR/staged" |
         while read -r old_mode found_mode found mode blob staged_mode staged path; do
             case $staged_mode in "$old_mode" | "$found_mode") ;; *) mode=$staged_mode ;; esac
-            if [ "$staged" != "$blob" ] && { [ "$staged" != "$found" ] || [ -n "$RENORMALIZES" ]; } &&
+            if [ "$staged" != "$blob" ] && { [ "$staged" != "$found" ] || [ -n "$HAS_SCRIPT" ]; } &&
                 is_normalized "$blob" "$staged" "$path"; then
                 blob=$staged
             fi

@@ -234,8 +234,6 @@ impl<'a> Repository<'a> {
 
     fn command(&self, arguments: &[&str], remote: Option<&Remote>) -> Command {
         let checkout = self.checkout;
-        let script = checkout.plan.script.as_ref();
-        let renormalizes = script.is_some_and(|it| it.contains("--renormalize"));
         let mut command = Command::new("/bin/sh");
         command
             .args(["-efc", SCRIPT, "checkout"])
@@ -258,7 +256,7 @@ impl<'a> Repository<'a> {
                     .replaces_change
                     .then_some(("REPLACES_CHANGE", "1")),
             )
-            .envs(renormalizes.then_some(("RENORMALIZES", "1")));
+            .envs(checkout.plan.script.as_ref().map(|_| ("HAS_SCRIPT", "1")));
         if checkout.plan.may_infer || checkout.plan.is_inferred {
             command.env("LISTS_FILES", "1");
         }
