@@ -22,3 +22,17 @@ VOLATILE SECURITY DEFINER PARALLEL UNSAFE
 SET search_path TO pg_catalog, pg_temp
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'save_steps_wrapper';
+
+DROP FUNCTION "complete_tasks"(uuid[], uuid[], jsonb[]);
+CREATE  FUNCTION "complete_tasks"(
+	"task_ids" uuid[], /* :: std :: option :: Option < Vec < Option < Uuid > > > */
+	"lease_tokens" uuid[], /* :: std :: option :: Option < Vec < Option < Uuid > > > */
+	"results" jsonb DEFAULT NULL /* :: std :: option :: Option < RawJsonb > */
+) RETURNS TABLE (
+	"task_id" uuid,  /* Uuid */
+	"outcome" TEXT  /* String */
+)
+VOLATILE SECURITY DEFINER PARALLEL UNSAFE
+SET search_path TO pg_catalog, pg_temp
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'complete_tasks_wrapper';

@@ -261,7 +261,7 @@ async fn json_that_expands_to_gigabytes_uses_bounded_memory() -> Result<()> {
     let poison = "('[' || repeat('1e131071,', 1000) || '1]')::jsonb";
     for door in [
         "insert into devart.tasks (title, payload) values ('t', {json})",
-        "select devart.complete_tasks(array[gen_random_uuid()], array[gen_random_uuid()], array[{json}])",
+        "select devart.complete_tasks(array[gen_random_uuid()], array[gen_random_uuid()], jsonb_build_array({json}))",
         "select devart.create_tasks(jsonb_build_array(jsonb_build_object('priority', {json})))",
         "select devart.create_workflow(jsonb_build_object('name', {json}))",
         "select devart.update_task(gen_random_uuid(), jsonb_build_object('run_at', {json}))",
@@ -299,7 +299,7 @@ async fn one_result_that_cannot_be_kept_does_not_hold_up_a_batch() -> Result<()>
          finished as materialized (
              select o.task_id, o.outcome from devart.complete_tasks(
                  (select array_agg(task_id) from c), (select array_agg(lease_token) from c),
-                 (select array_agg(case title when 'b' then '1e131071' else '{}' end::jsonb) from c)) o)
+                 (select jsonb_agg(case title when 'b' then '1e131071' else '{}' end::jsonb) from c)) o)
          select c.title, f.outcome from c join finished f using (task_id) order by c.title",
     )
     .bind(agent.id)

@@ -283,6 +283,12 @@ const LINTS: &[(&str, &str)] = &[
                 or not coalesce(array_to_string(p.proconfig, ' ') like '%search_path=%', false))",
     ),
     (
+        "no argument is an array of JSON, whose lists PostgREST would read as dimensions",
+        "select p.oid::regprocedure::text from pg_proc p
+         where p.pronamespace = 'devart'::regnamespace
+           and p.proargtypes::oid[] && array['json[]'::regtype, 'jsonb[]']::oid[]",
+    ),
+    (
         "a backslash in a text means the same whatever the caller has set",
         r"select p.oid::regprocedure::text from pg_proc p
          where p.pronamespace in ('devart'::regnamespace, 'devart_private'::regnamespace)

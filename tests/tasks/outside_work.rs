@@ -211,7 +211,7 @@ async fn agent_running_an_untrusted_task_creates_only_untrusted_tasks() -> Resul
 /// What an agent may write into a task when it ends an attempt at it. `{own}`, `{lease}`: the task.
 const WRITING: [&str; 3] = [
     "select devart.complete_task('{own}', '{lease}', '{\"said\": \"by strangers\"}')",
-    "select devart.complete_tasks(array['{own}']::uuid[], array['{lease}']::uuid[], array['1']::jsonb[])",
+    "select devart.complete_tasks(array['{own}']::uuid[], array['{lease}']::uuid[], '[1]')",
     "select devart.report_task_failure('{own}', '{lease}', 'said by strangers')",
 ];
 

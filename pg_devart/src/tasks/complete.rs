@@ -45,6 +45,14 @@ statement!(
 );
 
 statement!(
+    SPLIT,
+    "select case when jsonb_typeof($1) = 'array' then array(
+         select nullif(e.value, 'null')
+         from jsonb_array_elements($1) with ordinality e order by e.ordinality) end",
+    [JSONBOID]
+);
+
+statement!(
     LOCK,
     "select devart_private.lock_to_complete($1, $2, $3)",
     [UUIDARRAYOID, UUIDARRAYOID, UUIDOID]
@@ -101,7 +109,9 @@ changes_leased_task! {
     }
 }
 
-/// Completes many tasks in one statement. `results` is null, or has one nullable result per task.
+/// Completes many tasks in one statement. `results` is null, or a JSON array with one element per
+/// task, where null is no result. It is not a `jsonb[]`, because PostgREST would read the lists in
+/// it as dimensions.
 ///
 /// Returns an outcome for each task:
 /// - `DONE`
@@ -109,17 +119,20 @@ changes_leased_task! {
 ///   approval (see `complete_task`).
 /// - `RESULT_REFUSED`: the result is too long or unreadable. The agent keeps its lease.
 ///
-/// Errors: 22023 the arrays differ in length, or an id or token is null.
+/// Errors: 22023 the arrays differ in length, an id or token is null, or `results` is no array.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn complete_tasks(
     task_ids: Option<Vec<Option<Uuid>>>,
     lease_tokens: Option<Vec<Option<Uuid>>>,
-    results: default!(Option<Vec<Option<RawJsonb>>>, "NULL"),
+    results: default!(Option<RawJsonb>, "NULL"),
 ) -> Result<TableIterator<'static, (name!(task_id, Uuid), name!(outcome, String))>, ErrorReport> {
     let task_ids = without_nulls("task_ids", task_ids)?;
     let lease_tokens = without_nulls("lease_tokens", lease_tokens)?;
-    let results = results.unwrap_or_else(|| vec![None; task_ids.len()]);
+    let results = match results {
+        Some(results) => split(results)?,
+        None => vec![None; task_ids.len()],
+    };
     if lease_tokens.len() != task_ids.len() || results.len() != task_ids.len() {
         let problem = "and results must be as many as task_ids";
         return Err(Error::invalid("lease_tokens", problem).into());
@@ -172,6 +185,16 @@ fn complete_tasks(
             (task_id, outcome.to_owned())
         },
     )))
+}
+
+fn split(results: RawJsonb) -> Result<Vec<Option<RawJsonb>>, Error> {
+    let elements = spi::connect(|session| {
+        SPLIT.with(|statement| {
+            let rows = statement.rows(session, &[results.into()]);
+            rows.first().and_then(|row| row.get(1))
+        })
+    });
+    elements.ok_or_else(|| Error::invalid("results", "must be a JSON array"))
 }
 
 /// Locks the tasks, their dependents and the affected rows of their runs in the standard order, if

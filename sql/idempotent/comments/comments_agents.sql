@@ -36,7 +36,8 @@ comment on function devart.complete_task is
     'Marks a task DONE with its result. Repeating the call under the same lease succeeds; any '
     'other token raises 55P03.';
 comment on function devart.complete_tasks is
-    'Completes many tasks in one statement. Returns DONE, LEASE_LOST or RESULT_REFUSED for each.';
+    'Completes many tasks in one statement. results is a JSON array with one element per task. '
+    'Returns DONE, LEASE_LOST or RESULT_REFUSED for each.';
 comment on function devart.report_task_failure is
     'Records a failed attempt. The task is retried with backoff, or fails permanently if it is '
     'not retryable or has no retries left.';

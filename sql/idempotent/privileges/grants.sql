@@ -213,7 +213,7 @@ grant execute on function
     devart.extend_lease(uuid, uuid, int), devart.release_task(uuid, uuid),
     devart.decline_task, devart.free_slot,
     devart.complete_task(uuid, uuid, jsonb),
-    devart.complete_tasks(uuid[], uuid[], jsonb[]),
+    devart.complete_tasks(uuid[], uuid[], jsonb),
     devart.report_task_failure,
     devart.begin_step(uuid, uuid, text, text),
     devart.complete_step(uuid, uuid, text, jsonb, uuid, jsonb, numeric),

@@ -26,7 +26,7 @@ begin
         begin
             v_remaining := array(
                 select c.ordinality
-                from devart.complete_tasks(task_ids, lease_tokens, results::jsonb[])
+                from devart.complete_tasks(task_ids, lease_tokens, to_jsonb(results::jsonb[]))
                     with ordinality c
                 where c.outcome <> 'DONE');
         exception when others then

@@ -182,7 +182,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.is_my_task(c.task_id), devart.is_my_task_in_progress(c.task_id),
             devart.extend_lease(c.task_id, c.lease_token), devart.complete_task(c.task_id, c.lease_token)
         from devart.claim_next_task() c"),
-    ("devart_agent", "select devart.complete_tasks(array[c.task_id], array[c.lease_token], array['{}'::jsonb])
+    ("devart_agent", "select devart.complete_tasks(array[c.task_id], array[c.lease_token], '[{}]')
         from devart.claim_tasks(max_tasks => 1, claim_key => gen_random_uuid()) c"),
     ("devart_agent", "select devart.release_task(c.task_id, c.lease_token)
         from devart.claim_tasks(max_tasks => 1) c"),
