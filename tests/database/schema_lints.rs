@@ -30,6 +30,12 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         "becomes part of the statements that call it, whose functions have pinned theirs",
     ),
     (
+        "0011 function_search_path_mutable",
+        "devart.agents devart.approvals devart.charges devart.task_events devart.task_steps
+         devart.tasks devart.workflow_runs",
+        "is inlined into PostgREST's query; every name and operator in there is qualified instead",
+    ),
+    (
         "0014 extension_in_public",
         "pg_trgm vector",
         "goes to Supabase's schema extensions where there is one, which is not here",
