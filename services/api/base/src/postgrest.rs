@@ -1,8 +1,9 @@
 //! Forwards `/rest/v1` to PostgREST, where Supabase clients expect it. PostgREST verifies the token
 //! and the database applies its policies, so nothing is decided here.
 
+mod replies;
+
 use anyhow::{Context, ensure};
-use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
@@ -27,18 +28,6 @@ const REQUEST_HEADERS: &[&str] = &[
     "range",
     "range-unit",
     "x-devart-project",
-];
-
-/// PostgREST allows every origin by default; `API_CORS_ORIGINS` decides instead.
-const RESPONSE_HEADERS: &[&str] = &[
-    "allow",
-    "content-profile",
-    "content-range",
-    "content-type",
-    "location",
-    "preference-applied",
-    "retry-after",
-    "www-authenticate",
 ];
 
 /// The PostgREST server behind this API.
@@ -69,27 +58,28 @@ impl Postgrest {
         Ok(Some(Self { client, base }))
     }
 
-    /// Sends the request to PostgREST and streams its response.
+    /// Sends the request to PostgREST and returns its response. `base_path` is the path of
+    /// `API_PUBLIC_URL`.
     ///
     /// # Errors
     /// 413 when the body is too large, 503 when PostgREST cannot be reached.
-    pub async fn forward(&self, request: Request) -> ApiResult<Response> {
+    pub async fn forward(&self, request: Request, base_path: &str) -> ApiResult<Response> {
         let (parts, content) = request.into_parts();
         let url = self.target(&parts.uri).ok_or_else(ApiError::no_such_path)?;
         let content = body::read(content, Bounds::USUAL).await?;
+        let asked = replies::Asked {
+            prefix: format!("{base_path}{PREFIX}"),
+            is_root: url.path() == self.base.path(),
+            has_token: replies::has_token(&parts.headers),
+        };
         let request = self.client.request(parts.method, url).body(content);
         let request = request.headers(only(REQUEST_HEADERS, &parts.headers));
-        let response = request.send().await.map_err(|error| {
+        let forwarding = async { replies::pass_on(request.send().await?, &asked).await };
+        forwarding.await.map_err(|error| {
             let error = error.without_url();
             tracing::warn!(%error, "PostgREST cannot be reached: {error}");
             ApiError::unavailable_because("PostgREST cannot be reached at API_POSTGREST_URL")
-        })?;
-        let status = response.status();
-        let headers = only(RESPONSE_HEADERS, response.headers());
-        let mut forwarded = Response::new(Body::new(reqwest::Body::from(response)));
-        *forwarded.status_mut() = status;
-        *forwarded.headers_mut() = headers;
-        Ok(forwarded)
+        })
     }
 
     /// Returns the PostgREST URL for a request, or `None` if `..` would escape the configured path.

@@ -37,8 +37,8 @@ impl From<sqlx::Error> for ApiError {
 
 fn from_database(error: &dyn DatabaseError) -> ApiError {
     let code = error.code().unwrap_or_default();
-    if error.constraint() == Some("tasks_max_retries_check") {
-        return invalid(Some("max_retries"), "must be from 0 to 100");
+    if let Some(error) = error.constraint().and_then(broken_bound) {
+        return error;
     }
     let subject = Subject::of(error);
     if code == "42501"
@@ -59,6 +59,29 @@ pub fn from_caught(code: &str, message: &str, detail: &str) -> ApiError {
         return ApiError::forbidden(message);
     }
     report(code, message, &Subject::new(None, Some(detail)))
+}
+
+/// Converts an error that PostgREST has passed on, of which only the texts are known.
+pub(crate) fn from_texts(code: &str, message: &str, detail: Option<&str>) -> ApiError {
+    let quoted = |word: &str| {
+        let (_, rest) = message.split_once(&format!("{word} \""))?;
+        rest.split('"').next()
+    };
+    let constraint = quoted("constraint").filter(|_| code.starts_with("23"));
+    if let Some(error) = constraint.and_then(broken_bound) {
+        return error;
+    }
+    if let Some(needs) = forbidden::policy_needs(message).filter(|_| code == "42501") {
+        return ApiError::forbidden(needs);
+    }
+    let column = constraint.and_then(|it| column_of(it, quoted("relation")));
+    let column = column.or_else(|| quoted("column").filter(|_| code == "23502"));
+    translate(code, message, &Subject::new(column.map(Into::into), detail))
+}
+
+fn broken_bound(constraint: &str) -> Option<ApiError> {
+    (constraint == "tasks_max_retries_check")
+        .then(|| invalid(Some("max_retries"), "must be from 0 to 100"))
 }
 
 fn report(code: &str, error: &str, subject: &Subject) -> ApiError {

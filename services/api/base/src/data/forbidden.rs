@@ -11,6 +11,8 @@ const TASKS: &str = "creating a task needs the role supervisor, and for a servic
 const MONEY: &str = "this needs the role admin, and for a service account the scope money. Limits \
     on a project or on the total need an admin of the installation";
 
+const POLICY_REFUSAL: &str = "row-level security";
+
 /// The policies of the tables into which callers insert directly.
 const POLICIES: [(&str, &str); 4] = [
     ("\"tasks\"", TASKS),
@@ -22,11 +24,17 @@ const POLICIES: [(&str, &str); 4] = [
 /// The reason for a policy's or a function's refusal. Postgres' own text is never passed on.
 pub fn reason(error: &PgDatabaseError) -> Option<&str> {
     let message = error.message();
-    if message.contains("row-level security") {
-        let policy = POLICIES.iter().find(|(table, _)| message.contains(*table));
-        return policy.map(|(_, needs)| *needs);
+    if message.contains(POLICY_REFUSAL) {
+        return policy_needs(message);
     }
     let is_ours = error.routine() == Some("exec_stmt_raise")
         || error.file().is_some_and(|file| file.ends_with(".rs"));
     (is_ours && !message.starts_with("permission denied")).then_some(message)
+}
+
+/// What the caller needs, if this is Postgres' message about a known policy.
+pub fn policy_needs(message: &str) -> Option<&'static str> {
+    let policy = POLICIES.iter().find(|(table, _)| message.contains(*table));
+    let policy = policy.filter(|_| message.contains(POLICY_REFUSAL));
+    policy.map(|(_, needs)| *needs)
 }

@@ -15,7 +15,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 async fn forward(State(state): State<AppState>, request: Request) -> ApiResult<Response> {
     let outcome = match &state.postgrest {
-        Some(postgrest) => postgrest.forward(request).await,
+        Some(postgrest) => postgrest.forward(request, &state.console.base_path).await,
         None => Err(ApiError::not_found(
             "PostgREST is not configured: API_POSTGREST_URL is not set",
         )),
