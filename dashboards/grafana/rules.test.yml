@@ -21,10 +21,10 @@ tests:
         values: 0+100x20
       - series: devart_http_request_duration_seconds_bucket{route="/api/tasks", le="+Inf"}
         values: 0+100x20
-      # Claims wait for work on purpose.
-      - series: devart_http_request_duration_seconds_bucket{route="/api/tasks/claim", le="0.1"}
+      # Probes and scrapes do not count.
+      - series: devart_http_request_duration_seconds_bucket{route="/readyz", le="0.1"}
         values: 0x20
-      - series: devart_http_request_duration_seconds_bucket{route="/api/tasks/claim", le="+Inf"}
+      - series: devart_http_request_duration_seconds_bucket{route="/readyz", le="+Inf"}
         values: 0+900x20
       - series: devart_database_idle_connections{instance="a"}
         values: 2x20

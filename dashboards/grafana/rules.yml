@@ -35,7 +35,7 @@ groups:
       - alert: DevartSlow
         expr: >-
           histogram_quantile(0.95, sum by (le) (rate(devart_http_request_duration_seconds_bucket{
-          route!~"/api/tasks/claim|/metrics|/healthz|/readyz"}[5m]))) > 1
+          route!~"/metrics|/healthz|/readyz"}[5m]))) > 1
         for: 10m
         labels:
           severity: warning

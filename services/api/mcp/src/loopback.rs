@@ -4,6 +4,7 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use devart_api_base::auth::session::{AGENT_KEY, PROJECT, SERVICE_KEY};
+use devart_api_base::http::waiting::{self, Waited};
 use serde_json::{Map, Value};
 use tower::Service;
 
@@ -27,6 +28,8 @@ pub type Outcome<T = Value> = Result<T, String>;
 pub struct Loopback {
     routes: Router,
     headers: HeaderMap,
+    /// That of the MCP request, whose tools `rmcp` runs in another Tokio task.
+    waited: Waited,
 }
 
 impl Loopback {
@@ -40,7 +43,11 @@ impl Loopback {
         }
         let json = HeaderValue::from_static("application/json");
         headers.insert(header::CONTENT_TYPE, json);
-        Self { routes, headers }
+        Self {
+            routes,
+            headers,
+            waited: Waited::current(),
+        }
     }
 
     /// Sends the arguments as the query string.
@@ -72,10 +79,12 @@ impl Loopback {
         let mut request = request.map_err(|error| format!("invalid arguments: {error}"))?;
         *request.headers_mut() = headers;
         // A router is always ready, and never fails.
-        let Ok(response) = self.routes.clone().call(request).await;
+        let Ok(response) = self.waited.counting(self.routes.clone().call(request)).await;
         let status = response.status();
         let unreadable = |error: String| format!("The response could not be read: {error}");
-        let bytes = to_bytes(response.into_body(), MAX_RESPONSE_BYTES).await;
+        // The response to a sandbox's command ends when the command exits.
+        let bytes = waiting::on_purpose(to_bytes(response.into_body(), MAX_RESPONSE_BYTES));
+        let bytes = self.waited.counting(bytes).await;
         let bytes = bytes.map_err(|error| unreadable(error.to_string()))?;
         let body = serde_json::from_slice(&bytes).map_err(|error| unreadable(error.to_string()))?;
         match status.is_success() {

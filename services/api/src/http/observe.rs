@@ -6,6 +6,7 @@ use axum::extract::{MatchedPath, Request};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::Response;
+use devart_api_base::http::waiting::Waited;
 use tracing::Instrument;
 use uuid::Uuid;
 
@@ -22,11 +23,14 @@ pub async fn observe(request: Request, next: Next) -> Response {
         .map_or_else(|| "unmatched".to_owned(), |path| path.as_str().to_owned());
     let id = request_id(request.headers());
     let span = tracing::info_span!("request", request_id = %id, method, route);
-    let mut response = next.run(request).instrument(span.clone()).await;
+    let waited = Waited::default();
+    let responding = waited.counting(next.run(request));
+    let mut response = responding.instrument(span.clone()).await;
     if let Ok(id) = HeaderValue::from_str(&id) {
         response.headers_mut().insert(REQUEST_ID, id);
     }
-    span.in_scope(|| record(method, &route, response.status(), started.elapsed()));
+    let took = started.elapsed().saturating_sub(waited.total());
+    span.in_scope(|| record(method, &route, response.status(), took));
     response
 }
 

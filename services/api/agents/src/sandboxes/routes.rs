@@ -8,6 +8,7 @@ use axum::Json;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
+use devart_api_base::http::waiting;
 use devart_api_base::auth::Session;
 use devart_api_base::data::page::{Limit, Page};
 use devart_api_base::error::{ApiError, ApiResult};
@@ -114,7 +115,7 @@ async fn get(
     UrlQuery(wait): UrlQuery<SandboxWait>,
 ) -> ApiResult<Json<Sandbox>> {
     let deadline = Instant::now() + wait.timeout()?;
-    let mut waiting = None;
+    let mut permit = None;
     loop {
         let mut changed = pin!(state.sandbox_changed.notified());
         // Subscribe before reading, so that no wake-up is missed.
@@ -124,12 +125,12 @@ async fn get(
         if is_over || !sandbox.is_beginning() {
             return Ok(Json(sandbox));
         }
-        if waiting.is_none() {
+        if permit.is_none() {
             session.leave_turn();
-            waiting = Some(state.limits.lasting.take(session.identity.id()).await?);
+            permit = Some(state.limits.lasting.take(session.identity.id()).await?);
         }
         tokio::select! {
-            () = changed => {}
+            () = waiting::on_purpose(changed) => {}
             () = state.shutdown.cancelled() => {}
             () = sleep_until(deadline.min(Instant::now() + BETWEEN_LOOKS)) => {}
         }

@@ -7,3 +7,4 @@ mod nul;
 pub mod reply;
 mod service_name;
 pub mod url;
+pub mod waiting;

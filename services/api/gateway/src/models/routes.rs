@@ -6,6 +6,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use devart_api_base::http::waiting;
 use devart_api_base::auth::Session;
 use devart_api_base::data::page::{Limit, Page};
 use devart_api_base::error::{ApiError, ApiResult};
@@ -112,7 +113,7 @@ async fn test(model: ServiceRef, session: Session) -> ApiResult<Json<ModelTest>>
         let result = data::test_result(&mut *session.begin().await?, id).await?;
         match result {
             Some(result) => return Ok(Json(result)),
-            None => tokio::time::sleep(TEST_POLL_INTERVAL).await,
+            None => waiting::on_purpose(tokio::time::sleep(TEST_POLL_INTERVAL)).await,
         }
     }
     Ok(Json(ModelTest {

@@ -6,6 +6,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
+use devart_api_base::http::waiting;
 use devart_api_base::auth::Session;
 use devart_api_base::data::page::{Limit, Page};
 use devart_api_base::error::{ApiError, ApiResult};
@@ -183,7 +184,7 @@ async fn await_stage(
         } else if found.stage == stage {
             return Ok(found);
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
+        waiting::on_purpose(tokio::time::sleep(POLL_INTERVAL)).await;
     }
     Err(failed(
         "The gateway did not finish in time. Start again, or see its log.",

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use devart_api_base::http::waiting;
 use devart_api_base::auth::Session;
 use devart_api_base::data::fleet::{self, Claimant};
 use devart_api_base::error::{ApiError, ApiResult};
@@ -93,7 +94,7 @@ impl Claim<'_> {
 
     /// Whether the event came before the deadline and before shutdown.
     async fn until(&self, deadline: Instant, event: impl Future<Output = ()>) -> bool {
-        let event = self.state.shutdown.run_until_cancelled(event);
+        let event = waiting::on_purpose(self.state.shutdown.run_until_cancelled(event));
         Instant::now() < deadline && matches!(timeout_at(deadline, event).await, Ok(Some(())))
     }
 

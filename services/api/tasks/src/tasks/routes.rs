@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
+use devart_api_base::http::waiting;
 use devart_api_base::auth::Session;
 use devart_api_base::data::page::{Limit, Page};
 use devart_api_base::data::text_search::search;
@@ -113,7 +114,7 @@ async fn get(
     drop(task);
     let _permit = session.last(&state).await?;
     let ended = tokio::time::timeout(Duration::from_secs(seconds), state.task_watch.ended(id));
-    state.shutdown.run_until_cancelled(ended).await;
+    waiting::on_purpose(state.shutdown.run_until_cancelled(ended)).await;
     session.recheck().await?;
     let mut db = session.begin().await?;
     Ok(Json(data::get(&mut db, id).await?))
