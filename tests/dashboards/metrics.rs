@@ -17,8 +17,6 @@ use crate::support::wait::eventually;
 
 /// What did not happen to the processes that the test looks at, so that they show no series of it.
 const NOT_PROVOKED: &[&str] = &[
-    "devart_outbox_buried_total",
-    "devart_outbox_retried_total",
     "devart_rabbitmq_connected",
     "devart_rabbitmq_connection_failures_total",
 ];
@@ -49,7 +47,10 @@ async fn scrape() -> Result<[String; 2]> {
     let of_bridge = eventually("the bridge shows its delivery and the outbox", async || {
         let page = bridge.metrics().await.ok()?;
         let series = shown(&page);
-        ["devart_outbox_delivered_total", "devart_outbox_depth"]
+        [
+            "devart_outbox_delivery_duration_seconds_bucket",
+            "devart_outbox_depth",
+        ]
             .iter()
             .all(|name| series.contains_key(*name))
             .then_some(page)

@@ -92,3 +92,11 @@ fn every_variable_of_the_provisioning_is_explained() -> Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn each_folder_that_grafana_reads_at_its_start_exists() {
+    for folder in ["alerting", "dashboards", "datasources", "plugins"] {
+        let path = directory().join("provisioning").join(folder);
+        assert!(path.is_dir(), "{folder}");
+    }
+}

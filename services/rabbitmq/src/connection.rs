@@ -207,13 +207,14 @@ async fn run(
     brokers: watch::Sender<Option<Arc<Broker>>>,
     stop: CancellationToken,
 ) {
+    let failures = metrics::counter!("devart_rabbitmq_connection_failures_total");
     let mut pauses = Pauses::new(FIRST_BACKOFF, LONGEST_BACKOFF);
     while !stop.is_cancelled() {
         let began_at = Instant::now();
         match connect(&address, confirm_timeout).await {
             Ok(broker) => serve(Arc::new(broker), &brokers, &stop).await,
             Err(error) => {
-                metrics::counter!("devart_rabbitmq_connection_failures_total").increment(1);
+                failures.increment(1);
                 tracing::warn!(
                     error = format!("{error:#}"),
                     "cannot connect to RabbitMQ, trying again: {error:#}"

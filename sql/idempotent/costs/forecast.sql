@@ -27,17 +27,18 @@ left join lateral (
 ) f on true;
 
 -- The expected spending per hour, for up to 31 days. Each hour of the last seven days repeats
--- weekly. With less history, the hourly average is used instead.
+-- weekly. With less history, the hourly average is used instead. Less than a day gives no rows.
 create or replace view devart.expected_hours with (security_invoker = true) as
 with ends as (
     select w.service_id, w.since,
            least(w.window_end, now() + interval '31 days') as until,
            w.since <= date_trunc('hour', now(), 'UTC') - interval '7 days' as has_week
     from devart.service_windows w
+    where w.since <= now() - interval '1 day'
 ), spent as (
     select e.service_id, e.until, e.has_week, h.hour, sum(h.spent_usd) as spent_usd,
            sum(sum(h.spent_usd)) over (partition by e.service_id)
-               / greatest(extract(epoch from now() - e.since) / 3600, 1) as average_usd
+               / (extract(epoch from now() - e.since) / 3600) as average_usd
     from ends e
     join devart.usage_hours h on h.service_id = e.service_id
     where h.hour >= date_trunc('hour', now(), 'UTC') - interval '7 days'
@@ -58,7 +59,8 @@ from hours h
 where h.hour < h.until;
 
 -- The forecast for each service:
--- - expected_usd: the total at the end of the window, or null if the budget never resets.
+-- - expected_usd: the total at the end of the window, or null if the budget never resets or there
+--   is less than a day of history.
 -- - give_or_take_usd: its standard deviation, from the daily totals. Null with under two days.
 -- - days_known: the days of history used, at most seven.
 -- - exhausted_at: when the budget runs out, if that is within the window and within 31 days.
@@ -80,12 +82,12 @@ with expected as (
 )
 select
     w.service_id, w.service, w.status, w.budget_usd, w.spent_usd, w.held_usd, w.window_end,
-    case when w.window_end is not null
+    case when w.window_end is not null and w.since <= now() - interval '1 day'
         then round(w.spent_usd + coalesce(sum(e.expected_usd), 0), 6) end as expected_usd,
     case when w.window_end is not null
         then round(s.usd * sqrt(extract(epoch from w.window_end - now()) / 86400), 6)
     end as give_or_take_usd,
-    round(coalesce(extract(epoch from now() - w.since) / 86400, 0), 1) as days_known,
+    trunc(coalesce(extract(epoch from now() - w.since) / 86400, 0), 1) as days_known,
     min(greatest(e.hour, now())) filter (
         where w.spent_usd < w.budget_usd and w.spent_usd + e.up_to_usd >= w.budget_usd
     ) as exhausted_at

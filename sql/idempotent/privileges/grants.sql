@@ -573,7 +573,7 @@ grant select on devart.queue_depth, devart.agent_status_summary, devart.service_
     devart.knowledge_backlog
     to devart_grafana;
 grant execute on function devart.shared_services to devart_grafana;
-grant select (id, name) on devart.projects to devart_grafana;
+grant select (id, name) on devart.projects, devart.agents, devart.gateway_keys to devart_grafana;
 grant select (project_id) on
     devart.agent_sandboxes, devart.agents, devart.budgets, devart.charges, devart.knowledge_base,
     devart.model_calls, devart.service_registry, devart.task_flags, devart.tasks, devart.usage_days

@@ -369,6 +369,8 @@ create policy charges_read_all on devart.charges for select to devart_grafana us
 create policy service_registry_read_all on devart.service_registry for select to devart_grafana
     using (true);
 create policy projects_read_all on devart.projects for select to devart_grafana using (true);
+create policy gateway_keys_read_all on devart.gateway_keys for select to devart_grafana
+    using (true);
 create policy budgets_read_all on devart.budgets for select to devart_grafana using (true);
 create policy usage_days_read_all on devart.usage_days for select to devart_grafana using (true);
 create policy usage_hours_read_all on devart.usage_hours for select to devart_grafana using (true);

@@ -93,23 +93,29 @@ async fn each_hour_is_expected_to_be_like_that_of_the_week_before() -> Result<()
 }
 
 #[tokio::test]
-async fn new_service_is_forecast_by_its_average_with_low_confidence() -> Result<()> {
+async fn a_new_service_is_forecast_by_its_average_after_a_day() -> Result<()> {
     let db = Database::create().await?;
-    let model = json!({"name": "model", "period": "day", "budget_usd": 10000});
+    let model = json!({"name": "model", "period": "day", "budget_usd": 2.000001});
     let id = service_with(&db.owner, model).await?;
     let mut session = db.session().await?;
-    let told = forecast(&mut session, id).await?;
-    assert_eq!(told.expected_usd, Some(Decimal::ZERO));
+    assert_eq!(forecast(&mut session, id).await?.expected_usd, None);
     charge(&db.owner, id, "2", None).await?;
     super::add_up(&db.owner).await;
     let told = forecast(&mut session, id).await?;
-    assert!(
-        told.expected_usd >= Some(usd("2")),
-        "{:?}",
-        told.expected_usd
-    );
+    assert_eq!((told.expected_usd, told.exhausted_at), (None, None));
     assert!(told.days_known < usd("0.1"), "{}", told.days_known);
-    assert_eq!(told.give_or_take_usd, None);
+
+    let mut moment = session.begin().await?;
+    let yesterday = "insert into devart.usage_hours (service_id, hour, spent_usd)
+        values ($1, date_trunc('hour', now(), 'UTC') - interval '1 day', 2)";
+    sqlx::query(yesterday)
+        .bind(id)
+        .execute(&mut *moment)
+        .await?;
+    let told = forecast(&mut moment, id).await?;
+    assert!(told.expected_usd > Some(usd("2")), "{:?}", told.expected_usd);
+    assert!(told.exhausted_at.is_some());
+    assert_eq!((told.days_known, told.give_or_take_usd), (usd("1"), None));
     Ok(())
 }
 

@@ -13,10 +13,14 @@ const DEPTH_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Keeps the gauges of a topic current. Never ends.
 pub(super) async fn run(store: Store) {
+    // Prometheus sees a counter's first event only if it has read a 0 before.
+    let topic = store.topic();
+    counter!("devart_outbox_delivered_total", "topic" => topic).increment(0);
+    counter!("devart_outbox_retried_total", "topic" => topic).increment(0);
+    counter!("devart_outbox_buried_total", "topic" => topic).increment(0);
     loop {
         match store.depth().await {
             Ok(depth) => {
-                let topic = store.topic();
                 for (state, rows) in [
                     ("waiting", depth.waiting),
                     ("leased", depth.leased),
@@ -28,7 +32,7 @@ pub(super) async fn run(store: Store) {
                 gauge!("devart_outbox_oldest_seconds", "topic" => topic).set(depth.oldest_seconds);
             }
             Err(error) => {
-                tracing::debug!(topic = store.topic(), %error, "cannot measure the outbox");
+                tracing::debug!(topic, %error, "cannot measure the outbox");
             }
         }
         sleep(DEPTH_INTERVAL).await;

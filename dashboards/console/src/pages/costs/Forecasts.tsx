@@ -1,6 +1,5 @@
 import { type Schemas, useQuery } from "@/api";
 import { EntityLink } from "@/app";
-import { isReliable } from "@/lib/forecast";
 import { wholeList } from "@/live";
 import { texts } from "@/texts/costs";
 import { Async, Card, type Column, ForecastTime, formatMoney, Money, MoneyBar, Table, Time } from "@/ui";
@@ -68,8 +67,8 @@ const columns: Column<Forecast>[] = [
     width: "auto",
     align: "right",
     phone: "detail",
-    cell: ({ expected_usd, give_or_take_usd: by, budget_usd, days_known }) =>
-      isReliable({ days_known }) ? (
+    cell: ({ expected_usd, give_or_take_usd: by, budget_usd, window_end }) =>
+      typeof expected_usd === "number" || !window_end ? (
         <span className="whitespace-nowrap">
           <Money usd={expected_usd} />
           <span className="text-muted">
@@ -95,8 +94,8 @@ const columns: Column<Forecast>[] = [
     width: "auto",
     align: "right",
     phone: "detail",
-    cell: ({ exhausted_at, days_known }) =>
-      exhausted_at && isReliable({ days_known }) ? (
+    cell: ({ exhausted_at }) =>
+      exhausted_at ? (
         <ForecastTime at={exhausted_at} className="font-medium text-person" />
       ) : (
         <span className="text-faint">–</span>

@@ -1,7 +1,6 @@
 import type { ReactNode } from "react";
 import { type Schemas, useCan } from "@/api";
 import { PageLink } from "@/app";
-import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/overview";
 import { cx, ForecastTime, Mark, Money } from "@/ui";
 import { useOverallBudgets } from "@/ui/budgets-card";
@@ -70,7 +69,7 @@ function Cost({ overview, forecast }: AnswersProps) {
   const lastDay = hours.reduce((sum, hour) => sum + hour.spent_usd, 0);
   // The budget that ends first, if one does before its window.
   const [short] = forecast
-    .filter((it) => isReliable(it) && it.exhausted_at && it.status === "ACTIVE")
+    .filter((it) => it.exhausted_at && it.status === "ACTIVE")
     .sort((one, other) => Date.parse(one.exhausted_at ?? "") - Date.parse(other.exhausted_at ?? ""));
   return (
     <Answer question={texts.cost} answer={<Money usd={overview.spent_today_usd} />}>
@@ -87,7 +86,7 @@ function Cost({ overview, forecast }: AnswersProps) {
           {short.service} {texts.runsOut} <ForecastTime at={short.exhausted_at} />
         </span>
       ) : (
-        forecast.some((it) => isReliable(it) && typeof it.budget_usd === "number") && <span>{texts.lasts}</span>
+        forecast.some((it) => it.days_known >= 1 && typeof it.budget_usd === "number") && <span>{texts.lasts}</span>
       )}
     </Answer>
   );

@@ -1,6 +1,5 @@
 import type { Schemas } from "@/api";
 import { EntityLink } from "@/app";
-import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/overview";
 import { Badge, ForecastTime, MoneyBar, Time } from "@/ui";
 import { BudgetsCard, useOverallBudgets } from "@/ui/budgets-card";
@@ -20,7 +19,7 @@ export function Budgets({ limits, forecast }: BudgetsProps) {
     <BudgetsCard>
       <ul className="flex flex-col gap-4 empty:hidden">
         {limits.slice(0, MOST_BARS - overall.length).map((limit) => {
-          const ends = forecast.filter(isReliable).find((it) => it.service_id === limit.service_id)?.exhausted_at;
+          const ends = forecast.find((it) => it.service_id === limit.service_id)?.exhausted_at;
           return (
             <li key={limit.service_id} className="flex flex-col gap-2">
               <div className="flex min-w-0 items-center gap-2 text-sm">

@@ -174,7 +174,7 @@ pub struct Forecast {
     pub held_usd: Usd,
     /// When the budget resets; null if it never resets.
     pub window_end: Option<Timestamp>,
-    /// Null: the window has no end.
+    /// Null if the window has no end, or with less than a day of data.
     pub expected_usd: Option<Usd>,
     /// Uncertainty (±) from day-to-day variation. Null with less than two days of data.
     pub give_or_take_usd: Option<Usd>,

@@ -149,7 +149,6 @@ fn cell(item: &Value, member: &str) -> String {
     let text = plain(&item[member]);
     match member {
         "window_end" => text.get(..16).unwrap_or("never").replace('T', " "),
-        "expected_usd" if item["days_known"].as_f64() < Some(1.0) => "-".to_owned(),
         _ if text.is_empty() => "-".to_owned(),
         "failed_percent" => format!("{text} %"),
         _ => text,
