@@ -55,11 +55,13 @@ pub enum LibpqUrlError {
 type Parameters = BTreeMap<String, String>;
 
 /// Returns an equivalent URL without a host, with every part as a percent-encoded parameter.
+/// As in libpq, PGHOSTADDR is the default of `hostaddr`.
 ///
 /// # Errors
 /// When libpq would refuse it, or when it asks for something that the driver cannot do.
 pub fn rewrite(url: &str) -> Result<String, LibpqUrlError> {
-    parse(url).map(|parameters| write_url(&parameters))
+    let address = std::env::var("PGHOSTADDR").ok();
+    parse(url, address).map(|parameters| write_url(&parameters))
 }
 
 /// The host and credentials in a URL. Missing parts are empty.
@@ -76,23 +78,23 @@ pub struct Login {
 /// # Errors
 /// Those of [`rewrite`].
 pub fn login(url: &str) -> Result<Login, LibpqUrlError> {
-    let mut parameters = parse(url)?;
+    let mut parameters = parse(url, None)?;
     let mut take = |name: &str| parameters.remove(name).unwrap_or_default();
-    let (host, address) = (take("host"), take("hostaddr"));
     Ok(Login {
-        host: if address.is_empty() { host } else { address },
+        host: take("host"),
         user: take("user"),
         password: take("password"),
     })
 }
 
-fn parse(url: &str) -> Result<Parameters, LibpqUrlError> {
+fn parse(url: &str, default_address: Option<String>) -> Result<Parameters, LibpqUrlError> {
     let rest = ["postgresql://", "postgres://"]
         .into_iter()
         .find_map(|scheme| url.strip_prefix(scheme))
         .ok_or(LibpqUrlError::Scheme)?;
     let (address, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let mut parameters = Parameters::new();
+    let default_address = default_address.map(|it| ("hostaddr".to_owned(), it));
+    let mut parameters = Parameters::from_iter(default_address);
     read_address(address, &mut parameters)?;
     read_query(query, &mut parameters)?;
     check(&mut parameters)?;
@@ -172,8 +174,10 @@ fn check(parameters: &mut Parameters) -> Result<(), LibpqUrlError> {
     {
         return Err(LibpqUrlError::Port);
     }
-    if parameters.contains_key("hostaddr") {
-        parameters.remove("host");
+    // The driver ignores hostaddr if the host is a socket, as its default is. Callers also take the
+    // host for the server that they reach.
+    if let Some(address) = parameters.get("hostaddr").cloned() {
+        parameters.insert("host".to_owned(), address);
     }
     let host = parameters.get("host").map(String::as_str);
     if host.is_some_and(|host| host.contains(',')) {
@@ -318,8 +322,21 @@ mod tests {
         );
         assert_means(
             "postgres://host/?hostaddr=10.0.0.1&ssl=true",
-            &[("hostaddr", "10.0.0.1"), ("sslmode", "require")],
+            &[
+                ("host", "10.0.0.1"),
+                ("hostaddr", "10.0.0.1"),
+                ("sslmode", "require"),
+            ],
         );
+        for (url, default, expected) in [
+            ("postgres:///?hostaddr=10.0.0.5", None, "10.0.0.5"),
+            ("postgres:///?host=/run/pg", Some("10.0.0.6"), "10.0.0.6"),
+            ("postgres:///?hostaddr=::1", Some("10.0.0.6"), "::1"),
+            ("postgres://db", Some(""), "db"),
+        ] {
+            let parsed = parse(url, default.map(str::to_owned)).expect("a URL");
+            assert_eq!(parsed["host"], expected, "{url}");
+        }
     }
 
     #[test]

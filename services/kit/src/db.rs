@@ -90,6 +90,12 @@ fn parse(url: &str) -> Result<PgConnectOptions, sqlx::Error> {
     Ok(options)
 }
 
+/// Options for one new connection, which reads the certificate files again, so that a rotation
+/// needs no restart. sqlx shares what it has read among clones until a TLS option is set.
+pub(crate) fn with_current_certificates(options: &PgConnectOptions) -> PgConnectOptions {
+    options.clone().ssl_mode(options.get_ssl_mode())
+}
+
 /// A sidecar's database connections: a pool for function calls, and a listener for wake-ups.
 #[derive(Debug, Clone)]
 pub struct Database {

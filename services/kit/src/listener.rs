@@ -108,7 +108,7 @@ async fn connect(
         .max_connections(1)
         .max_lifetime(None)
         .idle_timeout(None)
-        .connect_lazy_with(options.clone());
+        .connect_lazy_with(crate::db::with_current_certificates(options));
     let mut listener = PgListener::connect_with(&pool).await?;
     listener.eager_reconnect(false);
     for subscription in subscriptions {

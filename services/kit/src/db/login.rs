@@ -45,6 +45,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_weak_password_is_refused_for_the_server_of_hostaddr() {
+        for host in ["", "&host=localhost", "&host=/run/postgresql"] {
+            let url = format!("postgres:///?user=u&password=postgres&hostaddr=10.0.0.5{host}");
+            let error = crate::db::parse(&url).expect_err(&url).to_string();
+            assert!(error.contains("its password"), "{error}");
+        }
+    }
+
+    #[test]
     fn password_is_extracted_despite_special_characters() {
         for (url, expected) in [
             (

@@ -155,7 +155,7 @@ impl managed::Manager for Connector {
     async fn create(&self) -> Result<Slot, sqlx::Error> {
         let mut pause = FIRST_PAUSE;
         loop {
-            match self.0.connect().await {
+            match super::with_current_certificates(&self.0).connect().await {
                 Err(error) if may_accept_soon(&error) => sleep(pause).await,
                 connected => {
                     return connected.map(|connection| Slot {
@@ -216,5 +216,39 @@ impl Drop for Borrowed {
         if let Some(slot) = self.0.take() {
             tokio::spawn(Object::take(slot).close());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use managed::Manager;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn each_connection_reads_the_certificate_files() -> anyhow::Result<()> {
+        let server = TcpListener::bind("127.0.0.1:0").await?;
+        let address = server.local_addr()?;
+        // It agrees to TLS, and then closes the connection.
+        tokio::spawn(async move {
+            while let Ok((mut client, _)) = server.accept().await {
+                let _ = client.read_u64().await;
+                let _ = client.write_all(b"S").await;
+            }
+        });
+        let file = std::env::temp_dir().join(format!("devart-ca-{}.pem", address.port()));
+        std::fs::write(&file, "")?;
+        let options: PgConnectOptions = format!("postgres://{address}?sslmode=verify-ca").parse()?;
+        let connector = Connector(options.ssl_root_cert(&file));
+        let misses_file = async || {
+            let error = connector.create().await.err();
+            matches!(error, Some(sqlx::Error::Io(it)) if it.kind() == ErrorKind::NotFound)
+        };
+        assert!(!misses_file().await);
+        std::fs::remove_file(&file)?;
+        assert!(misses_file().await);
+        Ok(())
     }
 }

@@ -45,7 +45,7 @@ impl Address {
         let identity = take(&["sslcert", "ssl-cert"]).zip(take(&["sslkey", "ssl-key"]));
         let authorities = take(&["sslrootcert", "ssl-root-cert", "ssl-ca"]);
         Ok(Self {
-            host: take(&["hostaddr", "host"]).unwrap_or_else(|| "localhost".to_owned()),
+            host: take(&["host"]).unwrap_or_else(|| "localhost".to_owned()),
             port: take(&["port"]).map_or(Ok(5432), |port| port.parse())?,
             password: take(&["password"]).unwrap_or_default().into(),
             database: take(&["dbname"]).unwrap_or_else(|| user.clone()),
