@@ -68,6 +68,8 @@ COLUMNS = (
 )
 # LiteLLM has the length of Gemini 4's longest reply, which takes several requests.
 LONGEST_GEMINI_PART = 65_536
+# The factors of fast mode that LiteLLM lacks. The price notes of genai-prices have them.
+FAST_MODE = {"claude-opus-5-6": 2}
 # LiteLLM's names for the price of a medium, and for the price of text that it includes.
 SURCHARGES = {
     "audio_input_token": ("input_cost_per_audio_token", "input_cost_per_token"),
@@ -149,9 +151,10 @@ def converted(names: list[dict[str, str]]) -> list[dict[str, Any]]:
     return [json.loads(it) for it in output.splitlines()]
 
 
-def service_tiers(entry: dict[str, Any]) -> dict[str, list[float]] | None:
+def service_tiers(model: str, entry: dict[str, Any]) -> dict[str, list[float]] | None:
     """Return each tier's factors of the input, output and cached input prices."""
-    special = entry.get("provider_specific_entry", {})
+    fast = {"fast": FAST_MODE[model]} if model in FAST_MODE else {}
+    special = fast | entry.get("provider_specific_entry", {})
     tiers = {tier: [special[tier]] * 3 for tier in ("fast", "us") if tier in special}
     names = ("input_cost_per_token", "output_cost_per_token", "cache_read_input_token_cost")
     for tier in ("flex", "priority", "ultrafast"):
@@ -210,7 +213,7 @@ def entries(details: dict[str, Any]) -> list[dict[str, Any]]:
         entry["max_output_tokens"] = detail.get("max_output_tokens") or None
         if entry["model"].startswith("gemini-") and entry["max_output_tokens"]:
             entry["max_output_tokens"] = min(entry["max_output_tokens"], LONGEST_GEMINI_PART)
-        entry["service_tiers"] = service_tiers(detail)
+        entry["service_tiers"] = service_tiers(name, detail)
         entry["media_prices"] = media_prices(entry, detail)
         entry["retires_on"] = details.get(name, {}).get("deprecation_date")
     return catalog

@@ -175,3 +175,5 @@ comment on column devart.workflows.definition is
     'The definition as it was submitted.';
 comment on column devart.workflows.item_id is
     'The marketplace item that it was installed from.';
+comment on column devart.model_calls.finish_reason is
+    'length, content_filter, error or tool_calls. Null for any other end, or if not recorded.';

@@ -195,7 +195,7 @@ pub fn reports_cap(data: &str) -> bool {
     }
 }
 
-/// What cut a response off, by its name in Chat Completions.
+/// What cut a response off, by its name in Chat Completions, or `error` if the provider gave up.
 pub fn cut_off_by(response: &Value) -> Option<&'static str> {
     const GEMINI_FILTERS: [&str; 6] = [
         "SAFETY",
@@ -207,6 +207,10 @@ pub fn cut_off_by(response: &Value) -> Option<&'static str> {
     ];
     if reached_cap(response) || response["stop_reason"] == "model_context_window_exceeded" {
         return Some("length");
+    }
+    let stop_reason = response["stop_reason"].as_str();
+    if matches!(stop_reason, Some("schema_enforcement_failed" | "server_timeout")) {
+        return Some("error");
     }
     let mut of_gemini = items(&response["candidates"]).filter_map(|it| it["finishReason"].as_str());
     let is_filtered = items(&response["choices"]).any(|it| it["finish_reason"] == "content_filter")
@@ -326,6 +330,14 @@ mod tests {
         let last = events.map(|it| reply.push(&sse::data(it.as_bytes())));
         assert_eq!(last.collect::<Vec<_>>().last(), Some(&Event::End));
         reply.finish()
+    }
+
+    #[test]
+    fn a_response_that_anthropic_gave_up_is_not_complete() {
+        for reason in ["schema_enforcement_failed", "server_timeout"] {
+            assert_eq!(cut_off_by(&json!({"stop_reason": reason})), Some("error"));
+        }
+        assert_eq!(cut_off_by(&json!({"stop_reason": "pause_turn"})), None);
     }
 
     #[test]

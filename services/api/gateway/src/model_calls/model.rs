@@ -90,8 +90,9 @@ pub struct ModelCall {
     pub output_cap: Option<i32>,
     /// The reply ended at a cap that the gateway had set or lowered.
     pub cut_by_cap: bool,
-    /// `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
-    /// for tools. Null for any other end, or if the end was not recorded.
+    /// `length` or `content_filter` if the response was cut off, `error` if the provider did not
+    /// finish it, or else `tool_calls` if it asks for tools.
+    /// Null for any other end, or if the end was not recorded.
     pub finish_reason: Option<String>,
     /// The provider's HTTP status, or the gateway's if it refused the call.
     pub status_code: Option<i32>,

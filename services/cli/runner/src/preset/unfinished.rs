@@ -9,6 +9,7 @@ use serde_json::Value;
 enum FinishReason {
     Length,
     ContentFilter,
+    Error,
     ToolCalls,
 }
 
@@ -38,6 +39,7 @@ impl Unfinished {
                 FinishReason::ContentFilter => {
                     "the provider's content filter cut off the model's last response"
                 }
+                FinishReason::Error => "the provider did not finish the model's last response",
                 FinishReason::ToolCalls => "the command exited while the model was calling tools",
             });
         }
