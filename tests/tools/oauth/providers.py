@@ -29,6 +29,8 @@ PROVIDERS = {
     "salesforce": Provider("/my-domain", "/salesforce", "/services/oauth2/authorize"),
     # It is at the tool server's origin, and claims the issuer of another.
     "impostor": Provider("/impostor", "/salesforce", "/impostor/authorize"),
+    # Its consent page is on another origin, and its callback has no `iss`.
+    "elsewhere": Provider("/elsewhere", "/elsewhere", "/elsewhere/authorize"),
 }
 
 
@@ -62,10 +64,12 @@ class Providers:
         return self._own_url if name == "impostor" else self._url
 
     def _metadata(self, name: str) -> dict[str, object]:
+        page = self._own_url if name == "elsewhere" else self._origin(name)
         return {
             "issuer": self._url + PROVIDERS[name].issuer,
-            "authorization_endpoint": self._origin(name) + PROVIDERS[name].authorize,
+            "authorization_endpoint": page + PROVIDERS[name].authorize,
             "token_endpoint": f"{self._origin(name)}/{name}/token",
+            "registration_endpoint": f"{self._url}/register",
             "scopes_supported": ["openid"] if name == "google" else ["openid", "offline_access"],
         }
 

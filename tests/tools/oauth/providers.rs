@@ -88,6 +88,30 @@ async fn google_entra_and_salesforce_still_work_an_hour_later() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_consent_page_on_another_origin_needs_iss_unless_the_issuer_is_known() -> Result<()> {
+    let mut setup = Setup::start_with(NotesServer::start(true).await?).await?;
+    let (_, admin) = setup.user("admin").await?;
+    setup.create_client(&["pinned"]).await?;
+    let url = setup.name_provider(Some("elsewhere")).await?["url"].take();
+    let issuer = format!("{}/elsewhere", url.as_str().context("a URL")?);
+    let registered = |issuer: Option<&str>| {
+        let oauth = json!({"account": "shared", "scopes": ["notes"], "issuer": issuer});
+        setup.notes.entry(oauth)
+    };
+    let servers = json!({
+        "pinned": setup.entry(None), "named": registered(Some(&issuer)), "unknown": registered(None),
+    });
+    setup.configure(servers, &ALLOWED).await?;
+
+    let consent = browse(&authorize(&admin, "unknown", None).await?, "team").await?;
+    let confirmed = confirm(&admin, &consent, None).await?;
+    refused(confirmed, 409, "set oauth.issuer");
+    assert_eq!(setup.notes.control(json!({})).await?["asked"], json!([]));
+    connect(&admin, "pinned", "team").await?;
+    connect(&admin, "named", "team").await
+}
+
+#[tokio::test]
 async fn a_secret_is_sent_only_to_the_issuer_of_its_grants_or_first_use() -> Result<()> {
     let mut setup = Setup::start().await?;
     let (_, admin) = setup.user("admin").await?;

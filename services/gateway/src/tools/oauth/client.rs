@@ -148,7 +148,14 @@ impl OAuth {
         let outcome = exchange
             .manager
             .exchange_code_for_token_with_issuer(code, &key, issuer);
-        let credentials = exchange.tokens(outcome.await).await?;
+        let outcome = outcome.await;
+        let is_missing = matches!(outcome, Err(AuthError::AuthorizationServerMissingIssuer { .. }));
+        ensure!(
+            !is_missing || self.is_issuer_known(&registration.metadata),
+            "its consent page did not say that it belongs to {expected}. If that is the right \
+             issuer, set oauth.issuer"
+        );
+        let credentials = exchange.tokens(outcome).await?;
         Ok(Grant {
             registration,
             credentials,
@@ -240,7 +247,7 @@ impl OAuth {
 
     pub(super) async fn resume(&self, registration: &Registration) -> Result<Exchange> {
         let mut exchange = Exchange::new(self, Some(registration.resource.clone())).await?;
-        exchange.manager.set_metadata(registration.metadata.clone());
+        self.adopt(&mut exchange.manager, &registration.metadata);
         exchange
             .manager
             .configure_client(self.client(registration))?;

@@ -43,8 +43,26 @@ impl OAuth {
             Err(error) => bail!("{}", root_cause(&error)),
         };
         self.check_issuer(issuer_of(&metadata)).await?;
-        manager.set_metadata(metadata.clone());
+        self.adopt(manager, &metadata);
         Ok(metadata)
+    }
+
+    /// Gives the manager metadata whose issuer has been checked.
+    pub(super) fn adopt(&self, manager: &mut AuthorizationManager, found: &AuthorizationMetadata) {
+        manager.set_metadata(found.clone());
+        manager.set_allow_missing_response_issuer(self.is_issuer_known(found));
+    }
+
+    /// Whether a code can only be sent to an issuer that is pinned or that an admin has named. A
+    /// consent page on another origin then needs no `iss` to rule out a mix-up. The endpoints of a
+    /// configured client always come from the issuer's own origin.
+    pub(super) fn is_issuer_known(&self, metadata: &AuthorizationMetadata) -> bool {
+        let origin = |url: &str| Url::parse(url).ok().map(|it| it.origin());
+        match (&self.config.client_id, &self.config.issuer) {
+            (Some(_), named) => named.is_some() || self.config.client_secret.is_some(),
+            (None, Some(named)) => origin(named) == origin(&metadata.token_endpoint),
+            (None, None) => false,
+        }
     }
 
     /// The issuer to which the client's secret is pinned. The first pin is that of the client's
