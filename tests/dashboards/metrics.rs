@@ -1,6 +1,7 @@
 //! The panels of operations and the metrics that running parts show.
 
 use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use devart_mocks::telegram::StandIn;
@@ -12,6 +13,7 @@ use crate::support::api::Api;
 use crate::support::budget::{charge, service};
 use crate::support::grafana::{Dashboard, directory, text};
 use crate::support::promql::{Series, emitted, labels_of, metrics_of, shown};
+use crate::support::queue::create;
 use crate::support::telegram::Bridge;
 use crate::support::wait::eventually;
 
@@ -127,5 +129,38 @@ async fn services_export_the_series_and_labels_of_the_operations_dashboard() -> 
     }
     let expected = NOT_PROVOKED.iter().map(|name| (*name).to_owned());
     assert_eq!(missing, expected.collect());
+    Ok(())
+}
+
+#[tokio::test]
+async fn waiting_on_purpose_is_no_latency() -> Result<()> {
+    const SECONDS: u32 = 2;
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let (admin, agent) = (api.client(db.person("admin").await?), db.agent(&[]).await?);
+    let unclaimed = json!({"title": "waits", "required_capabilities": ["none"]});
+    let task = create(&db.owner, unclaimed).await?;
+    let started = Instant::now();
+    let result = format!("/api/tasks/{task}?wait_seconds={SECONDS}");
+    admin.get(&result).await?.expect(200);
+    let elapsed = started.elapsed().as_secs_f64();
+    let sum = |labels: &str| format!("devart_http_request_duration_seconds_sum{{{labels}}}");
+    let result = api.metric(&sum(r#"method="GET",route="/api/tasks/{id}""#)).await?;
+    assert!(result > 0.0 && result <= elapsed - f64::from(SECONDS), "{result} of {elapsed}");
+
+    // A claim's own work is part of its wait_seconds, so this one waits from when it is seen.
+    let agent = api.agent(&agent);
+    let claim = agent.post("/api/tasks/claim", json!({"wait_seconds": 30}));
+    let offer = async {
+        let is_waiting = async || (api.metric("devart_waiting_claims").await.ok()? > 0.0).then_some(());
+        eventually("the claim waits", is_waiting).await;
+        tokio::time::sleep(Duration::from_secs(SECONDS.into())).await;
+        create(&db.owner, json!({"title": "offered"})).await
+    };
+    let started = Instant::now();
+    tokio::try_join!(claim, offer)?.0.expect(200);
+    let elapsed = started.elapsed().as_secs_f64();
+    let claim = api.metric(&sum(r#"method="POST",route="/api/tasks/claim""#)).await?;
+    assert!(claim > 0.0 && claim < elapsed - 0.5, "{claim} of {elapsed}");
     Ok(())
 }

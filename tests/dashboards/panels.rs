@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result};
 use serde_json::Value;
-use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use sqlx::{AssertSqlSafe, Column as _, Connection, PgConnection, Row};
 use time::{Duration, OffsetDateTime};
 
 use super::world;
@@ -66,6 +66,7 @@ const PANELS: &[(&str, &[Column])] = &[
     (
         "Other budgets",
         &[
+            ("name", None),
             ("of", None),
             ("id", None),
             ("period", None),
@@ -179,6 +180,27 @@ async fn task_and_money_panels_show_correct_data_to_the_grafana_role() -> Result
         }
     }
     assert!(expected.is_empty(), "no panel shows {:?}", expected.keys());
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_budget_table_starts_with_a_name_and_the_amounts() -> Result<()> {
+    let db = world().await?;
+    let mut grafana = PgConnection::connect(&db.grafana_url()).await?;
+    let dashboard = Dashboard::named("tasks.json")?;
+    let tables = dashboard.queries().filter(|it| it.panel.to_lowercase().contains("budgets"));
+    let mut names = Vec::new();
+    for query in tables {
+        let sql = dashboard.expand(text(&query.target["rawSql"]), range())?;
+        let row = sqlx::query(AssertSqlSafe(sql)).fetch_one(&mut grafana).await?;
+        let columns: Vec<&str> = row.columns().iter().map(|it| it.name()).collect();
+        assert_eq!(columns[1..5], ["budget", "spent", "held", "remaining"]);
+        names.push(row.get::<String, _>(0));
+    }
+    let named = "select array[(select name from devart.service_registry where name = $1), a.name]
+        from devart.budgets b join devart.agents a on a.id = b.scope_id";
+    let expected: Vec<String> = sqlx::query_scalar(named).bind(&names[0]).fetch_one(&db.owner).await?;
+    assert_eq!(names, expected);
     Ok(())
 }
 

@@ -277,7 +277,7 @@ services:
     volumes: ["./postgrest-keys:/postgrest-keys:ro", "postgrest-keys:/keys"]
 
   postgrest:
-    image: docker.io/postgrest/postgrest:v13.0.7
+    image: docker.io/postgrest/postgrest:v18.0
     restart: unless-stopped
     depends_on:
       # New keys recreate the API, and PostgREST reads its file when it starts.

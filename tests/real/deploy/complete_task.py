@@ -1,7 +1,7 @@
 """Usage: complete_task.py API_URL. Signs in as ADMIN_EMAIL and takes a task through its life.
 
-The release workflow runs this against Compose and kind too. With --rest it also reads the task
-through PostgREST.
+The release workflow runs this against Compose and kind too. With --rest it also checks
+PostgREST.
 """
 
 # mypy: allow-untyped-defs, allow-untyped-calls
@@ -52,7 +52,38 @@ def complete_task(api, email, password, *, rest=False):
         curl = ["curl", "-fsS", "--retry", "6", "-H", f"Authorization: Bearer {admin}"]
         rows = subprocess.check_output([*curl, f"{api}/rest/v1/tasks?select=title&id=eq.{task}"])
         assert json.loads(rows) == [{"title": name}]
+        check_postgrest(api, admin, task)
     return admin
+
+
+def check_postgrest(api, admin, done_task):
+    """Check what the other tests can only check against a mock."""
+
+    def send(path, body=None, token=admin, prefer="return=headers-only"):
+        headers = {"content-type": "application/json", "authorization": f"Bearer {token}"}
+        data = None if body is None else json.dumps(body).encode()
+        url = f"{api}/rest/v1/{path}"
+        request = urllib.request.Request(url, data, {**headers, "prefer": prefer})
+        try:
+            response = urllib.request.urlopen(request)
+        except urllib.error.HTTPError as error:
+            response = error
+        with response:
+            return response.status, json.loads(response.read() or "null"), response.headers
+
+    def rpc(name, **arguments):
+        return send(f"rpc/{name}", arguments, prefer="return=representation")[:2]
+
+    assert rpc("cancel_task", task_id=str(uuid.uuid4()))[0] == HTTPStatus.NOT_FOUND
+    assert rpc("retry_task", task_id=done_task)[0] == HTTPStatus.CONFLICT
+    _, error = rpc("create_task", title="refused", max_retries=-1)
+    assert json.loads(error["details"]) == {"field": "max_retries"}, error
+    assert "sign in" in send("tasks", token="sb_publishable_devart")[1]["message"]
+    assert send("")[1]["basePath"] == "/rest/v1"
+    created = send("tasks", {"title": "inserted", "required_capabilities": ["none"]})
+    assert created[2]["location"].startswith("/rest/v1/tasks?id="), created
+    [row] = send(f"tasks?select=agents!inner(name)&id=eq.{done_task}")[1]
+    assert row["agents"]["name"].startswith("smoke-"), row
 
 
 if __name__ == "__main__":

@@ -123,7 +123,7 @@ services:
       limits: {memory: 1Gi}
   postgrest:
     enabled: true
-    image: docker.io/postgrest/postgrest:v13.0.7
+    image: docker.io/postgrest/postgrest:v18.0
   # Needs RABBITMQ_URL.
   rabbitmq:
     enabled: false
