@@ -67,7 +67,8 @@ impl GithubBridge {
             .env("GITHUB_API_URL", api_url)
             .env("GITHUB_NEW_PULL_INTERVAL_MS", "0")
             .env("OUTBOX_RETRY_BASE_MS", "1")
-            .env("OUTBOX_POLL_MS", "50")
+            // Each of its twelve topics polls, which at shorter intervals keeps a core busy.
+            .env("OUTBOX_POLL_MS", "200")
             .env("RUST_LOG", "trace")
             .envs(variables.iter().copied())
             .stdout(Stdio::piped())

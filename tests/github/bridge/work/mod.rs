@@ -93,7 +93,7 @@ impl Work {
         let mut settings = vec![
             ("RUST_LOG", "info"),
             ("OUTBOX_MAX_ATTEMPTS", "8"),
-            ("OUTBOX_POLL_MS", "200"),
+            ("OUTBOX_POLL_MS", "400"),
             // A listing would get its tokens while a test changes the installation.
             ("GITHUB_REPOSITORIES_INTERVAL_MS", "0"),
         ];
