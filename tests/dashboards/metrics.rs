@@ -53,9 +53,9 @@ async fn scrape() -> Result<[String; 2]> {
             "devart_outbox_delivery_duration_seconds_bucket",
             "devart_outbox_depth",
         ]
-            .iter()
-            .all(|name| series.contains_key(*name))
-            .then_some(page)
+        .iter()
+        .all(|name| series.contains_key(*name))
+        .then_some(page)
     })
     .await;
     Ok([of_bridge, api.anonymous.get("/metrics").await?.text])
@@ -145,14 +145,20 @@ async fn waiting_on_purpose_is_no_latency() -> Result<()> {
     admin.get(&result).await?.expect(200);
     let elapsed = started.elapsed().as_secs_f64();
     let sum = |labels: &str| format!("devart_http_request_duration_seconds_sum{{{labels}}}");
-    let result = api.metric(&sum(r#"method="GET",route="/api/tasks/{id}""#)).await?;
-    assert!(result > 0.0 && result <= elapsed - f64::from(SECONDS), "{result} of {elapsed}");
+    let result = api
+        .metric(&sum(r#"method="GET",route="/api/tasks/{id}""#))
+        .await?;
+    assert!(
+        result > 0.0 && result <= elapsed - f64::from(SECONDS),
+        "{result} of {elapsed}"
+    );
 
     // A claim's own work is part of its wait_seconds, so this one waits from when it is seen.
     let agent = api.agent(&agent);
     let claim = agent.post("/api/tasks/claim", json!({"wait_seconds": 30}));
     let offer = async {
-        let is_waiting = async || (api.metric("devart_waiting_claims").await.ok()? > 0.0).then_some(());
+        let is_waiting =
+            async || (api.metric("devart_waiting_claims").await.ok()? > 0.0).then_some(());
         eventually("the claim waits", is_waiting).await;
         tokio::time::sleep(Duration::from_secs(SECONDS.into())).await;
         create(&db.owner, json!({"title": "offered"})).await
@@ -160,7 +166,9 @@ async fn waiting_on_purpose_is_no_latency() -> Result<()> {
     let started = Instant::now();
     tokio::try_join!(claim, offer)?.0.expect(200);
     let elapsed = started.elapsed().as_secs_f64();
-    let claim = api.metric(&sum(r#"method="POST",route="/api/tasks/claim""#)).await?;
+    let claim = api
+        .metric(&sum(r#"method="POST",route="/api/tasks/claim""#))
+        .await?;
     assert!(claim > 0.0 && claim < elapsed - 0.5, "{claim} of {elapsed}");
     Ok(())
 }

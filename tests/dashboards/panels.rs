@@ -188,18 +188,25 @@ async fn a_budget_table_starts_with_a_name_and_the_amounts() -> Result<()> {
     let db = world().await?;
     let mut grafana = PgConnection::connect(&db.grafana_url()).await?;
     let dashboard = Dashboard::named("tasks.json")?;
-    let tables = dashboard.queries().filter(|it| it.panel.to_lowercase().contains("budgets"));
+    let tables = dashboard
+        .queries()
+        .filter(|it| it.panel.to_lowercase().contains("budgets"));
     let mut names = Vec::new();
     for query in tables {
         let sql = dashboard.expand(text(&query.target["rawSql"]), range())?;
-        let row = sqlx::query(AssertSqlSafe(sql)).fetch_one(&mut grafana).await?;
+        let row = sqlx::query(AssertSqlSafe(sql))
+            .fetch_one(&mut grafana)
+            .await?;
         let columns: Vec<&str> = row.columns().iter().map(|it| it.name()).collect();
         assert_eq!(columns[1..5], ["budget", "spent", "held", "remaining"]);
         names.push(row.get::<String, _>(0));
     }
     let named = "select array[(select name from devart.service_registry where name = $1), a.name]
         from devart.budgets b join devart.agents a on a.id = b.scope_id";
-    let expected: Vec<String> = sqlx::query_scalar(named).bind(&names[0]).fetch_one(&db.owner).await?;
+    let expected: Vec<String> = sqlx::query_scalar(named)
+        .bind(&names[0])
+        .fetch_one(&db.owner)
+        .await?;
     assert_eq!(names, expected);
     Ok(())
 }

@@ -10,10 +10,10 @@ use sqlx::AssertSqlSafe;
 use sqlx::postgres::PgDatabaseError;
 use tokio::net::TcpListener;
 
-use crate::support::{Database, run_sql, sqlstate};
 use crate::support::api::Api;
 use crate::support::http::send;
 use crate::support::queue::{claim, claim_batch, create, create_many};
+use crate::support::{Database, run_sql, sqlstate};
 
 /// Responds with the request that it received.
 async fn echo(method: Method, uri: Uri, headers: HeaderMap, body: String) -> impl IntoResponse {
@@ -76,7 +76,8 @@ async fn requests_are_forwarded_to_postgrest() -> Result<()> {
 
 #[tokio::test]
 async fn locations_and_the_openapi_document_have_the_apis_address() -> Result<()> {
-    let document = json!({"swagger": "2.0", "host": "0.0.0.0:3000", "schemes": ["http"], "basePath": "/"});
+    let document =
+        json!({"swagger": "2.0", "host": "0.0.0.0:3000", "schemes": ["http"], "basePath": "/"});
     let created = (StatusCode::CREATED, [("location", "/tasks?id=eq.1")]);
     let postgrest = Router::new()
         .route("/", get(Json(document)))
@@ -87,7 +88,10 @@ async fn locations_and_the_openapi_document_have_the_apis_address() -> Result<()
     let response = api.anonymous.post("/rest/v1/tasks", json!({})).await?;
     assert_eq!(response.header("location"), "/devart/rest/v1/tasks?id=eq.1");
     let document = api.anonymous.get("/rest/v1/").await?.expect(200);
-    assert_eq!(document, json!({"swagger": "2.0", "basePath": "/devart/rest/v1"}));
+    assert_eq!(
+        document,
+        json!({"swagger": "2.0", "basePath": "/devart/rest/v1"})
+    );
     Ok(())
 }
 
@@ -117,7 +121,13 @@ async fn the_databases_refusals_have_the_apis_statuses_and_sentences() -> Result
         (admin, "cancel_task(gen_random_uuid())", 404, "task", None),
         (agent.caller(), &lost, 409, "lease", None),
         (admin, &running, 409, "task", None),
-        (viewer, "create_task('t')", 403, "needs the role supervisor", None),
+        (
+            viewer,
+            "create_task('t')",
+            403,
+            "needs the role supervisor",
+            None,
+        ),
         (
             admin,
             "create_task('t', max_retries => -1)",
@@ -128,12 +138,19 @@ async fn the_databases_refusals_have_the_apis_statuses_and_sentences() -> Result
     ] {
         let mut session = db.session_as(caller).await?;
         let error = run_sql(&mut session, format!("select devart.{call}")).await;
-        let error = error.expect_err(call).into_database_error().context(call.to_owned())?;
+        let error = error
+            .expect_err(call)
+            .into_database_error()
+            .context(call.to_owned())?;
         let error = error.downcast::<PgDatabaseError>();
-        let sent = json!({"code": error.code(), "message": error.message(), "details": error.detail()});
+        let sent =
+            json!({"code": error.code(), "message": error.message(), "details": error.detail()});
         let got = api.client(caller).post(PATH, sent).await?.expect(status);
         let message = got["message"].as_str().context("a message")?;
-        assert!(message.contains(text) && got["code"] == error.code(), "{got}");
+        assert!(
+            message.contains(text) && got["code"] == error.code(),
+            "{got}"
+        );
         if let Some(field) = field {
             assert_eq!(got["details"], json!({"field": field}).to_string());
         }
@@ -166,8 +183,10 @@ async fn a_batchs_results_are_stored_as_they_were_sent() -> Result<()> {
     ] {
         create_many(&db.owner, 2).await?;
         let claims = claim_batch(&db.owner, agent.id, 2).await?;
-        let (ids, tokens): (Vec<_>, Vec<_>) = claims.iter().map(|it| (it.task_id, it.lease_token)).unzip();
-        let body = |results: &Value| json!({"task_ids": ids, "lease_tokens": tokens, "results": results});
+        let (ids, tokens): (Vec<_>, Vec<_>) =
+            claims.iter().map(|it| (it.task_id, it.lease_token)).unzip();
+        let body =
+            |results: &Value| json!({"task_ids": ids, "lease_tokens": tokens, "results": results});
         let no_list = sqlx::query(RPC).bind(body(&json!({"a": 1, "b": 2})));
         assert_eq!(sqlstate(&no_list.execute(&mut session).await), "22023");
         let outcomes = sqlx::query_scalar(RPC).bind(body(&results));
@@ -205,8 +224,13 @@ async fn every_relationship_is_inlined_and_ignores_the_callers_operators() -> Re
         let plan = plan.join("\n");
         assert!(!plan.contains("Function Scan on devart."), "{call}: {plan}");
         // The caller's operator would be shown as a plain `=`.
-        let join = plan.lines().find(|it| it.contains("r.") && it.contains("p.") && it.contains('='));
-        assert!(join.is_some_and(|it| it.contains("OPERATOR(pg_catalog.=)")), "{call}: {plan}");
+        let join = plan
+            .lines()
+            .find(|it| it.contains("r.") && it.contains("p.") && it.contains('='));
+        assert!(
+            join.is_some_and(|it| it.contains("OPERATOR(pg_catalog.=)")),
+            "{call}: {plan}"
+        );
     }
     Ok(())
 }

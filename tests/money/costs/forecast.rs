@@ -113,7 +113,11 @@ async fn a_new_service_is_forecast_by_its_average_after_a_day() -> Result<()> {
         .execute(&mut *moment)
         .await?;
     let told = forecast(&mut moment, id).await?;
-    assert!(told.expected_usd > Some(usd("2")), "{:?}", told.expected_usd);
+    assert!(
+        told.expected_usd > Some(usd("2")),
+        "{:?}",
+        told.expected_usd
+    );
     assert!(told.exhausted_at.is_some());
     assert_eq!((told.days_known, told.give_or_take_usd), (usd("1"), None));
     Ok(())

@@ -79,7 +79,10 @@ impl Loopback {
         let mut request = request.map_err(|error| format!("invalid arguments: {error}"))?;
         *request.headers_mut() = headers;
         // A router is always ready, and never fails.
-        let Ok(response) = self.waited.counting(self.routes.clone().call(request)).await;
+        let Ok(response) = self
+            .waited
+            .counting(self.routes.clone().call(request))
+            .await;
         let status = response.status();
         let unreadable = |error: String| format!("The response could not be read: {error}");
         // The response to a sandbox's command ends when the command exits.

@@ -209,7 +209,10 @@ pub fn cut_off_by(response: &Value) -> Option<&'static str> {
         return Some("length");
     }
     let stop_reason = response["stop_reason"].as_str();
-    if matches!(stop_reason, Some("schema_enforcement_failed" | "server_timeout")) {
+    if matches!(
+        stop_reason,
+        Some("schema_enforcement_failed" | "server_timeout")
+    ) {
         return Some("error");
     }
     let mut of_gemini = items(&response["candidates"]).filter_map(|it| it["finishReason"].as_str());

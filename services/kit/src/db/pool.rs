@@ -240,7 +240,8 @@ mod tests {
         });
         let file = std::env::temp_dir().join(format!("devart-ca-{}.pem", address.port()));
         std::fs::write(&file, "")?;
-        let options: PgConnectOptions = format!("postgres://{address}?sslmode=verify-ca").parse()?;
+        let options: PgConnectOptions =
+            format!("postgres://{address}?sslmode=verify-ca").parse()?;
         let connector = Connector(options.ssl_root_cert(&file));
         let misses_file = async || {
             let error = connector.create().await.err();

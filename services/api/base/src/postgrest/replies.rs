@@ -63,7 +63,12 @@ pub async fn pass_on(response: reqwest::Response, asked: &Asked) -> reqwest::Res
         document.retain(|name, _| !matches!(name.as_str(), "host" | "schemes"));
         document.insert("basePath".to_owned(), asked.prefix.as_str().into());
     }
-    Ok((status, headers, Body::from(Value::from(document).to_string())).into_response())
+    Ok((
+        status,
+        headers,
+        Body::from(Value::from(document).to_string()),
+    )
+        .into_response())
 }
 
 /// Replaces a message that does not help a client, and returns the status. `code` stays.

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use devart_api_base::http::waiting;
 use devart_api_base::auth::Session;
 use devart_api_base::data::fleet::{self, Claimant};
 use devart_api_base::error::{ApiError, ApiResult};
+use devart_api_base::http::waiting;
 use devart_api_base::long_poll::POLL_INTERVAL;
 use devart_api_base::state::AppState;
 use devart_kit::auth::Identity;

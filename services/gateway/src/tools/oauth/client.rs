@@ -149,7 +149,10 @@ impl OAuth {
             .manager
             .exchange_code_for_token_with_issuer(code, &key, issuer);
         let outcome = outcome.await;
-        let is_missing = matches!(outcome, Err(AuthError::AuthorizationServerMissingIssuer { .. }));
+        let is_missing = matches!(
+            outcome,
+            Err(AuthError::AuthorizationServerMissingIssuer { .. })
+        );
         ensure!(
             !is_missing || self.is_issuer_known(&registration.metadata),
             "its consent page did not say that it belongs to {expected}. If that is the right \
