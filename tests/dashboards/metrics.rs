@@ -161,7 +161,7 @@ async fn waiting_on_purpose_is_no_latency() -> Result<()> {
             async || (api.metric("devart_waiting_claims").await.ok()? > 0.0).then_some(());
         eventually("the claim waits", is_waiting).await;
         tokio::time::sleep(Duration::from_secs(SECONDS.into())).await;
-        create(&db.owner, json!({"title": "offered"})).await
+        anyhow::Ok(create(&db.owner, json!({"title": "offered"})).await?)
     };
     let started = Instant::now();
     tokio::try_join!(claim, offer)?.0.expect(200);
