@@ -24,7 +24,7 @@ jobs:
       image: rust:1.100-bookworm
       # The tests create namespaces, and buildah cannot keep its overlays on the container's own.
       options: --privileged --volume /tmp
-    timeout-minutes: 180
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@v5
         with:

@@ -4,6 +4,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use devart_stack::postgres::Postgres;
+use devart_tests::in_two_sizes;
 
 use super::{ROWS, assert_like_a_fresh_one, install, value};
 use crate::support::cli::{Folder, devart};
@@ -12,13 +13,21 @@ use crate::support::{Database, run_sql};
 const COUNTS: &str = "array[(select count(*) from devart.tasks),
     (select count(*) from devart.charges), (select count(*) from devart.agents)]";
 
-#[tokio::test]
-async fn dump_of_each_release_is_restored() -> Result<()> {
+in_two_sizes!(dump_of_each_release_is_restored, false, true);
+
+/// The small form restores the first and the last release.
+async fn dump_of_each_release_is_restored(is_full: bool) -> Result<()> {
+    let mut versions = Vec::new();
     for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/upgrade"))? {
-        let name = file?.file_name();
-        if let Some(version) = name.to_string_lossy().strip_suffix(".sql.gz") {
-            restores(version).await.context(version.to_owned())?;
-        }
+        let name = file?.file_name().to_string_lossy().into_owned();
+        versions.extend(name.strip_suffix(".sql.gz").map(str::to_owned));
+    }
+    versions.sort_by_key(|it| Vec::from_iter(it.split('.').map(|it| it.parse::<u32>().ok())));
+    if !is_full {
+        versions.drain(1..versions.len() - 1);
+    }
+    for version in versions {
+        restores(&version).await.context(version)?;
     }
     Ok(())
 }
