@@ -292,7 +292,7 @@ const LINTS: &[(&str, &str)] = &[
         "no argument is an array of JSON, whose lists PostgREST would read as dimensions",
         "select p.oid::regprocedure::text from pg_proc p
          where p.pronamespace = 'devart'::regnamespace
-           and p.proargtypes::oid[] && array['json[]'::regtype, 'jsonb[]']::oid[]",
+           and p.proargtypes::oid[] && array['json[]'::regtype, 'jsonb[]'::regtype]::oid[]",
     ),
     (
         "a backslash in a text means the same whatever the caller has set",

@@ -218,19 +218,18 @@ async fn every_relationship_is_inlined_and_ignores_the_callers_operators() -> Re
     assert_eq!(calls.len(), 11);
     let mut admin = db.session_as(db.person("admin").await?).await?;
     run_sql(&mut admin, "set search_path = other, pg_catalog".to_owned()).await?;
+    let mut explain = async |query: &str| {
+        let explain = AssertSqlSafe(format!("explain (verbose) {query}"));
+        let plan = sqlx::query_scalar::<_, String>(explain).fetch_all(&mut admin);
+        plan.await.map(|lines| lines.join("\n"))
+    };
+    let trapped = explain("select from devart.tasks where id = agent_id").await?;
+    assert!(trapped.contains(" = "), "{trapped}");
     for call in calls {
-        let explain = AssertSqlSafe(format!("explain (verbose) {call}"));
-        let plan: Vec<String> = sqlx::query_scalar(explain).fetch_all(&mut admin).await?;
-        let plan = plan.join("\n");
+        let plan = explain(&call).await?;
         assert!(!plan.contains("Function Scan on devart."), "{call}: {plan}");
         // The caller's operator would be shown as a plain `=`.
-        let join = plan
-            .lines()
-            .find(|it| it.contains("r.") && it.contains("p.") && it.contains('='));
-        assert!(
-            join.is_some_and(|it| it.contains("OPERATOR(pg_catalog.=)")),
-            "{call}: {plan}"
-        );
+        assert!(!plan.contains(" = "), "{call}: {plan}");
     }
     Ok(())
 }

@@ -86,7 +86,8 @@ from relations r
 where r.relkind = 'v' and r.is_exposed
   and not coalesce(r.reloptions && '{security_invoker=true,security_invoker=on}', false)
 union all
-select '0011 function_search_path_mutable', f.name
+-- The relationships for PostgREST share their names.
+select distinct '0011 function_search_path_mutable', f.name
 from functions f
 where not f.is_extensions
   and not exists (select from unnest(f.proconfig) c where c like 'search_path=%')
