@@ -20,7 +20,8 @@ pub const fn locked<T>(name: &'static CStr) -> PgLwLock<T> {
 /// Finds or creates the counters with this name, which start at 0.
 ///
 /// Counters that were not requested at server start come from the spare shared memory, like the
-/// state of autoprewarm. Returns `None` if the lock table has used that up.
+/// state of autoprewarm. Returns `None` if that is used up. The caller must not hold a lock from
+/// [`locked`].
 pub fn counters<const N: usize>(name: &'static CStr) -> Option<&'static [AtomicU64; N]> {
     // SAFETY: Postgres checks the size of an existing area. Shared memory is aligned to cache
     // lines, starts out zeroed, and outlives this process.
@@ -29,10 +30,16 @@ pub fn counters<const N: usize>(name: &'static CStr) -> Option<&'static [AtomicU
             .cast::<[AtomicU64; N]>()
             .as_ref()
     };
-    // ShmemInitStruct releases its lock before raising this error, so there is nothing to roll
-    // back.
+    // Since Postgres 19, ShmemInitStruct raises this error with ShmemIndexLock held, and leaves it
+    // to the abort to release. There is nothing else to roll back.
+    let release_lock = |_| {
+        // SAFETY: the caller holds no lightweight lock. Unlike LWLockRelease, this allows for the
+        // error having reset the count of held interrupts.
+        unsafe { pg_sys::LWLockReleaseAll() };
+        None
+    };
     PgTryBuilder::new(find)
-        .catch_when(PgSqlErrorCode::ERRCODE_OUT_OF_MEMORY, |_| None)
+        .catch_when(PgSqlErrorCode::ERRCODE_OUT_OF_MEMORY, release_lock)
         .execute()
 }
 
