@@ -145,9 +145,9 @@ pub unsafe fn attribute(
 ) -> *mut pg_sys::FormData_pg_attribute {
     // SAFETY: the caller guarantees that the column exists.
     unsafe {
-        #[cfg(not(feature = "pg18"))]
+        #[cfg(any(feature = "pg15", feature = "pg16", feature = "pg17"))]
         return (*descriptor).attrs.as_mut_ptr().add(number as usize - 1);
-        #[cfg(feature = "pg18")]
+        #[cfg(not(any(feature = "pg15", feature = "pg16", feature = "pg17")))]
         pg_sys::TupleDescAttr(descriptor, number - 1)
     }
 }

@@ -399,12 +399,18 @@ unsafe fn begin_scan(
 ) -> pg_sys::IndexScanDesc {
     // SAFETY: the caller has both open, and the snapshot outlives the scan.
     unsafe {
-        #[cfg(not(feature = "pg18"))]
+        #[cfg(any(feature = "pg15", feature = "pg16", feature = "pg17"))]
         return pg_sys::index_beginscan(table, index, snapshot, keys, 0);
         #[cfg(feature = "pg18")]
         {
             let no_counters = std::ptr::null_mut();
             pg_sys::index_beginscan(table, index, snapshot, no_counters, keys, 0)
+        }
+        #[cfg(not(any(feature = "pg15", feature = "pg16", feature = "pg17", feature = "pg18")))]
+        {
+            // No read-only hint, because the caller may lock and update the rows.
+            let (no_counters, no_hints) = (std::ptr::null_mut(), pg_sys::ScanOptions::SO_NONE);
+            pg_sys::index_beginscan(table, index, snapshot, no_counters, keys, 0, no_hints)
         }
     }
 }

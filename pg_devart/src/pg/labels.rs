@@ -31,7 +31,7 @@ fn look_up(enumeration: pg_sys::Oid, label: &CStr) -> pg_sys::Oid {
     // SAFETY: a look-up in the catalog's cache, whose entry is released after use.
     unsafe {
         let entry = pg_sys::SearchSysCache2(
-            pg_sys::SysCacheIdentifier::ENUMTYPOIDNAME as i32,
+            pg_sys::SysCacheIdentifier::ENUMTYPOIDNAME as _,
             enumeration.into(),
             label.as_ptr().into(),
         );

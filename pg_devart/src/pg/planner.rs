@@ -8,6 +8,7 @@
 use std::cell::Cell;
 use std::ffi::{CStr, c_char, c_int};
 
+use pgrx::pg_sys::submodules::ffi::pg_guard_ffi_boundary;
 use pgrx::prelude::*;
 
 /// The cursor option that marks devart's statements. Postgres passes this bit to the planner and
@@ -50,6 +51,7 @@ pub fn install() {
     }
 }
 
+#[cfg(any(feature = "pg15", feature = "pg16", feature = "pg17", feature = "pg18"))]
 #[pg_guard]
 unsafe extern "C-unwind" fn plan(
     query: *mut pg_sys::Query,
@@ -57,15 +59,50 @@ unsafe extern "C-unwind" fn plan(
     options: c_int,
     parameters: pg_sys::ParamListInfo,
 ) -> *mut pg_sys::PlannedStmt {
-    // SAFETY: passes on the arguments from Postgres. After an error, the abort of the
-    // (sub)transaction ends the nest level.
+    // SAFETY: passes on the arguments from Postgres. The guard turns an error in the other hook
+    // into a Rust panic.
+    unsafe {
+        with_switches(text, options, || match NEXT.get() {
+            None => pg_sys::standard_planner(query, text, options, parameters),
+            Some(next) => pg_guard_ffi_boundary(|| next(query, text, options, parameters)),
+        })
+    }
+}
+
+#[cfg(not(any(feature = "pg15", feature = "pg16", feature = "pg17", feature = "pg18")))]
+#[pg_guard]
+unsafe extern "C-unwind" fn plan(
+    query: *mut pg_sys::Query,
+    text: *const c_char,
+    options: c_int,
+    parameters: pg_sys::ParamListInfo,
+    explain: *mut pg_sys::ExplainState,
+) -> *mut pg_sys::PlannedStmt {
+    // SAFETY: passes on the arguments from Postgres. The guard turns an error in the other hook
+    // into a Rust panic.
+    unsafe {
+        with_switches(text, options, || match NEXT.get() {
+            None => pg_sys::standard_planner(query, text, options, parameters, explain),
+            Some(next) => pg_guard_ffi_boundary(|| next(query, text, options, parameters, explain)),
+        })
+    }
+}
+
+/// Calls `plan_by_next`, with `SWITCHES` off if the statement must use indexes.
+unsafe fn with_switches(
+    text: *const c_char,
+    options: c_int,
+    plan_by_next: impl FnOnce() -> *mut pg_sys::PlannedStmt,
+) -> *mut pg_sys::PlannedStmt {
+    // SAFETY: the text comes from Postgres. After an error, the abort of the (sub)transaction ends
+    // the nest level.
     unsafe {
         if options & THROUGH_INDEXES == 0 && !is_for_foreign_key(text) {
-            return plan_by_next(query, text, options, parameters);
+            return plan_by_next();
         }
         let level = pg_sys::NewGUCNestLevel();
         switch_off();
-        let plan = plan_by_next(query, text, options, parameters);
+        let plan = plan_by_next();
         pg_sys::AtEOXact_GUC(true, level);
         plan
     }
@@ -80,24 +117,6 @@ unsafe fn is_for_foreign_key(text: *const c_char) -> bool {
     FOR_FOREIGN_KEYS
         .iter()
         .any(|beginning| text.starts_with(beginning))
-}
-
-unsafe fn plan_by_next(
-    query: *mut pg_sys::Query,
-    text: *const c_char,
-    options: c_int,
-    parameters: pg_sys::ParamListInfo,
-) -> *mut pg_sys::PlannedStmt {
-    // SAFETY: the arguments come from Postgres. The guard turns an error in the other hook into a
-    // Rust panic.
-    unsafe {
-        match NEXT.get() {
-            None => pg_sys::standard_planner(query, text, options, parameters),
-            Some(next) => pg_sys::submodules::ffi::pg_guard_ffi_boundary(|| {
-                next(query, text, options, parameters)
-            }),
-        }
-    }
 }
 
 /// Turns off `SWITCHES` until the current GUC nest level ends.

@@ -72,7 +72,7 @@ fn oid_of(function: &CStr) -> pg_sys::Oid {
     // SAFETY: look-ups in the catalog's caches.
     let oid = unsafe {
         pg_sys::GetSysCacheOid(
-            pg_sys::SysCacheIdentifier::PROCNAMEARGSNSP as i32,
+            pg_sys::SysCacheIdentifier::PROCNAMEARGSNSP as _,
             pg_sys::Anum_pg_proc_oid as pg_sys::AttrNumber,
             function.as_ptr().into(),
             pg_sys::buildoidvector(std::ptr::null(), 0).into(),

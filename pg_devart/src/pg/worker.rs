@@ -13,13 +13,17 @@ pub fn server_starts() -> bool {
 /// Makes SIGTERM terminate the worker like a session: at the next safe point, even during a lock
 /// wait.
 pub fn obey_sigterm() {
-    #[cfg(not(feature = "pg18"))]
+    #[cfg(any(feature = "pg15", feature = "pg16", feature = "pg17"))]
     use pg_sys::pqsignal;
-    #[cfg(feature = "pg18")]
+    #[cfg(not(any(feature = "pg15", feature = "pg16", feature = "pg17")))]
     use pg_sys::pqsignal_be as pqsignal;
 
+    // `pg_sys::die` is a Rust wrapper, which cannot be a signal handler.
     unsafe extern "C-unwind" {
+        #[cfg(any(feature = "pg15", feature = "pg16", feature = "pg17", feature = "pg18"))]
         fn die(signal: c_int);
+        #[cfg(not(any(feature = "pg15", feature = "pg16", feature = "pg17", feature = "pg18")))]
+        fn die(signal: c_int, sender: *const pg_sys::pg_signal_info);
     }
     // SAFETY: sets up signals before anything else happens, as background workers do.
     unsafe {
@@ -47,7 +51,7 @@ unsafe extern "C-unwind" fn on_exit(_code: c_int, tidy_up: pg_sys::Datum) {
 pub fn end() -> ! {
     // SAFETY: proc_exit is the standard way to end a Postgres process.
     unsafe { pg_sys::proc_exit(1) };
-    // The bindings for Postgres 18 do not declare that proc_exit never returns.
-    #[cfg(feature = "pg18")]
+    // The bindings for Postgres 18 and later do not declare that proc_exit never returns.
+    #[cfg(not(any(feature = "pg15", feature = "pg16", feature = "pg17")))]
     unreachable!("the process has ended")
 }
