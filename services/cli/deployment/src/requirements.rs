@@ -49,9 +49,9 @@ pub async fn unmet(connection: &mut PgConnection) -> Result<Vec<Problem>> {
             fix: fix.to_owned(),
         });
     };
-    if !(15..=18).contains(&major) {
+    if !(15..=19).contains(&major) {
         let what = format!("the server runs PostgreSQL {major}");
-        add(true, &what, "use PostgreSQL 15 to 18");
+        add(true, &what, "use PostgreSQL 15 to 19");
     }
     if facts.try_get::<bool, _>("is_standby")? {
         add(true, "the server is a standby", "connect to the primary");
@@ -87,7 +87,10 @@ pub async fn unmet(connection: &mut PgConnection) -> Result<Vec<Problem>> {
             fix,
         );
     }
-    if facts.try_get::<String, _>("wal_level")? != "logical" {
+    let wal_level: String = facts.try_get("wal_level")?;
+    // Since PostgreSQL 19, creating a logical replication slot raises the effective level.
+    let is_raised_on_demand = major >= 19 && wal_level == "replica";
+    if wal_level != "logical" && !is_raised_on_demand {
         let what = "wal_level is not logical, so devart-realtime cannot run";
         add(false, what, "set wal_level = logical, and restart Postgres");
     }
