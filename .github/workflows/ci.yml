@@ -63,7 +63,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        postgres: [15, 16, 17, 18]
+        postgres: [15, 16, 17, 18, 19]
     env:
       DEVART_PG: ${{ matrix.postgres }}
     steps:

@@ -1,8 +1,8 @@
 //! Which PostgreSQL devart builds for and runs, and where its files are.
 //!
 //! `DEVART_PG` chooses: a major version (Debian's packages) or the path of a `pg_config` (any other
-//! installation). Without it: the version that the data directory was made with, else the newest
-//! one that Debian installed here.
+//! installation). Without it: the version that the data directory was made with, else the first
+//! of [`SUPPORTED`] that Debian installed here.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,8 +10,9 @@ use std::process::Command;
 use anyhow::{Context, Result, bail, ensure};
 use devart_common::run_as::{ServerUser, run};
 
-/// The major versions that pg_devart is built for, best first.
-pub const SUPPORTED: [u32; 4] = [18, 17, 16, 15];
+/// The major versions that pg_devart is built for, best first. 19 is last because the tests have
+/// not been run on it.
+pub const SUPPORTED: [u32; 5] = [18, 17, 16, 15, 19];
 
 /// The environment variable that chooses.
 pub const VARIABLE: &str = "DEVART_PG";
@@ -97,7 +98,7 @@ fn major_of_data_dir(data: &Path) -> Option<u32> {
 
 fn require_supported(major: u32) -> Result<()> {
     if !SUPPORTED.contains(&major) {
-        bail!("PostgreSQL {major} is not supported; 15, 16, 17 and 18 are");
+        bail!("PostgreSQL {major} is not supported; 15 to 19 are");
     }
     Ok(())
 }
@@ -155,22 +156,22 @@ impl Postgres {
         Self::of_pg_config(&pg_config)
     }
 
-    /// The newest supported version whose server and headers Debian has both installed.
-    pub fn newest_installed() -> Option<Self> {
+    /// The first version in [`SUPPORTED`] whose server and headers Debian has both installed.
+    pub fn best_installed() -> Option<Self> {
         SUPPORTED
             .into_iter()
             .filter_map(|major| Self::of_debian(major).ok())
             .find(|it| it.has_server() && it.has_headers())
     }
 
-    /// What `DEVART_PG` says, else [`Self::newest_installed`], or a sentence that says how to get
+    /// What `DEVART_PG` says, else [`Self::best_installed`], or a sentence that says how to get
     /// one.
     pub fn require() -> Result<Self> {
         if let Some(choice) = Choice::made()? {
             return choice.open();
         }
-        Self::newest_installed().context(
-            "no PostgreSQL 15, 16, 17 or 18 with its server headers is installed; \
+        Self::best_installed().context(
+            "no PostgreSQL 15 to 19 with its server headers is installed; \
              run `devart setup`",
         )
     }

@@ -55,7 +55,7 @@ fn machine(layout: &Layout) -> Vec<Check> {
         Ok(Some(choice)) => choice,
         Ok(None) => {
             packages(bad(
-                "no PostgreSQL 15, 16, 17 or 18 with its headers is installed",
+                "no PostgreSQL 15 to 19 with its headers is installed",
                 "devart setup",
             ));
             return checks;

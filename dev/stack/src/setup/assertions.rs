@@ -26,7 +26,7 @@ const OF_CONTRIB: &str = "share/extension/pg_trgm.control";
 
 /// Builds it unless it is there; gives the path of its `pg_config`. Takes a few minutes.
 pub fn ensure(stage: &Stage, log: &Path) -> Result<(PathBuf, String)> {
-    let major = packages::newest_available()?.major()?;
+    let major = packages::best_available()?.major()?;
     let prefix = open_cache::directory()?.join(format!("postgresql-{major}-assertions"));
     let pg_config = prefix.join("bin/pg_config");
     if pg_config.exists() && prefix.join(OF_CONTRIB).exists() {

@@ -47,7 +47,7 @@ pub fn ensure(layout: &Layout, stage: &Stage, log: &Path) -> Result<(Postgres, S
         None => {
             stage.note("reading the package lists");
             update_lists(log)?;
-            newest_available()?
+            best_available()?
         }
     };
     let missing = missing(&choice)?;
@@ -78,13 +78,13 @@ fn require_reachable(postgres: &Postgres) -> Result<()> {
     Ok(())
 }
 
-/// What `DEVART_PG` says, else the version that our cluster was made with, else the newest that is
+/// What `DEVART_PG` says, else the version that our cluster was made with, else the best that is
 /// installed.
 pub fn choice(layout: &Layout) -> Result<Option<Choice>> {
     // Root can read the version file of the data directory; an ordinary user owns it.
     let of_cluster = || Choice::of_data_dir(&layout.postgres_dir().join("data"));
-    let newest = || Postgres::newest_installed().map(|it| Choice::Debian(it.major));
-    Ok(Choice::made()?.or_else(of_cluster).or_else(newest))
+    let best = || Postgres::best_installed().map(|it| Choice::Debian(it.major));
+    Ok(Choice::made()?.or_else(of_cluster).or_else(best))
 }
 
 /// The packages that are not installed.
@@ -125,14 +125,14 @@ fn wanted(choice: &Choice) -> Vec<String> {
     wanted
 }
 
-/// The newest supported version that apt offers.
-pub fn newest_available() -> Result<Choice> {
+/// The first version in [`SUPPORTED`] that apt offers.
+pub fn best_available() -> Result<Choice> {
     let major = SUPPORTED.into_iter().find(|major| {
         is_available(&format!("postgresql-{major}"))
             && is_available(&format!("postgresql-server-dev-{major}"))
     });
     major.map(Choice::Debian).context(
-        "apt offers no postgresql-15, -16, -17 or -18 with its postgresql-server-dev package; is this Debian 12 or later?",
+        "apt offers no postgresql-15 to -19 with its postgresql-server-dev package; is this Debian 12 or later?",
     )
 }
 
