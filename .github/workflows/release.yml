@@ -35,7 +35,7 @@ jobs:
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: >-
           docker build -f services/deploy/images/packages.Containerfile
-          --build-arg PG_MAJOR="15 16 17 18 19" --output dist .
+          --build-arg PG_MAJOR="15 16 17 18" --output dist .
       - name: The embedding model was packed
         run: ls dist/devart-embedding-model_*.deb
       - uses: actions/upload-artifact@v4
@@ -175,7 +175,7 @@ jobs:
           }
           push services
           push runner
-          for major in 15 16 17 18 19; do push postgres "$major"; done
+          for major in 15 16 17 18; do push postgres "$major"; done
           push extension 18
           push supabase 17
       - name: Create the release

@@ -2,7 +2,6 @@
 
 use anyhow::Result;
 use devart_stack::cluster::ClusterOptions;
-use devart_stack::postgres::Postgres;
 use serde_json::json;
 
 use super::World;
@@ -75,10 +74,6 @@ async fn truncated_table_makes_clients_refetch() -> Result<()> {
 
 #[tokio::test]
 async fn insufficient_wal_level_is_reported() -> Result<()> {
-    // Since PostgreSQL 19, `replica` is sufficient, and `minimal` allows no replication connection.
-    if Postgres::require()?.major >= 19 {
-        return Ok(());
-    }
     let cluster = cluster::own(ClusterOptions {
         preload: false,
         settings: vec![("wal_level".to_owned(), "replica".to_owned())],
