@@ -200,3 +200,19 @@ async fn the_hold_of_an_image_model_covers_output_that_is_all_images() -> Result
     assert!(held < 0.25, "{held}");
     Ok(())
 }
+
+#[tokio::test]
+async fn the_newest_claude_models_have_their_limits_and_tiers() -> Result<()> {
+    let db = crate::support::Database::create().await?;
+    let entries: Value = sqlx::query_scalar(
+        "select jsonb_agg(jsonb_build_array(max_output_tokens, max_input_tokens, service_tiers -> 'fast')
+             order by model)
+         from devart.model_catalog
+         where provider = 'anthropic' and model in ('claude-opus-5-6', 'claude-sonnet-5-6')",
+    )
+    .fetch_one(&db.owner)
+    .await?;
+    let expected = json!([[128_000, 1_000_000, [2, 2, 2]], [128_000, 1_000_000, null]]);
+    assert_eq!(entries, expected);
+    Ok(())
+}

@@ -15749,8 +15749,9 @@ export interface components {
             /** @description The provider did not report its usage. */
             estimated: boolean;
             /**
-             * @description `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
-             *     for tools. Null for any other end, or if the end was not recorded.
+             * @description `length` or `content_filter` if the response was cut off, `error` if the provider did not
+             *     finish it, or else `tool_calls` if it asks for tools.
+             *     Null for any other end, or if the end was not recorded.
              */
             finish_reason: string | null;
             /** Format: int32 */
@@ -17754,8 +17755,9 @@ export interface components {
                 /** @description The provider did not report its usage. */
                 estimated: boolean;
                 /**
-                 * @description `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
-                 *     for tools. Null for any other end, or if the end was not recorded.
+                 * @description `length` or `content_filter` if the response was cut off, `error` if the provider did not
+                 *     finish it, or else `tool_calls` if it asks for tools.
+                 *     Null for any other end, or if the end was not recorded.
                  */
                 finish_reason: string | null;
                 /** Format: int32 */
