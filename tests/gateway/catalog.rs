@@ -203,7 +203,7 @@ async fn the_hold_of_an_image_model_covers_output_that_is_all_images() -> Result
 
 #[tokio::test]
 async fn the_newest_claude_models_have_their_limits_and_tiers() -> Result<()> {
-    let db = crate::support::Database::create().await?;
+    let db = Database::create().await?;
     let entries: Value = sqlx::query_scalar(
         "select jsonb_agg(jsonb_build_array(max_output_tokens, max_input_tokens, service_tiers -> 'fast')
              order by model)
