@@ -101,6 +101,7 @@ async fn refuse(Json(error): Json<Value>) -> impl IntoResponse {
         Some("PGRST301") => StatusCode::UNAUTHORIZED,
         Some("42501") => StatusCode::FORBIDDEN,
         Some("23514") => StatusCode::BAD_REQUEST,
+        Some("23503" | "23505") => StatusCode::CONFLICT,
         _ => StatusCode::INTERNAL_SERVER_ERROR,
     };
     (status, Json(error))
@@ -135,6 +136,14 @@ async fn the_databases_refusals_have_the_apis_statuses_and_sentences() -> Result
             "max_retries must be from 0 to 100",
             Some("max_retries"),
         ),
+        (admin, "create_task('')", 400, "title must have 1 to 500", Some("title")),
+        (
+            admin,
+            "create_task('t', parent_task_id => gen_random_uuid())",
+            409,
+            "parent_task_id refers to a row that does not exist",
+            Some("parent_task_id"),
+        ),
     ] {
         let mut session = db.session_as(caller).await?;
         let error = run_sql(&mut session, format!("select devart.{call}")).await;
@@ -152,7 +161,8 @@ async fn the_databases_refusals_have_the_apis_statuses_and_sentences() -> Result
             "{got}"
         );
         if let Some(field) = field {
-            assert_eq!(got["details"], json!({"field": field}).to_string());
+            let details: Value = serde_json::from_str(got["details"].as_str().unwrap_or_default())?;
+            assert_eq!(details, json!({"field": field}));
         }
     }
 

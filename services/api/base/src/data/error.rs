@@ -74,7 +74,10 @@ pub(crate) fn from_texts(code: &str, message: &str, detail: Option<&str>) -> Api
     if let Some(needs) = forbidden::policy_needs(message).filter(|_| code == "42501") {
         return ApiError::forbidden(needs);
     }
-    let column = constraint.and_then(|it| column_of(it, quoted("relation")));
+    // The message of a duplicate has no table, without which a constraint's name is ambiguous.
+    let constraint = constraint.filter(|_| code != "23505");
+    let table = quoted("relation").or_else(|| quoted("table"));
+    let column = constraint.and_then(|it| column_of(it, table));
     let column = column.or_else(|| quoted("column").filter(|_| code == "23502"));
     translate(code, message, &Subject::new(column.map(Into::into), detail))
 }

@@ -82,8 +82,11 @@ fn explain(status: StatusCode, error: &mut Map<String, Value>, asked: &Asked) ->
         return status;
     };
     let ours = from_texts(code, message, text("details"));
-    let is_about_schema = matches!(code, "23502" | "23514") || message.contains("row-level");
-    if is_about_schema {
+    // Postgres' own sentence about a new row that a constraint or a policy has refused.
+    let is_about_schema = message.contains(" violates ")
+        && !message.starts_with("update or delete")
+        && !text("details").is_some_and(|it| it.starts_with('{'));
+    if is_about_schema && ours.status().is_client_error() {
         let details = ours.field().map(|it| json!({"field": it}).to_string());
         error.insert("message".to_owned(), ours.detail().into());
         error.insert("details".to_owned(), details.into());
@@ -128,6 +131,18 @@ mod tests {
             let error = json!({"code": code, "message": "text", "details": details, "hint": null});
             assert_eq!(explained(given, true, error.clone()), (expected, error));
         }
+    }
+
+    #[test]
+    fn a_duplicate_gets_a_sentence_and_a_refused_deletion_keeps_its_own() {
+        let message = r#"duplicate key value violates unique constraint "service_registry_name_key""#;
+        let error = json!({"code": "23505", "message": message, "details": "Key exists."});
+        let (_, error) = explained(409, true, error);
+        assert!(error["message"].to_string().contains("already used"));
+        assert_eq!(error["details"], Value::Null);
+        let message = r#"update or delete on table "a" violates foreign key constraint "b_a_fkey""#;
+        let error = json!({"code": "23503", "message": message});
+        assert_eq!(explained(409, true, error.clone()), (409, error));
     }
 
     #[test]
