@@ -55,7 +55,8 @@ pub enum LibpqUrlError {
 type Parameters = BTreeMap<String, String>;
 
 /// Returns an equivalent URL without a host, with every part as a percent-encoded parameter.
-/// As in libpq, PGHOSTADDR is the default of `hostaddr`.
+/// PGHOSTADDR is the default of `hostaddr`, unless the URL has a host name: the driver then reads
+/// the variable itself, and keeps the name for TLS.
 ///
 /// # Errors
 /// When libpq would refuse it, or when it asks for something that the driver cannot do.
@@ -93,10 +94,13 @@ fn parse(url: &str, default_address: Option<String>) -> Result<Parameters, Libpq
         .find_map(|scheme| url.strip_prefix(scheme))
         .ok_or(LibpqUrlError::Scheme)?;
     let (address, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let default_address = default_address.map(|it| ("hostaddr".to_owned(), it));
-    let mut parameters = Parameters::from_iter(default_address);
+    let mut parameters = Parameters::new();
     read_address(address, &mut parameters)?;
     read_query(query, &mut parameters)?;
+    let is_local = |host: &String| host.is_empty() || host.starts_with('/');
+    if let Some(address) = default_address.filter(|_| parameters.get("host").is_none_or(is_local)) {
+        parameters.entry("hostaddr".to_owned()).or_insert(address);
+    }
     check(&mut parameters)?;
     Ok(parameters)
 }
@@ -332,7 +336,8 @@ mod tests {
             ("postgres:///?hostaddr=10.0.0.5", None, "10.0.0.5"),
             ("postgres:///?host=/run/pg", Some("10.0.0.6"), "10.0.0.6"),
             ("postgres:///?hostaddr=::1", Some("10.0.0.6"), "::1"),
-            ("postgres://db", Some(""), "db"),
+            ("postgres://db", Some("10.0.0.6"), "db"),
+            ("postgres:///?host=/run/pg", Some(""), "/run/pg"),
         ] {
             let parsed = parse(url, default.map(str::to_owned)).expect("a URL");
             assert_eq!(parsed["host"], expected, "{url}");

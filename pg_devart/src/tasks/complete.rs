@@ -133,7 +133,10 @@ fn complete_tasks(
         Some(results) => split(results)?,
         None => vec![None; task_ids.len()],
     };
-    if lease_tokens.len() != task_ids.len() || results.len() != task_ids.len() {
+    if results.len() != task_ids.len() {
+        return Err(Error::invalid("results", "must be as many as task_ids").into());
+    }
+    if lease_tokens.len() != task_ids.len() {
         let problem = "and results must be as many as task_ids";
         return Err(Error::invalid("lease_tokens", problem).into());
     }

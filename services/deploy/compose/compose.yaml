@@ -289,6 +289,7 @@ services:
       PGRST_DB_SCHEMAS: devart
       PGRST_DB_ANON_ROLE: anon
       PGRST_DB_MAX_ROWS: "1000"
+      PGRST_DB_COUNT_ALLOWED: exact,planned,estimated
       PGRST_JWT_SECRET: "@/keys/jwt"
       PGOPTIONS: --statement_timeout=15s
 

@@ -146,6 +146,7 @@ impl Environment<'_> {
             Line::or_default("PGRST_DB_SCHEMAS", None, "devart"),
             Line::or_default("PGRST_DB_ANON_ROLE", None, "anon"),
             Line::or_default("PGRST_DB_MAX_ROWS", None, "1000"),
+            Line::or_default("PGRST_DB_COUNT_ALLOWED", None, "exact,planned,estimated"),
             Line::or_default("PGOPTIONS", None, "--statement_timeout=15s"),
         ];
         let mut services = vec![

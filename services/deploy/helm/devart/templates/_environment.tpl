@@ -44,6 +44,7 @@
 {{- else if eq $name "postgrest" }}
   {{- $_ := set $secrets "PGRST_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
   {{- $_ := merge $plain (dict "PGRST_DB_SCHEMAS" "devart" "PGRST_DB_ANON_ROLE" "anon" "PGRST_DB_MAX_ROWS" "1000" "PGRST_ADMIN_SERVER_PORT" "3001") }}
+  {{- $_ := set $plain "PGRST_DB_COUNT_ALLOWED" "exact,planned,estimated" }}
   {{- $_ := set $plain "PGOPTIONS" "--statement_timeout=15s" }}
 {{- else if has $name (list "notify" "telegram") }}
   {{- $_ := set $plain "API_PUBLIC_URL" (include "devart.publicUrl" (list $root $values.publicUrl $values.ingress.host "api")) }}

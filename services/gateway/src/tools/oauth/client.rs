@@ -156,7 +156,8 @@ impl OAuth {
         ensure!(
             !is_missing || self.is_issuer_known(&registration.metadata),
             "its consent page did not say that it belongs to {expected}. If that is the right \
-             issuer, set oauth.issuer"
+             issuer, set oauth.issuer. If the token endpoint is on another origin too, also set \
+             oauth.clientId"
         );
         let credentials = exchange.tokens(outcome).await?;
         Ok(Grant {
