@@ -136,7 +136,13 @@ async fn the_databases_refusals_have_the_apis_statuses_and_sentences() -> Result
             "max_retries must be from 0 to 100",
             Some("max_retries"),
         ),
-        (admin, "create_task('')", 400, "title must have 1 to 500", Some("title")),
+        (
+            admin,
+            "create_task('')",
+            400,
+            "title must have 1 to 500",
+            Some("title"),
+        ),
         (
             admin,
             "create_task('t', parent_task_id => gen_random_uuid())",

@@ -135,7 +135,8 @@ mod tests {
 
     #[test]
     fn a_duplicate_gets_a_sentence_and_a_refused_deletion_keeps_its_own() {
-        let message = r#"duplicate key value violates unique constraint "service_registry_name_key""#;
+        let message =
+            r#"duplicate key value violates unique constraint "service_registry_name_key""#;
         let error = json!({"code": "23505", "message": message, "details": "Key exists."});
         let (_, error) = explained(409, true, error);
         assert!(error["message"].to_string().contains("already used"));
