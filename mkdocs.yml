@@ -29,6 +29,7 @@ nav:
       - guides/frameworks.md
       - guides/runner.md
       - guides/steps.md
+      - guides/replay.md
       - guides/applications.md
   - Give agents tools:
       - guides/tools.md
@@ -57,7 +58,6 @@ nav:
   - Debug and test:
       - guides/logs.md
       - guides/search.md
-      - guides/replay.md
       - guides/workspaces.md
       - guides/recorded-tests.md
       - guides/traces.md
