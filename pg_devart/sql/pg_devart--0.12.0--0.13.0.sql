@@ -27,7 +27,7 @@ DROP FUNCTION "complete_tasks"(uuid[], uuid[], jsonb[]);
 CREATE  FUNCTION "complete_tasks"(
 	"task_ids" uuid[], /* :: std :: option :: Option < Vec < Option < Uuid > > > */
 	"lease_tokens" uuid[], /* :: std :: option :: Option < Vec < Option < Uuid > > > */
-	"results" jsonb DEFAULT NULL /* :: std :: option :: Option < RawJsonb > */
+	"results" jsonb DEFAULT NULL /* Option < RawJsonb > */
 ) RETURNS TABLE (
 	"task_id" uuid,  /* Uuid */
 	"outcome" TEXT  /* String */

@@ -121,7 +121,7 @@ AS 'MODULE_PATHNAME', 'complete_task_wrapper';
 CREATE  FUNCTION "complete_tasks"(
 	"task_ids" uuid[], /* :: std :: option :: Option < Vec < Option < Uuid > > > */
 	"lease_tokens" uuid[], /* :: std :: option :: Option < Vec < Option < Uuid > > > */
-	"results" jsonb DEFAULT NULL /* :: std :: option :: Option < RawJsonb > */
+	"results" jsonb DEFAULT NULL /* Option < RawJsonb > */
 ) RETURNS TABLE (
 	"task_id" uuid,  /* Uuid */
 	"outcome" TEXT  /* String */
