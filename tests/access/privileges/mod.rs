@@ -60,7 +60,8 @@ impl World {
              from devart.service_registry s, devart.tasks t where t.title = 'waiting';
              insert into devart.usage_days
              select '2026-01-02', id, id, id, 'k', 1, 1 from devart.service_registry;
-             insert into devart.usage_hours select id, now(), 1 from devart.service_registry;
+             insert into devart.usage_hours
+             select id, now() - interval '2 days', 1 from devart.service_registry;
              update devart.tasks set is_flagged = true, status = 'FAILED' where title = 'dead';
              insert into devart.task_flags (
                  task_id, kind, cost_usd, tasks, method, deviations, usual_usd, spread_usd, most_usd)

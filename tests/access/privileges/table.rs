@@ -293,7 +293,7 @@ pub const MAY: &[(&str, &str)] = &[
         "read: select from devart.tasks((select s from devart.task_steps s where task_id = '{own}' limit 1))",
         "-++++--+++-",
     ),
-    ("select devart.charges(null::devart.tasks)", "-++++++++++"),
+    ("select devart.charges(null::devart.tasks)", "-+++++++++-"),
     ("read: select from devart.approval_votes", "-+++----++-"),
     (
         "read: select from devart.approval_delegations",
@@ -1347,6 +1347,7 @@ pub const MAY: &[(&str, &str)] = &[
 pub const GRAFANA_MAY: &[&str] = &[
     "read: select from devart.tasks where id = '{task}'",
     "read: select from devart.tasks where id = '{own}'",
+    "read: select from devart.agents where id = '{agent}'",
     "read: select from devart.budgets",
     "read: select from devart.service_registry",
     "read: select from devart.service_status",
@@ -1363,5 +1364,7 @@ pub const GRAFANA_MAY: &[&str] = &[
     "read: select from devart.spending_forecast",
     "read: select from devart.task_flags",
     "read: select from devart.projects",
+    "read: select from devart.gateway_keys",
+    "select count(id) from devart.gateway_keys",
     "read: select from devart.model_calls",
 ];
