@@ -22,6 +22,7 @@ nav:
       - guides/agent-activity.md
       - guides/issues.md
       - guides/campaigns.md
+      - guides/merging.md
   - Write an agent:
       - guides/first-agent.md
       - guides/python.md

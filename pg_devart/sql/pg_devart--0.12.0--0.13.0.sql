@@ -36,3 +36,25 @@ VOLATILE SECURITY DEFINER PARALLEL UNSAFE
 SET search_path TO pg_catalog, pg_temp
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'complete_tasks_wrapper';
+
+CREATE  FUNCTION devart_private."is_no_worse"(
+	"later" jsonb, /* RawJsonb */
+	"earlier" jsonb /* RawJsonb */
+) RETURNS bool /* Result < bool, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'is_no_worse_wrapper';
+
+CREATE  FUNCTION devart_private."judge_conversation"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS TEXT /* Result < & '_ str, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_conversation_wrapper';
+
+CREATE  FUNCTION devart_private."judge_view"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_view_wrapper';

@@ -624,12 +624,27 @@ STRICT STABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'is_api_caller_wrapper';
 
+CREATE  FUNCTION devart_private."is_no_worse"(
+	"later" jsonb, /* RawJsonb */
+	"earlier" jsonb /* RawJsonb */
+) RETURNS bool /* Result < bool, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'is_no_worse_wrapper';
+
 CREATE  FUNCTION devart_private."judge_assignment"(
 	"facts" jsonb /* RawJsonb */
 ) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_assignment_wrapper';
+
+CREATE  FUNCTION devart_private."judge_conversation"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS TEXT /* Result < & '_ str, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_conversation_wrapper';
 
 CREATE  FUNCTION devart_private."judge_goal"(
 	"facts" jsonb /* RawJsonb */
@@ -726,6 +741,13 @@ CREATE  FUNCTION devart_private."judge_verification"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_verification_wrapper';
+
+CREATE  FUNCTION devart_private."judge_view"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_view_wrapper';
 
 CREATE  FUNCTION devart_private."lock_lease"(
 	"task_id" uuid, /* Option < Uuid > */

@@ -38,7 +38,6 @@ mod json_schema;
 mod knowledge;
 mod lease_token;
 mod marketplace;
-mod merges;
 mod money;
 mod outliers;
 mod pdf;

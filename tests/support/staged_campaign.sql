@@ -102,7 +102,9 @@ declare
     v_pull constant jsonb := jsonb '{"state": "open", "commits": 1, "base": "main",
         "is_draft": false, "is_queued": false, "merge_state": "CLEAN", "review_decision": null,
         "reviewers": [], "objectors": [], "methods": ["squash"], "requests_for_changes": []}'
-        || jsonb_build_object('head', repeat('d', 40)) || p_pull;
+        || jsonb_build_object('head', repeat('d', 40), 'base_head', (
+            select min(u.commit_id) from devart_private.coding_turns u where u.issue_id = v_id))
+        || p_pull;
 begin
     perform devart_private.report_pull_facts(v_id, v_pull);
     update devart_private.pull_readings r set quiet_since = now() - interval '3 hours'

@@ -13,10 +13,12 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::sync::MutexGuard;
 
+use crate::graphql;
 use crate::health::Health;
 use crate::limit::Limit;
 use crate::refusal::{Kind, Refusal};
 use crate::tokens::{Installation, REPLICATION_POLL, Tokens};
+use crate::transport::GRAPHQL;
 
 /// GitHub's maximum page size.
 pub const PAGE: usize = 100;
@@ -27,6 +29,8 @@ pub struct Access {
     client: Octocrab,
     installation: Option<Arc<Installation>>,
     limit: Arc<Limit>,
+    /// GraphQL has hourly points of its own. The secondary limits cover it too.
+    points: Arc<Limit>,
     health: Arc<Health>,
 }
 
@@ -65,6 +69,7 @@ impl Access {
             client,
             installation: None,
             limit: Arc::default(),
+            points: Arc::default(),
             health,
         }
     }
@@ -82,6 +87,7 @@ impl Access {
         Self {
             installation: self.installation.clone(),
             limit: Arc::clone(&self.limit),
+            points: Arc::clone(&self.points),
             ..Self::own(self.client.clone(), Arc::default())
         }
     }
@@ -98,7 +104,9 @@ impl Access {
         };
         self.limit.check()?;
         let outcome = installation.tokens(&self.client).await.map(Some);
-        outcome.map_err(|refusal| self.refused(refusal.of("logging in as an installation")))
+        outcome.map_err(|refusal| {
+            self.refused(&self.limit, refusal.of("logging in as an installation"))
+        })
     }
 
     pub async fn has_new_tokens(&self) -> bool {
@@ -248,17 +256,35 @@ impl Access {
         client: &Octocrab,
         request: &Request<'_>,
     ) -> Result<Response, Refusal> {
+        let is_graphql = request.path == GRAPHQL;
+        let hourly = if is_graphql {
+            &self.points
+        } else {
+            &self.limit
+        };
         self.limit.check()?;
-        let name = format!("{} {}", request.method, request.path);
-        match Self::exchange(client, request).await {
+        hourly.check()?;
+        let refusal = match Self::exchange(client, request).await {
             Ok(answer) => {
-                count("accepted");
-                self.limit.accepted(&answer.headers);
-                self.health.accepted();
-                Ok(answer)
+                hourly.accepted(&answer.headers);
+                let limit = is_graphql.then(|| graphql::limit(&answer.headers, &answer.body));
+                let Some(refusal) = limit.flatten() else {
+                    count("accepted");
+                    self.health.accepted();
+                    return Ok(answer);
+                };
+                refusal
             }
-            Err(error) => Err(self.refused(Refusal::from(error).of(&name))),
-        }
+            Err(error) => Refusal::from(error),
+        };
+        let is_of_points = is_graphql && refusal.words.contains("API rate limit");
+        let limit = if is_of_points {
+            &self.points
+        } else {
+            &self.limit
+        };
+        let name = format!("{} {}", request.method, request.path);
+        Err(self.refused(limit, refusal.of(&name)))
     }
 
     async fn exchange(client: &Octocrab, request: &Request<'_>) -> octocrab::Result<Response> {
@@ -292,14 +318,14 @@ impl Access {
         })
     }
 
-    fn refused(&self, refusal: Refusal) -> Refusal {
+    fn refused(&self, limit: &Limit, refusal: Refusal) -> Refusal {
         count(match refusal.kind {
             Kind::Limited(_) => "limited",
             Kind::Permanent(_) => "refused",
             Kind::Unauthenticated | Kind::Failed => "failed",
         });
         self.health.refused(&refusal);
-        self.limit.refused(refusal)
+        limit.refused(refusal)
     }
 }
 

@@ -13,6 +13,7 @@ use serde_json::Value;
 use crate::access::PAGE;
 use crate::hidden_text::printable;
 use crate::markdown::short;
+use crate::pull_facts::Facts;
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 
@@ -25,6 +26,9 @@ const LONGEST_NAME: usize = 100;
 pub struct Checks {
     failed: Vec<String>,
     running: Vec<String>,
+    passed: usize,
+    /// The failed jobs of runs that have passed, as with `continue-on-error`.
+    tolerated: Vec<String>,
     /// Those of `failed` that can start a turn.
     failures: Vec<Failure>,
     /// Why some could not be read.
@@ -46,6 +50,8 @@ struct Check {
     /// `None` while it runs.
     conclusion: Option<String>,
     at: Value,
+    /// What has started a run of Actions.
+    event: Option<String>,
 }
 
 #[derive(Clone)]
@@ -60,6 +66,8 @@ enum Source {
     Actions,
     Statuses,
     OtherApps,
+    /// The failed jobs of one run.
+    Jobs(u64),
 }
 
 /// The requests of one reading.
@@ -75,9 +83,11 @@ pub struct Cost {
 pub struct Reader(Mutex<HashMap<String, Page>>);
 
 impl Reader {
+    /// `commit` is the head of an open pull request, or the commit with which one was merged.
     pub async fn read(
         &self,
         remote: &Remote<'_>,
+        pull: &Facts,
         commit: &str,
         cost: &mut Cost,
     ) -> Result<Checks, Refusal> {
@@ -97,6 +107,12 @@ impl Reader {
                 Err(it) => return Err(it),
             }
         }
+        // A schedule or a user can start a run on the base's head too.
+        newest.retain(|_, it| {
+            pull.state != "merged" || it.event.as_ref().is_none_or(|it| it == "push")
+        });
+        let runs = newest.values().filter(|it| it.event.is_some());
+        let runs = Vec::from_iter(runs.map(|it| it.id));
         for Check {
             key,
             name,
@@ -107,12 +123,22 @@ impl Reader {
         {
             match conclusion.as_deref() {
                 None => checks.running.push(name),
-                Some("success" | "neutral" | "skipped") => {}
+                Some("success") => checks.passed += 1,
+                Some("neutral" | "skipped") => {}
                 Some("failure" | "error" | "timed_out") => {
                     checks.failed.push(name);
                     checks.failures.push(Failure { key, at });
                 }
                 Some(other) => checks.failed.push(format!("{name} ({other})")),
+            }
+        }
+        if pull.merge_state == "UNSTABLE" && checks.failed.is_empty() && checks.running.is_empty() {
+            for run in runs {
+                match self.list(remote, Source::Jobs(run), commit, cost).await {
+                    Ok(jobs) => checks.tolerated.extend(jobs.into_iter().map(|it| it.name)),
+                    Err(it) if it.is_permanent() => {}
+                    Err(it) => return Err(it),
+                }
             }
         }
         Ok(checks)
@@ -181,6 +207,7 @@ impl Source {
             Self::Actions => format!("/actions/runs?head_sha={commit}&"),
             Self::Statuses => format!("/commits/{commit}/status?"),
             Self::OtherApps => format!("/commits/{commit}/check-runs?"),
+            Self::Jobs(run) => format!("/actions/runs/{run}/jobs?"),
         }
     }
 
@@ -189,12 +216,13 @@ impl Source {
             Self::Actions => "workflow_runs",
             Self::Statuses => "statuses",
             Self::OtherApps => "check_runs",
+            Self::Jobs(_) => "jobs",
         }
     }
 
     fn permission(self) -> &'static str {
         match self {
-            Self::Actions => "Actions",
+            Self::Actions | Self::Jobs(_) => "Actions",
             Self::Statuses => "Commit statuses",
             Self::OtherApps => "Checks",
         }
@@ -217,6 +245,8 @@ impl Source {
                     &it["updated_at"],
                 )
             }
+            Self::Jobs(_) if it["conclusion"] != "failure" => return None,
+            Self::Jobs(_) => (format!("job {}", it["id"]), ended, &it["completed_at"]),
             Self::OtherApps if it["app"]["slug"] == "github-actions" => return None,
             Self::OtherApps => {
                 let key = format!("check {} {}", it["app"]["id"], it["name"]);
@@ -229,6 +259,7 @@ impl Source {
             name,
             conclusion: conclusion.map(|it| it.as_str().unwrap_or("unknown").to_owned()),
             at: at.clone(),
+            event: it["event"].as_str().map(str::to_owned),
         })
     }
 }

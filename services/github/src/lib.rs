@@ -38,6 +38,7 @@ mod refusal;
 mod remote;
 mod repository;
 mod repository_list;
+mod rulesets;
 mod store;
 mod tokens;
 mod topics;

@@ -106,9 +106,7 @@ impl Pause {
 
 /// Returns `Some` for a rate limit error, with the requested delay if GitHub specified one.
 pub fn asked(status: StatusCode, headers: &HeaderMap, words: &str) -> Option<Option<Duration>> {
-    let wait = retry_after(headers).or_else(|| until_reset(headers));
-    let words = words.to_lowercase();
-    let is_throttled = THROTTLED.iter().any(|it| words.contains(it));
+    let (wait, is_throttled) = (delay(headers), is_throttled(words));
     let is_limit = match status {
         StatusCode::TOO_MANY_REQUESTS => true,
         StatusCode::FORBIDDEN => wait.is_some() || is_throttled,
@@ -116,6 +114,16 @@ pub fn asked(status: StatusCode, headers: &HeaderMap, words: &str) -> Option<Opt
         _ => status.is_server_error() && retry_after(headers).is_some(),
     };
     is_limit.then_some(wait)
+}
+
+pub fn is_throttled(words: &str) -> bool {
+    let words = words.to_lowercase();
+    THROTTLED.iter().any(|it| words.contains(it))
+}
+
+/// The delay that GitHub asks for.
+pub fn delay(headers: &HeaderMap) -> Option<Duration> {
+    retry_after(headers).or_else(|| until_reset(headers))
 }
 
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {

@@ -163,7 +163,11 @@ impl Look<'_> {
             repository,
         };
         let mut cost = Cost::default();
-        let checks = self.github.checks.read(&remote, &commit, &mut cost).await;
+        let checks = self
+            .github
+            .checks
+            .read(&remote, facts, &commit, &mut cost)
+            .await;
         self.allowance.spend(&cost);
         self.store.report_checks(&pull.id, &commit, &checks?).await
     }

@@ -24,8 +24,11 @@ fragment repository on Repository {
 }
 fragment pull on PullRequest {
   id state updatedAt isDraft headRefOid baseRefName mergeStateStatus reviewDecision
-  isInMergeQueue isMergeQueueEnabled mergeCommit { oid } commits { totalCount } changedFiles
-  reviewRequests(first: 10) { nodes { requestedReviewer { ... on User { login } } } }
+  isInMergeQueue isMergeQueueEnabled mergeCommit { oid } commits { totalCount }
+  changedFiles additions deletions baseRef { target { oid } }
+  reviewRequests(first: 10) {
+    nodes { requestedReviewer { ... on User { login } ... on Bot { login } } }
+  }
   latestOpinionatedReviews(first: 100, writersOnly: true) {
     nodes { fullDatabaseId state submittedAt body author { __typename login } }
   }
@@ -42,9 +45,13 @@ pub struct Facts {
     /// Open, closed or merged.
     pub state: String,
     pub head: String,
-    base: String,
+    pub base: String,
+    /// GitHub's `baseRefOid` does not follow the branch, so this comes from the branch itself.
+    base_head: Option<String>,
     commits: u32,
     changed_files: u32,
+    additions: u32,
+    deletions: u32,
     pub is_draft: bool,
     ready_at: Option<String>,
     pub is_queued: bool,
@@ -54,13 +61,12 @@ pub struct Facts {
     objectors: Vec<String>,
     /// In the form of a webhook's review.
     requests_for_changes: Vec<Value>,
-    methods: Vec<&'static str>,
+    pub methods: Vec<&'static str>,
     merge_commit: Option<String>,
     #[serde(with = "rfc3339")]
     pub updated_at: OffsetDateTime,
     #[serde(skip)]
     pub is_archived: bool,
-    #[serde(skip)]
     pub needs_queue: bool,
     #[serde(skip)]
     pub node_id: String,
@@ -97,6 +103,7 @@ struct Pull {
     is_draft: bool,
     head_ref_oid: String,
     base_ref_name: String,
+    base_ref: Value,
     merge_state_status: String,
     review_decision: Option<String>,
     is_in_merge_queue: bool,
@@ -104,6 +111,8 @@ struct Pull {
     merge_commit: Value,
     commits: Count,
     changed_files: u32,
+    additions: u32,
+    deletions: u32,
     review_requests: Value,
     latest_opinionated_reviews: Nodes<Review>,
     timeline_items: Nodes<Value>,
@@ -141,6 +150,13 @@ pub async fn read(
     let response: Value = response.json()?;
     if !response["data"].is_object() {
         return Err(graphql::refusal(&response["errors"][0]));
+    }
+    // Such an error can leave fields null in any part of the result.
+    let mut errors = response["errors"].as_array().into_iter().flatten();
+    if let Some(error) =
+        errors.find(|it| it["type"] == "RESOURCE_LIMITS_EXCEEDED" || it["path"].is_null())
+    {
+        return Err(Refusal::temporary(graphql::refusal(error).words));
     }
     let each = places.iter().enumerate();
     Ok(each.map(|(at, it)| facts(&response, at, it)).collect())
@@ -206,8 +222,11 @@ impl From<Found> for Facts {
             state: pull.state.to_lowercase(),
             head: pull.head_ref_oid,
             base: pull.base_ref_name,
+            base_head: text(&pull.base_ref["target"]["oid"]),
             commits: pull.commits.total_count,
             changed_files: pull.changed_files,
+            additions: pull.additions,
+            deletions: pull.deletions,
             is_draft: pull.is_draft,
             ready_at: ready.and_then(|it| text(&it["createdAt"])),
             is_queued: pull.is_in_merge_queue,

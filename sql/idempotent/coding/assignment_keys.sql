@@ -88,6 +88,23 @@ set search_path = pg_catalog, pg_temp as $$
     from identified d where a.task_id = d.task_id
 $$;
 
+-- Whether an assignment would blindly do again what a conversation has done. A schedule means to.
+create or replace function devart_private.repeats_work(
+    p_assignment devart_private.assignments, p_done_id uuid
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.tasks t join devart.workflow_runs r on r.id = t.workflow_run_id,
+            devart_private.instructions_of(p_assignment.issue_id, null) n,
+            devart_private.instructions_of(p_done_id, devart_private.revision_of_work(p_done_id)) o
+        where t.id = p_assignment.task_id and r.schedule_id is null and not n ? 'goal'
+          and (n -> 'prompt', n -> 'script', n -> 'variables')
+              is not distinct from (o -> 'prompt', o -> 'script', o -> 'variables'));
+end
+$$;
+
 -- The core's TakenKey, and the reason for users. An older assignment holds the key even while it
 -- waits for its place, so a later run cannot exceed max_parallel. One that has started yields only
 -- to a pull request.
@@ -109,6 +126,15 @@ set max_parallel_workers_per_gather = 0 as $$
     union all
     select 'declined', d.reason || ' To propose it again, retry this assignment.'
     from devart_private.declined_keys d where d.key = p_assignment.key
+    union all
+    select 'merged', format('Pull request #%s has already made this change, and no goal shows '
+        'whether it is needed again. To make it again, retry this assignment, or give the '
+        'campaign another name.', i.pull_number)
+    from devart_private.assignments o
+    join devart_private.coding_conversations i on i.id = o.issue_id
+    where o.key = p_assignment.key and o.issue_id <> p_assignment.issue_id
+      and i.pull_state = 'merged' and not p_assignment.is_started and not p_assignment.is_forced
+      and devart_private.repeats_work(p_assignment, i.id)
     limit 1
 $$;
 

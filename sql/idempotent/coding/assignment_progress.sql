@@ -40,11 +40,11 @@ set search_path = pg_catalog, pg_temp as $$
     order by t.finished_at desc, u.created_at desc limit 1
 $$;
 
--- The core's Step for an assignment.
-create or replace function devart_private.step_of_assignment(p_task devart.tasks)
+-- The core's assignment::Facts.
+create or replace function devart_private.progress_of_assignment(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.judge_assignment(jsonb_build_object(
+    select jsonb_build_object(
         'stage', case
             when p_task.status = 'WAITING' then case when a.is_started then 'started'
                 when exists (
@@ -82,7 +82,7 @@ set search_path = pg_catalog, pg_temp as $$
             from devart_private.last_finished_turn(i.id) t
             join devart_private.coding_turns u on u.task_id = t.id
             left join devart_private.proposals p
-                on p.id = (devart_private.last_proposal(t.id)).id)))
+                on p.id = (devart_private.last_proposal(t.id)).id))
     from devart_private.assignments a
     join devart_private.coding_conversations i on i.id = a.issue_id
     where a.task_id = p_task.id
@@ -109,12 +109,12 @@ begin
     -- DONE and SKIPPED would start them.
     perform devart_private.cancel_unfinished(
         array(select d from devart_private.dependents(p_task.id) d where devart_private.waits(d)),
-        format('depends on assignment %s, which ended without a merge', p_task.id))
-    where p_outcome not in ('merged', 'not_needed');
+        devart_private.why_dependent_ends(p_task.id))
+    where p_outcome not in ('merged', 'already_merged', 'not_needed');
     update devart.tasks t
     set status = case when p_outcome is null then 'FAILED'
             when p_outcome = 'declined' and t.template_id is null then 'CANCELLED'
-            when p_outcome in ('declined', 'already_open') then 'SKIPPED'
+            when p_outcome in ('declined', 'already_open', 'already_merged') then 'SKIPPED'
             else 'DONE' end::devart.task_status,
         finished_at = now(), last_error = p_error,
         result = jsonb_build_object('outcome', p_outcome)
@@ -201,7 +201,8 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue constant devart_private.coding_conversations :=
         devart_private.issue_of_assignment(p_task.id);
-    v_step constant jsonb := devart_private.step_of_assignment(p_task);
+    v_step constant jsonb :=
+        devart_private.judge_assignment(devart_private.progress_of_assignment(p_task));
     v_turn constant devart.tasks := coalesce((
         select t from devart_private.assignments a join devart.tasks t on t.id = a.screening_id
         where a.task_id = p_task.id and p_task.status = 'BLOCKED'
@@ -229,12 +230,13 @@ begin
     when 'resume' then
         update devart.tasks t set status = 'TODO', finished_at = null, last_error = null
         where t.id = p_task.id returning t.* into p_task;
+        perform devart_private.resume_dependents(p_task.id);
         perform devart_private.advance_assignment(p_task);
     when 'follow', 'announce_cancellation' then
         perform devart_private.report_assignment(v_issue, p_task.status = 'CANCELLED');
     when 'end' then
         perform devart_private.end_assignment(p_task, v_step ->> 'detail', case
-            when v_step ->> 'detail' not in ('declined', 'already_open') then null
+            when v_step ->> 'detail' not in ('declined', 'already_open', 'already_merged') then null
             when v_why_taken is not null then v_why_taken
             when v_issue.pull_state = 'closed' then 'The pull request was closed.'
             when v_issue.is_archived then 'The repository was archived.'
@@ -268,7 +270,8 @@ declare
 begin
     foreach v_id in array p_ids loop
         v_all := array(select t.id from devart.tasks t where t.id = any (
-            devart_private.task_trees(array[v_id]) || devart_private.dependents_of(array[v_id])));
+            devart_private.task_trees(array[v_id]) || devart_private.dependents_of(array[v_id])
+                || devart_private.dependents_ended_with(v_id)));
         continue when cardinality(v_all) > cardinality(array(
             select t.id from devart.tasks t where t.id = any (v_all)
             order by t.id for no key update skip locked));
@@ -279,6 +282,7 @@ begin
         -- A change that commits after this statement leaves its row for the next round.
         delete from devart_private.changed_assignments c where c.task_id = v_id;
         perform devart_private.advance_assignment(t) from devart.tasks t where t.id = v_id;
+        perform devart_private.advance_requests(v_id);
         v_count := v_count + 1;
     end loop;
     return v_count;
@@ -335,7 +339,9 @@ begin
         new.status := 'TODO';
     elsif old.status = any (devart_private.finished_statuses()) then
         new.result := null;
-        update devart_private.assignments a set is_started = false, is_cancelled_with_run = false
+        update devart_private.assignments a
+        set is_started = false, is_cancelled_with_run = false,
+            is_forced = a.is_forced or old.result @> '{"outcome": "already_merged"}' is true
         where a.task_id = new.id;
         delete from devart_private.declined_keys d using devart_private.assignments a
         where old.result ->> 'outcome' = 'declined' and a.task_id = new.id and d.key = a.key;
@@ -367,7 +373,7 @@ begin
     from devart.tasks t
     where t.id = new.depends_on and t.status <> 'CANCELLED'
       and case when t.kind = 'assignment' then t.result ->> 'outcome' end
-          not in ('merged', 'not_needed');
+          not in ('merged', 'already_merged', 'not_needed');
     return new;
 end
 $$;

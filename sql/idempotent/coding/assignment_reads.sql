@@ -1,28 +1,5 @@
 -- An assignment as users see it.
 
--- Why the newest assignment of a conversation takes no message, or null if it does.
-create or replace function devart_private.why_not_continued(p_task devart.tasks)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when i.pull_state = 'merged' then 'Its pull request was merged. Make a new assignment.'
-        when p_task.payload ? 'dry_run' then 'A dry run has no agent. Make a new assignment.'
-        when p_task.result ->> 'outcome' = 'not_needed'
-            then 'Its goal already passes. Make a new assignment.'
-        when p_task.result ->> 'outcome' = 'already_open' then p_task.last_error
-        when p_task.status in ('CANCELLED', 'SKIPPED')
-            or p_task.status = 'FAILED' and not devart_private.can_reopen(p_task)
-            then format(
-                'The assignment has ended. Retry it first: devart task retry %s', p_task.id)
-        when i.pull_state = 'closed' then 'Its pull request was closed.'
-        when p_task.status not in ('DONE', 'FAILED')
-            and (p_task.status <> 'WAITING' or not a.is_started)
-            then format('The assignment has not started. To see why: devart why %s', p_task.id) end
-    from devart_private.assignments a
-    join devart_private.coding_conversations i on i.id = a.issue_id
-    where a.task_id = p_task.id
-$$;
-
 -- The agent's last words in a turn that is DONE or has proposed a change.
 create or replace function devart_private.reply_of_turn(p_task devart.tasks)
 returns text language sql stable
@@ -83,22 +60,15 @@ begin
     end if;
     v_turns := devart_private.turns_of_assignment(id, v_issue.id);
     return (
-        select jsonb_build_object(
-            'id', id, 'title', v_task.title, 'prompt', coalesce(
+        select v.summary || jsonb_build_object(
+            'title', v_task.title, 'prompt', coalesce(
                 case when v_told ? 'revised' then v_told ->> 'prompt' end, v_task.description,
                 v_task.title),
-            'repository', v_issue.name, 'base', v_issue.base, 'branch', v_issue.branch,
-            'status', v_task.status, 'state', e.state,
-            'waiting', devart_private.wait_of_assignment(v_task, v_issue, c.id, e.state),
-            'why_not_needed', case when e.state = 'not_needed'
-                then devart_private.why_not_needed(v_issue.id) end,
-            'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
-            'outcome', v_task.result -> 'outcome',
+            'base', v_issue.base, 'branch', v_issue.branch,
             'error', case when v_task.status not in ('FAILED', 'CANCELLED', 'SKIPPED') then null
                 when strpos(v_task.last_error, devart_private.withheld_mark()) > 0
                     then coalesce(v_turns #>> '{-1,error}', v_task.last_error)
                 else v_task.last_error end,
-            'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
             'has_environment', v_told ? 'environment', 'goal', v_told -> 'goal',
             'dry_run', v_task.payload ? 'dry_run', 'run_id', v_task.workflow_run_id,
             'campaign', (
@@ -112,15 +82,10 @@ begin
                 select coalesce(sum((u -> 'cost_usd')::numeric), 0)
                 from jsonb_array_elements(v_turns) u),
             'created_at', v_task.created_at, 'finished_at', v_task.finished_at,
-            'pull_request', devart_private.pull_request_json(v_issue),
             'gets_webhooks', devart_private.gets_webhooks(v_issue),
-            'can_continue', n.id is null and devart_private.why_not_continued(v_task) is null,
+            'can_continue', n.id is null and v.summary #>> '{actions,message,refusal}' is null,
             'next_id', n.id, 'turns', v_turns)
-        from devart_private.step_of_assignment(v_task) s
-        left join devart_private.current_turn_of_issue(v_issue.id) c on true
-        cross join devart_private.state_of_issue(
-            v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task
-        ) e (state)
+        from devart_private.views_of_assignments(array[id]) v
         left join lateral (
             select a.task_id from devart_private.assignments a
             where a.issue_id = v_issue.id and a.task_id > id order by a.task_id limit 1) n (id)

@@ -214,9 +214,7 @@ begin
     -- Another message may have added it while this one waited for the lock.
     select t.* into v_task from devart.tasks t where t.id = v_task.id for no key update;
     perform devart_private.refuse_argument('id', w, '55000')
-    from coalesce(
-        devart_private.why_not_continued(v_task), devart_private.why_no_model(v_issue.id)) w
-    where w is not null;
+    from devart_private.refusal_of(v_task.id, 'message') w where w is not null;
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.require_assignable(v_issue.name);
     if v_task.status = 'DONE' then

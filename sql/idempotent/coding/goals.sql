@@ -65,8 +65,8 @@ set search_path = pg_catalog, pg_temp as $$
       and (p_turn.kind <> 'screening' or g ->> 'screening' = 'goal' or not g ? 'only_if')
 $$;
 
--- Declines a turn with a goal, a condition or a script, unless its agent has announced under this
--- lease that it runs them. An SDK would ignore them. Returns the reason, or null if it may go on.
+-- Declines a trial, or a turn with a goal, a condition or a script, unless its agent has announced
+-- under this lease that it runs them. An SDK would ignore them. Returns the reason, or null.
 create or replace function devart_private.decline_unless_goal_runs(
     p_task_id uuid, p_lease_token uuid
 )
@@ -77,9 +77,10 @@ declare
 begin
     select format('The assignment has %s, which only `devart agent run` can run, and only in its '
             'sandbox. Start a runner without --no-sandbox.',
-        case when g ? 'script' then 'a script' when g ? 'goal' then 'a goal' else 'a condition' end)
+        case when u.kind = 'trial' then 'a trial' when g ? 'script' then 'a script'
+            when g ? 'goal' then 'a goal' else 'a condition' end)
     into v_reason from devart_private.coding_turns u, devart_private.instructions_of_turn(u) g
-    where u.task_id = p_task_id and g ?| '{goal,only_if,script}'
+    where u.task_id = p_task_id and (g ?| '{goal,only_if,script}' or u.kind = 'trial')
       and u.goal_lease_digest is distinct from sha256(uuid_send(p_lease_token));
     perform devart.decline_task(p_task_id, p_lease_token, v_reason, true)
     where v_reason is not null;

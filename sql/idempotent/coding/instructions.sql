@@ -71,12 +71,50 @@ set search_path = pg_catalog, pg_temp as $$
     where a.issue_id = p_issue_id and r.changes - 'max_open' <> '{}'
 $$;
 
--- The revision with which a conversation's work was made. Null before any work. A turn that has
--- failed or was cancelled counts only if there is no other.
-create or replace function devart_private.revision_of_work(p_issue_id uuid)
-returns int language sql stable
+-- The last redo that has left a published commit as it is. Its agent may have run no check, and
+-- proposal_id is then null.
+create or replace function devart_private.last_redo_of(
+    p_issue_id uuid, p_commit text, out proposal_id uuid, out revision int, out at timestamptz
+)
+language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(u.revision, 0)
+begin
+    select p.id, coalesce(u.revision, 0), u.created_at into proposal_id, revision, at
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
+    left join devart_private.proposals p
+        on p.task_id = u.task_id and p.state in ('checked', 'published')
+    where u.issue_id = p_issue_id and u.kind = 'redo' and u.subject is not null and u.is_on_branch
+      and u.commit_id = p_commit and t.status = 'DONE' and case
+        when p.id is null then not devart_private.has_only_replied(t)
+        else p.files = '[]' and p.merge_commit is null end
+    order by u.created_at desc limit 1;
+end
+$$;
+
+-- The revision under which a published commit was last checked. A proposal that never reached the
+-- branch does not count.
+create or replace function devart_private.revision_of_commit(p_issue_id uuid, p_commit text)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((devart_private.last_redo_of(p_issue_id, p_commit)).revision, (
+        select max(coalesce(u.revision, 0))
+        from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = p_issue_id and p.commit_id = p_commit and p.parent <> p_commit));
+end
+$$;
+
+-- The revision of a conversation's work: that of its open turn, or else of its last commit. Without
+-- either, a turn that has failed or was cancelled counts only if there is no other.
+create or replace function devart_private.revision_of_work(p_issue_id uuid)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_last record;
+begin
+    select coalesce(u.revision, 0) as revision,
+        t.status <> all (devart_private.finished_statuses()) as is_open
+    into v_last
     from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and (u.subject is not null and u.commit_id is not null
         or t.status = 'FAILED' and (u.subject is not null or u.kind = 'screening'))
@@ -84,27 +122,27 @@ set search_path = pg_catalog, pg_temp as $$
             select p.state from devart_private.proposals p where p.task_id = t.id
             order by p.created_at desc limit 1) is distinct from 'returned',
         u.created_at desc
-    limit 1
+    limit 1;
+    return coalesce(case when not v_last.is_open then devart_private.revision_of_commit(
+        p_issue_id, devart_private.last_published_commit(p_issue_id)) end, v_last.revision);
+end
 $$;
 
--- A revision of the labels, the reviewers or the description is only for later pull requests.
-create or replace function devart_private.has_earlier_instructions(p_issue_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_newest constant int := (
-        select max(r.version)
-        from devart_private.assignments a join devart.tasks t on t.id = a.task_id,
-            devart_private.revisions_of_run(t.workflow_run_id) r
-        where a.issue_id = p_issue_id
-          and r.changes - '{max_open,labels,reviewers,pr_body}'::text[] <> '{}');
+-- The instructions that differ from those of this revision, with their new values. Null if none do.
+-- The labels, the reviewers and the description are only for later pull requests.
+create or replace function devart_private.revised_since(p_issue_id uuid, p_revision int)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
 begin
-    if v_newest is null then
-        return false;
+    if (p_revision < devart_private.newest_revision(p_issue_id)) is not true then
+        return null;
     end if;
-    return coalesce(devart_private.revision_of_work(p_issue_id) < v_newest, false);
+    return (
+        select jsonb_object_agg(k, n -> k)
+        from devart_private.instructions_of(p_issue_id, p_revision) o,
+            devart_private.instructions_of(p_issue_id, null) n, jsonb_object_keys(o || n) k
+        where k not in ('labels', 'reviewers', 'pr_body', 'revised')
+          and o -> k is distinct from n -> k);
 end
 $$;
 
@@ -124,7 +162,7 @@ create or replace function devart_private.agent_of_turn(
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case
-        when p_instructions ? 'dry_run' or p_turn.kind = 'screening'
+        when p_instructions ? 'dry_run' or p_turn.kind in ('screening', 'trial')
             or not p_instructions ? 'prompt'
                 and (p_turn.is_afresh or p_turn.kind in ('update', 'outdated')) then 'never'
         when p_turn.kind = 'update'

@@ -140,7 +140,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
-      and u.subject is not null and (p.state <> 'withdrawn'
+      and p_turn.kind <> 'trial' and u.subject is not null and (p.state <> 'withdrawn'
           or t.status = 'DONE'
               and (not devart_private.has_only_replied(t) or p_turn.kind = 'checks')
           or devart_private.was_cut_short(t) and devart_private.patch_of_turn(t.id) is not null)
@@ -182,7 +182,8 @@ begin
     select u.* into v_turn from devart_private.coding_turns u where u.task_id = task_id;
     v_checkout := (devart_private.repository_of_task(v_task) - 'installation_id')
         || devart_private.proposal_limits() || jsonb_build_object(
-            'is_turn', v_turn.task_id is not null, 'can_propose', v_turn.subject is not null);
+            'is_turn', v_turn.task_id is not null,
+            'can_propose', devart_private.may_propose(v_turn));
     if v_turn.task_id is null then
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
@@ -310,6 +311,10 @@ begin
     elsif commit_id is null or problem is not null then
         perform devart_private.fail_turn(
             task_id, concat('The checkout failed: ', problem), cause, line);
+    elsif v_turn.kind = 'trial' and (v_turn.checked_commit <> commit_id or merge_commit is null)
+    then
+        perform devart_private.cancel_turns(array[task_id], concat('The base cannot be merged, '
+            'because ', coalesce(merge_problem, 'the branch or the base has changed'), '.'));
     elsif v_turn.checked_commit <> commit_id then
         perform devart_private.cancel_turns(
             array[task_id], 'The commit whose checks failed is no longer the head.');

@@ -16,35 +16,6 @@ set max_parallel_workers_per_gather = 0 as $$
       and c.kind in ('settle', 'overage', 'adjustment')
 $$;
 
--- p_status is that of the current turn. p_assignment has a null id for an issue.
-create or replace function devart_private.state_of_issue(
-    p_pull_state text, p_status devart.task_status, p_proposal_state text,
-    p_assignment devart.tasks
-)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when p_assignment.result ->> 'outcome' = 'replied' then 'no_change'
-        when p_assignment.result ->> 'outcome' in ('not_needed', 'needed', 'already_open')
-            or p_assignment.result ->> 'outcome' = 'declined'
-                and p_pull_state is null and p_proposal_state is distinct from 'rejected'
-            then p_assignment.result ->> 'outcome'
-        when p_assignment.status = 'AWAITING_APPROVAL' then 'needs_approval'
-        when p_assignment.status in ('BLOCKED', 'SCHEDULED')
-            or p_assignment.status = 'WAITING' and p_status is null then 'queued'
-        when p_pull_state in ('merged', 'closed') then p_pull_state
-        when p_status = 'AWAITING_APPROVAL' then 'needs_approval'
-        when p_status in ('IN_PROGRESS', 'WAITING') then 'working'
-        when p_status <> all (devart_private.finished_statuses()) then 'queued'
-        when p_assignment.status = 'CANCELLED' and p_assignment.result ->> 'outcome' is null
-            then 'cancelled'
-        when 'FAILED' in (p_status, p_assignment.status) then 'failed'
-        when p_pull_state = 'open' then 'in_review'
-        when p_status = 'DONE' then 'no_change'
-        when p_proposal_state = 'rejected' then 'rejected'
-        else 'cancelled' end
-$$;
-
 -- The oldest unfinished turn, or else the last.
 create or replace function devart_private.current_turn_of_issue(p_issue_id uuid)
 returns table (id uuid, status devart.task_status, turns bigint, first_at timestamptz)
@@ -92,8 +63,10 @@ declare
 begin
     perform devart_private.check_max_rows(max_rows);
     return query
-    select i.id, i.name, i.number, i.title, i.url, devart_private.state_of_issue(
-            i.pull_state, c.status, (devart_private.last_proposal(c.id)).state, a),
+    select i.id, i.name, i.number, i.title, i.url, devart_private.judge_conversation(
+            jsonb_build_object(
+                'status', a.status, 'outcome', a.result -> 'outcome', 'pull', i.pull_state,
+                'turn', c.status, 'proposal', (devart_private.last_proposal(c.id)).state)),
         i.pull_number, i.pull_url, coalesce(c.id, a.id), coalesce(c.turns, 0),
         devart_private.cost_of_issue(i.id), least(c.first_at, a.created_at),
         -- A retry can move an assignment to a new conversation.

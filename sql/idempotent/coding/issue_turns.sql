@@ -333,7 +333,7 @@ begin
         select from devart_private.coding_turns u
         join devart_private.coding_turns l on l.issue_id = u.issue_id
             and l.created_at > u.created_at
-        where u.task_id = new.id and l.commit_id is not null
+        where u.task_id = new.id and l.commit_id is not null and l.kind <> 'trial'
           and ((devart_private.last_proposal(l.task_id)).id is not null
               or l.task_id in (select o.task_id from devart_private.open_turns(u.issue_id) o))
     ) then

@@ -4,6 +4,21 @@
 create or replace trigger merge_orders_audit after insert or update on devart_private.merge_orders
     for each row execute function devart_private.audit();
 
+create or replace function devart_private.announce_ended_order()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.alert('merge_order_ended', 'campaign ' || new.name, jsonb_build_object(
+        'workflow', new.name, 'reason', new.reason, 'message', format(
+            'Campaign %s: The standing order to merge has ended. %s', new.name, new.reason)),
+        new.project_id);
+    return null;
+end
+$$;
+create or replace trigger merge_orders_announce_end after update of reason
+    on devart_private.merge_orders for each row when (old.reason is null and new.reason is not null)
+    execute function devart_private.announce_ended_order();
+
 -- The last order of a conversation's campaign, which may have ended.
 create or replace function devart_private.last_order_for(p_issue_id uuid)
 returns devart_private.merge_orders language sql stable
@@ -96,6 +111,7 @@ returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_order devart_private.merge_orders := devart_private.last_order_for(p_issue.id);
+    v_request devart_private.pull_actions;
     v_step jsonb;
 begin
     if v_order.id is not null and v_order.ended_at is null
@@ -109,11 +125,17 @@ begin
         return 'The standing order to merge has ended. ' || v_order.reason;
     end if;
     v_step := devart_private.merge_step(p_issue, v_order.method, v_order.id);
-    return case v_step ->> 'step'
-        when 'wait' then null
-        when 'never' then v_step ->> 'detail'
-        else coalesce(devart_private.why_stopped(p_issue.id), devart_private.queue_pull_action(
-            p_issue, replace(v_step ->> 'step', 'mark_', ''), v_order.method, v_order)) end;
+    if v_step ->> 'step' = 'wait' or (devart_private.last_pull_action(p_issue.id, 'merge')).state
+       in ('waiting', 'queued', 'sent') and v_step ->> 'step' <> 'never' then
+        return null;
+    elsif v_step ->> 'step' in ('never', 'hold') then
+        return v_step ->> 'detail';
+    end if;
+    select case v_step ->> 'step' when 'mark_ready' then 'ready' when 'update' then 'update'
+            else 'merge' end, v_order.method, v_order.ordered_by, v_order.service_key, v_order.id
+    into v_request.action, v_request.method, v_request.requested_by, v_request.service_key,
+        v_request.order_id;
+    return devart_private.try_pull_action(p_issue, v_request, false);
 end
 $$;
 

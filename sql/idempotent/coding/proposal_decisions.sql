@@ -64,7 +64,7 @@ create or replace function devart_private.carried_approval(p_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     with published as materialized (
-        select e.id, e.files, e.verification, e.approval_id, e.commit_id, e.created_at
+        select e.id, e.files, e.approval_id, e.commit_id, e.created_at
         from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
         join devart_private.coding_turns u on u.issue_id = i.id
         join devart_private.proposals e on e.task_id = u.task_id and e.state = 'published'
@@ -75,20 +75,12 @@ set search_path = pg_catalog, pg_temp as $$
     )
     select l.approval_id
     from devart_private.proposals p,
-        (select * from published e order by e.created_at desc limit 1) l,
-        devart_private.verdict_of_proposal(p.id) v, devart_private.verdict_of_proposal(l.id) o
+        (select * from published e order by e.created_at desc limit 1) l
     where p.id = p_id and p.parent = l.commit_id
       and not exists (select from published e where e.approval_id is null)
       and not exists (select jsonb_array_elements(p.files) except select a.f from approved a)
-      and (v ->> 'verdict' = 'verified'
-          or v ->> 'verdict' = o ->> 'verdict' and v ->> 'verdict' <> 'failed'
-          and v -> 'is_flaky' = 'false' and v -> 'reason' = o -> 'reason'
-          and jsonb_path_query_array(p.verification, '$.old_test_commands.tests.failed')
-              is not distinct from
-              jsonb_path_query_array(l.verification, '$.old_test_commands.tests.failed')
-          and (v #> '{tests,missing}') is not distinct from (o #> '{tests,missing}'))
-      and (v #>> '{goal,status}' = 'met'
-          or v #>> '{goal,status}' is not distinct from o #>> '{goal,status}')
+      and devart_private.is_no_worse(
+          devart_private.check_of_proposal(p.id), devart_private.check_of_proposal(l.id))
 $$;
 
 -- Whether a user must approve it, whatever the policies say. An edit alone never publishes.
@@ -151,6 +143,9 @@ begin
             '. The push runs its code in CI, with the repository''s secrets.',
             case when devart_private.changes_workflows(p_id)
                 then ' It changes the repository''s workflows.' end,
+            (select ' Its base takes only signed commits, and GitHub does not sign those of a '
+                'token, so it may refuse the merge.'
+             from devart_private.proposals p where p.id = p_id and p.lacks_signature),
             case when devart_private.ends_in_doubt(p_call.task_id)
                 then ' The agent did not make a tool call that it had asked about.' end,
             devart_private.merge_notice_for((devart_private.issue_of_task(p_call.task_id)).id)),

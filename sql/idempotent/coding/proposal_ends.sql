@@ -90,3 +90,26 @@ begin
     update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
 end
 $$;
+
+-- Ends a trial, or a redo that gave the same tree. Neither has anything to publish. The pull
+-- request's text has the first verdict, so a redo's other one gets a comment.
+create or replace function devart_private.end_as_checked(p_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = p_id);
+begin
+    perform devart_private.close_proposal(p_id, 'checked', null, false);
+    update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
+    perform devart_private.message_about_issue('github.comment', i, jsonb_build_object(
+        'kind', 'devart/verdict', 'body', format(
+            'The instructions were revised, and the verdict on commit %s is now "%s".',
+            p.parent, replace(p.judgment ->> 'verdict', '_', ' '))))
+    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
+    where p.id = p_id and p.merge_commit is null and exists (
+        select from devart_private.coding_turns u
+        join devart_private.proposals o on o.task_id = u.task_id
+        where u.issue_id = i.id and o.tree = p.tree and o.state in ('published', 'checked')
+          and o.judgment -> 'verdict' <> p.judgment -> 'verdict');
+end
+$$;

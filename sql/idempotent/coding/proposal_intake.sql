@@ -109,7 +109,7 @@ declare
     v_turn constant devart_private.coding_turns :=
         (select u from devart_private.coding_turns u where u.task_id = p_new.task_id);
 begin
-    if v_turn.subject is null then
+    if not devart_private.may_propose(v_turn) then
         perform devart_private.refuse_argument('task_id',
             'Only a turn that a work rule started can propose a change.', '55000');
     elsif (p_new.parent = v_turn.commit_id) is not true then
@@ -120,7 +120,7 @@ begin
         perform devart_private.refuse_argument('tree', 'must be the id of a git tree');
     elsif p_new.files = '[]' and p_new.merge_commit is null and (p_new.pull_request_title is null
         or (devart_private.issue_of_task(p_new.task_id)).pull_state is distinct from 'open'
-    ) then
+    ) and not devart_private.checks_head_again(v_turn) then
         perform devart_private.refuse_argument('files',
             'must not be empty, except for a merge or a new title of an open pull request');
     end if;

@@ -69,7 +69,7 @@ $$;
 
 -- files is the diff against GitHub's parent or the merged commit, as devart.proposal returns it.
 create or replace function devart_private.store_proposal_diff(
-    id uuid, files jsonb, dropped_paths text[] default '{}'
+    id uuid, files jsonb, dropped_paths text[] default '{}', lacks_signature boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -78,7 +78,9 @@ begin
     if devart_private.lock_proposal(id) is distinct from 'inspecting' then
         return;
     end if;
-    update devart_private.proposals p set diff = files, dropped_paths = dropped_paths, arguments = (
+    update devart_private.proposals p
+    set diff = files, dropped_paths = dropped_paths, lacks_signature = lacks_signature,
+        arguments = (
         select jsonb_build_object(
             'repository', i.name, 'branch', i.branch,
             'paths', jsonb_path_query_array(p.files, '$[*].path'),
@@ -97,6 +99,13 @@ begin
         where p.id = id and devart_private.instructions_of_turn(u) ? 'dry_run'
     ) then
         perform devart_private.end_as_preview(id);
+    elsif exists (
+        select from devart_private.proposals p
+        join devart_private.coding_turns u on u.task_id = p.task_id
+        where p.id = id and (u.kind = 'trial' or p.files = '[]' and p.merge_commit is null
+            and u.kind = 'redo' and nullif(p.pull_request_title, u.pull_request_title) is null)
+    ) then
+        perform devart_private.end_as_checked(id);
     else
         perform devart_private.decide_proposal(id, null);
     end if;
@@ -237,7 +246,8 @@ begin
     elsif exists (
         select from devart_private.proposals p
         join devart_private.coding_turns u on u.task_id = p.task_id
-        where p.id = id and (u.kind = 'checks' or u.kind in ('update', 'redo') and u.is_on_branch)
+        where p.id = id
+          and (u.kind in ('checks', 'trial') or u.kind in ('update', 'redo') and u.is_on_branch)
     ) then
         perform devart_private.end_proposal(
             id, 'withdrawn', case u.kind

@@ -129,7 +129,7 @@ begin
                 when i.base is null then 'default_branch' else 'base_branch' end,
             -- The bridge stores the diff only after it has derived the same tree from the files.
             'is_tree_confirmed', p.diff is not null,
-            'changes_only_title', p.files = '[]' and p.merge_commit is null,
+            'changes_only_title', p.files = '[]' and p.merge_commit is null and u.kind <> 'redo',
             'has_earlier_commits', b.has_earlier_commits,
             'files', array(
                 select jsonb_build_object('path', c.path, 'is_new', c.is_new,
@@ -164,6 +164,24 @@ begin
     return (
         select coalesce(p.judgment, devart_private.judge_proposal(p.id))
         from devart_private.proposals p where p.id = p_id);
+end
+$$;
+
+-- The core's Check of a proposal. Without a proposal, nothing has run.
+create or replace function devart_private.check_of_proposal(p_id uuid)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select jsonb_build_object(
+            'verdict', v -> 'verdict', 'reason', v -> 'reason', 'is_flaky', v -> 'is_flaky',
+            'missing_tests', v #> '{tests,missing}', 'goal', v #> '{goal,status}',
+            'failed_old_tests', jsonb_path_query_array(
+                coalesce(p.verification, '{}'), '$.old_test_commands.tests.failed'))
+        from devart_private.proposals p,
+            coalesce(p.judgment, devart_private.judge_proposal(p.id)) v
+        where p.id = p_id
+    ), '{"verdict": "not_run", "is_flaky": false, "failed_old_tests": []}');
 end
 $$;
 

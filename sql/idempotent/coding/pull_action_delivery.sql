@@ -19,6 +19,9 @@ begin
         finished_at = clock_timestamp()
     where c.id = v_action.call_id and c.outcome in ('running', 'unknown');
     perform devart_private.release_counts(v_action.call_id) where p_state = 'refused';
+    perform devart_private.cancel_turns(array[v_action.trial_id], 'Its merge was given up.')
+    where v_action.trial_id is not null;
+    perform devart_private.release_merge(v_action) where v_action.held_at is not null;
     perform devart_private.audit_pull_action(v_action, case p_state when 'done' then v_action.action
         when 'enqueued' then 'enqueue' else 'fail' end, v_action.error);
 end
@@ -53,6 +56,7 @@ returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_task constant devart.tasks := devart_private.assignment_of_issue(p_issue.id);
+    v_facts constant jsonb := devart_private.merge_facts(p_issue, null, null);
     v_call devart.tool_calls;
     v_verdicts jsonb;
 begin
@@ -66,12 +70,13 @@ begin
     v_call.had_untrusted_input := true;
     v_call.arguments := jsonb_build_object(
         'repository', p_issue.name, 'pull_number', p_issue.pull_number, 'branch', p_issue.branch,
-        'base', devart_private.pull_state_facts(p_issue) -> 'base', 'commit', p_action.head,
+        'base', v_facts #> '{state,base}', 'commit', p_action.head,
         'method', p_action.method, 'by_order', p_action.order_id is not null,
-        'verified', devart_private.change_to_merge(p_issue) ->> 'verdict' = 'verified',
+        'verified', coalesce(v_facts #>> '{change,redone,verdict}',
+            v_facts #>> '{change,published,verdict}') = 'verified',
         'paths', array(
             select distinct f ->> 'path'
-            from devart_private.proposals p, jsonb_array_elements(p.diff) f
+            from devart_private.proposals p, jsonb_array_elements(p.files) f
             where p.id = any (devart_private.proposals_up_to(p_issue.id, p_action.head))
             order by 1))::text;
     v_call.digest := devart_private.tool_digest(v_call);
@@ -94,28 +99,8 @@ begin
 end
 $$;
 
--- Why the author of a request can no longer have it carried out, or null.
-create or replace function devart_private.why_request_has_lapsed(
-    p_action devart_private.pull_actions, p_issue devart_private.coding_conversations
-)
-returns text language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    -- The end of an order waits for this transaction, or precedes it.
-    perform from devart_private.merge_orders o
-    where o.id = p_action.order_id and o.ended_at is null for share;
-    return case
-        when not found and p_action.order_id is not null then 'The standing order has ended.'
-        when not devart_private.is_still_supervisor(
-            p_issue.project_id, p_action.requested_by, p_action.service_key)
-            then 'The user who asked for it is no longer a supervisor.'
-        when p_issue.pull_state is distinct from 'open' then 'The pull request is not open.'
-        else devart_private.why_left_alone(p_issue) end;
-end
-$$;
-
 -- Called right before a request to mark ready or to merge, with what GitHub has just said. Returns
--- the head and the method to send, or null if the action has ended instead.
+-- the head and the method to send, or null if the action has ended or waits again.
 create or replace function devart_private.begin_pull_action(id uuid, facts jsonb, checks jsonb)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -133,24 +118,33 @@ begin
         return null;
     end if;
     -- The repository may have moved to where another rule applies.
-    v_issue.name := facts ->> 'repository';
+    update devart_private.coding_conversations i set name = facts ->> 'repository'
+    where i.id = v_issue.id returning i.* into v_issue;
     v_problem := case when facts ->> 'state' <> 'open' then 'The pull request is not open.'
-        else devart_private.why_request_has_lapsed(v_action, v_issue) end;
-    if v_problem is null and v_action.action = 'merge' then
-        perform devart_private.store_pull_facts(v_issue.id, facts);
+        else coalesce(devart_private.why_request_has_lapsed(v_action, v_issue),
+            devart_private.why_stopped(v_issue.id)) end;
+    perform devart_private.store_pull_facts(v_issue.id, facts) where v_problem is null;
+    if v_problem is null and v_action.action = 'ready' then
+        v_problem := devart_private.refusal_of(
+            (devart_private.assignment_of_issue(v_issue.id)).id, 'ready');
+    elsif v_problem is null then
         perform devart_private.store_pull_checks(v_issue.id, checks);
-        v_step := devart_private.merge_step(v_issue, v_action.method, v_action.order_id, true);
+        v_step := devart_private.step_of_merge(v_action, v_issue);
         v_problem := case
             when facts ->> 'merge_state' = 'UNKNOWN'
                 then 'GitHub is still computing whether it can be merged.'
-            when v_step ->> 'step' <> 'merge' then coalesce(
-                v_step ->> 'detail', 'It is a draft, or needs an update.')
-            when facts ->> 'head' is distinct from v_action.head
-                then 'Its branch has a newer commit.' end;
+            when v_step ->> 'step' <> 'merge'
+                then coalesce(v_step ->> 'detail', 'Its base has moved.') end;
         v_action.method := v_step ->> 'detail';
     end if;
+    if v_step ->> 'step' in ('start_trial', 'hold') and v_action.state = 'queued' then
+        update devart_private.pull_actions a set state = 'waiting' where a.id = id;
+        perform devart_private.advance_merge(v_issue);
+        return null;
+    end if;
+    -- Only this reading has the methods that the base's rulesets allow.
     update devart_private.pull_actions a set is_attempted = true
-    where a.id = id and v_problem is null;
+    where a.id = id and (v_problem is null or v_step ->> 'step' = 'never');
     if v_problem is null and v_action.action = 'merge' and v_action.call_id is null then
         v_problem := devart_private.call_merge_change(v_action, v_issue);
     end if;
@@ -160,7 +154,10 @@ begin
         return null;
     end if;
     update devart_private.pull_actions a
-    set state = 'sent', method = v_action.method, is_watched = a.action = 'merge' where a.id = id;
+    set state = 'sent', method = v_action.method, is_watched = a.action = 'merge',
+        held_at = case when a.action = 'merge' then clock_timestamp() end,
+        base_commit = facts ->> 'base_head'
+    where a.id = id;
     return jsonb_build_object('head', v_action.head, 'method', v_action.method);
 end
 $$;

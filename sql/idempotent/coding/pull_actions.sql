@@ -82,109 +82,80 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.coding_conversations i where i.id = p_action.issue_id
 $$;
 
--- Starts an update, or hands another action to the bridge. Returns why it cannot, or null. p_order
--- has a null id for the caller's own request. The caller has locked the conversation.
+-- Hands an action to the bridge. Returns why it cannot, or null.
+create or replace function devart_private.send_pull_action(
+    p_issue devart_private.coding_conversations, p_id uuid
+)
+returns text language sql
+set search_path = pg_catalog, pg_temp as $$
+    select case when not devart_private.message_about_issue(
+        'github.pull', p_issue, jsonb_build_object('id', p_id)
+    ) then devart_private.why_github_is_unavailable() end
+$$;
+
+-- Ends the actions whose messages are gone, so that they can be asked for again.
+create or replace function devart_private.end_lost_actions(p_issue_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.end_pull_action(
+        a.id, case a.state when 'sent' then 'unknown' else 'refused' end,
+        'Its message to the GitHub bridge was deleted or dead-lettered.')
+    from devart_private.pull_actions a
+    where a.issue_id = p_issue_id and a.state in ('queued', 'sent')
+      and not devart_private.is_action_open(a);
+end
+$$;
+
+-- Begins an action that the core has allowed. Returns why it cannot, or null. p_request has the
+-- action, its method, and who asks for it. The caller has locked the conversation.
 create or replace function devart_private.queue_pull_action(
-    p_issue devart_private.coding_conversations, p_action text, p_method text,
-    p_order devart_private.merge_orders
+    p_issue devart_private.coding_conversations, p_request devart_private.pull_actions
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_id constant uuid := devart.uuid_v7();
+    v_pull constant jsonb :=
+        (select r.pull from devart_private.pull_readings r where r.issue_id = p_issue.id);
     v_problem text;
-    v_action devart_private.pull_actions;
 begin
-    if (devart_private.last_pull_action(p_issue.id, p_action)).state in ('queued', 'sent') then
+    perform devart_private.end_lost_actions(p_issue.id);
+    if (devart_private.last_pull_action(p_issue.id, p_request.action)).state
+       in ('waiting', 'queued', 'sent') then
         return null;
-    elsif p_action = 'update' then
-        v_problem := devart_private.start_update(p_issue.id);
-    elsif not devart_private.message_about_issue(
-        'github.pull', p_issue, jsonb_build_object('id', v_id)
-    ) then
-        v_problem := devart_private.why_github_is_unavailable();
+    elsif p_request.action = 'update' then
+        perform devart_private.add_update_turn(p_issue.id);
+    elsif p_request.action <> 'merge' then
+        v_problem := devart_private.send_pull_action(p_issue, v_id);
     end if;
     if v_problem is not null then
         return v_problem;
     end if;
     insert into devart_private.pull_actions as a (
-        id, issue_id, action, state, head, method, requested_by, service_key, order_id)
-    values (
-        v_id, p_issue.id, p_action, case p_action when 'update' then 'done' else 'queued' end,
-        (select r.pull ->> 'head' from devart_private.pull_readings r
-         where r.issue_id = p_issue.id),
-        case p_action when 'merge' then p_method end,
-        coalesce(p_order.ordered_by, devart_private.actor()),
-        case when p_order.id is null then devart_private.my_service_key()
-            else p_order.service_key end,
-        p_order.id)
-    returning a.* into v_action;
-    perform devart_private.audit_pull_action(v_action, 'request');
-    return null;
-end
-$$;
-
--- Why a pull request must not be marked ready or updated, or null.
-create or replace function devart_private.why_left_alone(
-    p_issue devart_private.coding_conversations
-)
-returns text language sql
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when (devart_private.rule_of_issue(p_issue)).id is null
-            then format('No work rule of this project covers %s.', p_issue.name)
-        when devart_private.has_assignment_ended(p_issue.id)
-            then 'Its assignment was cancelled, or has ended.'
-        else devart_private.why_stopped(p_issue.id) end
-$$;
-
--- Why a user's request is refused, or null.
-create or replace function devart_private.why_action_is_refused(
-    p_issue devart_private.coding_conversations, p_action text, p_method text
-)
-returns text language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_facts constant jsonb := devart_private.pull_state_facts(p_issue);
-    v_step jsonb;
-begin
-    if p_issue.pull_state = 'merged' then
-        return 'Its pull request is merged.';
-    elsif p_action = 'close' then
-        return case when p_issue.pull_state = 'closed'
-                and not devart_private.is_abandoned(p_issue.id) then 'Its pull request is closed.'
-            when devart_private.has_assignment_ended(p_issue.id) and not exists (
-                select from devart_private.commits_of_issue(p_issue.id))
-                and p_issue.pull_number is null
-                then 'It has ended, and has no branch or pull request.'
-            when p_issue.pull_state = 'closed'
-                and (devart_private.last_pull_action(p_issue.id, 'close')).state = 'done'
-                then 'Its pull request is closed.' end;
-    elsif p_issue.pull_state is distinct from 'open' then
-        return 'It has no open pull request.';
-    elsif p_action = 'merge' then
-        v_step := devart_private.merge_step(p_issue, p_method, null, true);
-        return case when v_step ->> 'step' = 'merge' then devart_private.why_stopped(p_issue.id)
-            else v_step ->> 'detail' end;
-    end if;
-    return case
-        when p_action = 'ready' and v_facts #> '{pull,is_draft}' = 'false' then 'It is not a draft.'
-        when p_action = 'update' and 'true' in (v_facts #> '{pull,is_queued}',
-            v_facts -> 'is_merging') then 'It is being merged.'
-        else devart_private.why_left_alone(p_issue) end;
+        id, issue_id, action, state, head, method, requested_by, service_key, order_id, base_key)
+    select v_id, p_issue.id, p_request.action,
+        case p_request.action when 'update' then 'done' when 'merge' then 'waiting' else 'queued' end,
+        v_pull ->> 'head', case when m then p_request.method end, p_request.requested_by,
+        p_request.service_key, p_request.order_id,
+        case when m then devart_private.base_key(p_issue, v_pull ->> 'base') end
+    from coalesce(p_request.action = 'merge') m
+    returning a.* into p_request;
+    perform devart_private.audit_pull_action(p_request, 'request');
+    return case when p_request.action = 'merge' then devart_private.advance_merge(p_issue) end;
 end
 $$;
 
 -- Cancels a conversation's work, and queues the closing of what it has on GitHub.
 create or replace function devart_private.close_conversation(
-    p_issue devart_private.coding_conversations
+    p_issue devart_private.coding_conversations, p_request devart_private.pull_actions
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_problem constant text := case when p_issue.pull_number is not null
         or exists (select from devart_private.commits_of_issue(p_issue.id))
-        then devart_private.queue_pull_action(p_issue, 'close', null, null) end;
+        then devart_private.queue_pull_action(p_issue, p_request) end;
 begin
     if v_problem is null then
         insert into devart_private.abandoned_issues values (p_issue.id) on conflict do nothing;
@@ -201,16 +172,20 @@ $$;
 
 -- Returns why the action is refused, or null. A dry run does the same and undoes it.
 create or replace function devart_private.try_pull_action(
-    p_issue devart_private.coding_conversations, p_action text, p_method text, p_is_dry_run boolean
+    p_issue devart_private.coding_conversations, p_request devart_private.pull_actions,
+    p_is_dry_run boolean
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_problem text := devart_private.why_action_is_refused(p_issue, p_action, p_method);
+    v_problem text := devart_private.refusal_of(
+        (devart_private.assignment_of_issue(p_issue.id)).id, p_request.action, p_request.method);
 begin
     if v_problem is null then
-        v_problem := case p_action when 'close' then devart_private.close_conversation(p_issue)
-            else devart_private.queue_pull_action(p_issue, p_action, p_method, null) end;
+        v_problem := case p_request.action
+            when 'close' then devart_private.close_conversation(p_issue, p_request)
+            else coalesce(devart_private.why_stopped(p_issue.id),
+                devart_private.queue_pull_action(p_issue, p_request)) end;
     end if;
     if p_is_dry_run then
         raise sqlstate 'DV0DR';
@@ -218,6 +193,29 @@ begin
     return v_problem;
 exception when sqlstate 'DV0DR' then
     return v_problem;
+end
+$$;
+
+-- For maintenance, which has locked the assignment: closes it if its campaign was closed, and lets
+-- its merge go on.
+create or replace function devart_private.advance_requests(p_assignment_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue devart_private.coding_conversations;
+    v_close devart_private.pull_actions;
+begin
+    select i.* into v_issue from devart_private.assignments a
+    join devart_private.coding_conversations i on i.id = a.issue_id
+    where a.task_id = p_assignment_id;
+    select 'close', a.due_for into v_close.action, v_close.requested_by
+    from devart_private.abandoned_issues a where a.issue_id = v_issue.id and a.due_for is not null
+    for no key update;
+    if found then
+        update devart_private.abandoned_issues a set due_for = null where a.issue_id = v_issue.id;
+        perform devart_private.try_pull_action(v_issue, v_close, false);
+    end if;
+    perform devart_private.advance_merge(v_issue) where v_issue.pull_number is not null;
 end
 $$;
 
@@ -230,6 +228,8 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_issue devart_private.coding_conversations := devart_private.issue_of_assignment(id);
+    v_request devart_private.pull_actions;
+    v_will_try boolean;
     v_problem text;
 begin
     perform devart_private.require_supervisor('tasks');
@@ -243,7 +243,11 @@ begin
             'id', format('No assignment has the id %s.', id), 'P0002');
     end if;
     v_issue := devart_private.lock_conversation(v_issue.id);
-    v_problem := devart_private.try_pull_action(v_issue, action, method, dry_run is true);
+    select action, method, devart_private.actor(), devart_private.my_service_key()
+    into v_request.action, v_request.method, v_request.requested_by, v_request.service_key;
+    v_will_try := case when action = 'merge' and v_issue.pull_state = 'open'
+        then devart_private.merge_step(v_issue, method, null) ->> 'step' = 'start_trial' end;
+    v_problem := devart_private.try_pull_action(v_issue, v_request, dry_run is true);
     -- The refusal may rest on an old reading, for example from before a permission was given.
     update devart_private.pull_readings r set checks_due_at = now()
     where r.issue_id = v_issue.id and v_problem is not null and action = 'merge';
@@ -251,7 +255,9 @@ begin
         case action
             when 'ready' then 'devart will mark #%s ready for review.'
             when 'update' then 'A turn will merge the base into #%s.'
-            when 'merge' then 'devart will merge #%s.'
+            when 'merge' then case when v_will_try
+                then 'Its base has moved. devart will merge #%s if a runner''s trial passes.'
+                else 'devart will merge #%s.' end
             else case when v_issue.pull_number is null then 'devart will cancel the assignment.'
                 else 'devart will cancel the assignment and close #%s.' end end,
         v_issue.pull_number)));

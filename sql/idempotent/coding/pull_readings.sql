@@ -30,7 +30,8 @@ begin
         checks = case when v_is_same_head then r.checks end,
         announced = case when v_is_same_head then r.announced
             else jsonb_path_query_array(r.announced, '$[*] ? (@ starts with "review ")') end,
-        checks_due_at = case when r.pull = excluded.pull then r.checks_due_at else now() end,
+        checks_due_at = case when r.pull - 'base_head' = excluded.pull - 'base_head'
+            then r.checks_due_at else now() end,
         quiet_since = case when v_is_same_head
             and (r.pull -> 'is_draft', r.pull -> 'ready_at', r.pull -> 'base')
                 = (p_pull -> 'is_draft', p_pull -> 'ready_at', p_pull -> 'base')
@@ -79,10 +80,13 @@ create or replace function devart_private.follow_pull_reading(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_problem constant text := devart_private.advance_merge_order(p_issue);
-    v_state constant text :=
-        devart_private.judge_pull(devart_private.pull_state_facts(p_issue)) ->> 'state';
+    v_problem text;
+    v_state text;
 begin
+    perform devart_private.end_lost_actions(p_issue.id);
+    perform devart_private.advance_merge(p_issue);
+    v_problem := devart_private.advance_merge_order(p_issue);
+    v_state := devart_private.judge_pull(devart_private.merge_facts(p_issue, null, null)) ->> 'state';
     update devart_private.pull_readings r
     set order_problem = v_problem, state = v_state,
         state_since = case when r.state = v_state then r.state_since else now() end
@@ -153,7 +157,8 @@ begin
 end
 $$;
 
--- A failure on the base ends the standing order. Its checks get as long to start as any others.
+-- A failure on the base ends the standing order, and a pass lets it widen. The checks get as long to
+-- start as any others.
 create or replace function devart_private.follow_base_checks(
     p_issue devart_private.coding_conversations, p_commit text, p_checks jsonb
 )
@@ -166,14 +171,21 @@ declare
         when p_checks ->> 'problem' is not null
         then format('The base''s checks cannot be read after the merge of %s#%s.',
             p_issue.name, p_issue.pull_number) end;
+    v_merge devart_private.pull_actions;
 begin
-    update devart_private.pull_actions a set is_watched = false
+    update devart_private.pull_actions a
+    set is_watched = v_problem is null and a.finished_at > now() - interval '5 minutes',
+        is_confirmed = v_problem is null and p_checks -> 'failed' = '[]'
     where a.issue_id = p_issue.id and a.is_watched and a.merge_commit = p_commit
-      and (v_problem is not null
-          or p_checks -> 'running' = '[]' and a.finished_at < now() - interval '5 minutes');
+      and (v_problem is not null or p_checks -> 'running' = '[]' and (
+          a.finished_at <= now() - interval '5 minutes'
+          or p_checks -> 'passed' > '0' and not a.is_confirmed))
+    returning a.* into v_merge;
     if found and v_problem is not null then
         perform devart_private.end_merge_order(o.project_id, o.name, v_problem)
         from devart_private.last_order_for(p_issue.id) o;
+    elsif found then
+        perform devart_private.release_merge(v_merge);
     end if;
 end
 $$;

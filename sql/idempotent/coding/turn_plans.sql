@@ -43,8 +43,12 @@ declare
     v_instructions jsonb;
 begin
     v_turn.revision := case when v_turn.is_afresh or v_earlier.task_id is null
-        then devart_private.newest_revision(v_turn.issue_id)
-            else coalesce(v_earlier.revision, 0) end;
+            then devart_private.newest_revision(v_turn.issue_id)
+        -- These do not carry out a redo that has ended with a question.
+        else coalesce(case when v_turn.kind in ('update', 'checks', 'trial')
+            and v_turn.continues is null
+            then devart_private.revision_of_commit(v_turn.issue_id, v_turn.commit_id) end,
+            v_earlier.revision, 0) end;
     v_instructions := devart_private.instructions_of_turn(v_turn);
     v_turn.runs_script := v_instructions ? 'script' and v_turn.kind <> 'screening' and (
         v_turn.kind = 'redo'
@@ -76,7 +80,7 @@ declare
         and ('scripts' = any (p_features) or not v_instructions ?| '{only_if,script}') is true;
     v_old constant devart_private.coding_turns := p_turn;
 begin
-    if v_is_able and v_instructions ?| '{goal,only_if,script}' then
+    if v_is_able and (v_instructions ?| '{goal,only_if,script}' or p_turn.kind = 'trial') then
         p_turn.goal_lease_digest := sha256(uuid_send(p_lease_token));
     end if;
     if 'no_agent' = any (p_features) or not v_is_able and v_instructions ? 'script' then
@@ -90,11 +94,26 @@ begin
 end
 $$;
 
+-- A fork or a replay of a turn has no subject. Neither has a trial, whose proposal is only judged.
+create or replace function devart_private.may_propose(p_turn devart_private.coding_turns)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_turn.subject is not null or p_turn.kind = 'trial') is true
+$$;
+
+-- Whether a turn checks the pull request's head even if it changes nothing.
+create or replace function devart_private.checks_head_again(p_turn devart_private.coding_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_turn.kind = 'redo' and p_turn.is_on_branch and i.pull_state = 'open') is true
+    from devart_private.coding_conversations i where i.id = p_turn.issue_id
+$$;
+
 -- A change that needs no approval must not count on commands that nobody has seen.
 create or replace function devart_private.may_infer_commands(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.number is null and p_turn.subject is not null and p_turn.commit_id is not null
+    select i.number is null and devart_private.may_propose(p_turn) and p_turn.commit_id is not null
         and p_turn.environment is null and p_turn.not_covered is null
         and (devart_private.rule_of_issue(i)).needs_approval is true
     from devart_private.coding_conversations i where i.id = p_turn.issue_id
@@ -141,6 +160,7 @@ set search_path = pg_catalog, pg_temp as $$
         'variables', coalesce(g -> 'variables', '{}'),
         'agent', coalesce(devart_private.agent_of_turn(p_turn, g), 'first'),
         'replaces_change', p_turn.runs_script is true and p_turn.is_on_branch is true,
+        'checks_head', devart_private.checks_head_again(p_turn),
         'title', case when p_turn.kind = 'redo' then g -> 'pr_title' end,
         'may_infer', devart_private.may_infer_commands(p_turn),
         'is_inferred', p_turn.not_covered is not null,

@@ -37,7 +37,8 @@ declare
             'conflict', devart_private.why_not_merged(p_task.id),
             'unfetched_attachments', u.unfetched_attachments,
             'has_issue', v_issue.number is not null, 'pull_number', v_issue.pull_number))
-        from devart_private.coding_turns u where u.task_id = p_task.id and u.kind <> 'screening');
+        from devart_private.coding_turns u
+        where u.task_id = p_task.id and u.kind not in ('screening', 'trial'));
 begin
     update devart_private.coding_turns u set is_declined = v_is_declined
     where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;

@@ -5,15 +5,14 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'since', coalesce((s ->> 'since')::timestamptz, p_task.ready_at),
-        'movers', coalesce(devart_private.movers('task', c.turns), '[]')
-            || case when c.turns is not null then '[]'
-                when s ->> 'state' in ('checks_running', 'in_merge_queue', 'merging')
-                    then '[{"kind": "time"}]'
-                else '[{"kind": "people"}]' end::jsonb,
-        'why', case when c.turns is not null then 'Waiting for its turn to finish.'
-            when s is not null then concat_ws(' ',
-                format('Pull request #%s: %s.', i.pull_number, replace(s ->> 'state', '_', ' ')),
+        'movers', case when c.turns is not null then devart_private.movers('task', c.turns)
+            when v.summary ->> 'mover' = 'user' or s is null then '[{"kind": "people"}]'
+            else '[{"kind": "time"}]' end,
+        'why', case when s is not null then concat_ws(' ',
+                format('Pull request #%s: %s.', v.summary #> '{pull_request,number}',
+                    replace(s ->> 'state', '_', ' ')),
                 rtrim(s ->> 'reason', '.') || '.', 'It waits for ' || (s ->> 'waits_for') || '.')
+            when c.turns is not null then 'Waiting for its turn to finish.'
             else format('Waiting for a merge of its pull request, or for a message: '
                 'devart assign --continue %s MESSAGE', p_task.id) end)
     from (
@@ -22,9 +21,9 @@ set search_path = pg_catalog, pg_temp as $$
               where o.parent_task_id = p_task.id
                 and o.status <> all (devart_private.finished_statuses())
               order by o.id limit 10) t) c (turns)
-    cross join devart_private.issue_of_assignment(p_task.id) i
-    left join devart_private.wait_of_assignment(p_task, i, null, 'in_review') s
-        on c.turns is null and s ->> 'state' <> 'in_review'
+    cross join devart_private.views_of_assignments(array[p_task.id]) v
+    left join coalesce(v.summary -> 'waiting') s
+        on v.summary ->> 'state' in ('in_review', 'failed') and s ->> 'state' <> 'in_review'
 $$;
 
 -- Explains why a task is not done, to any caller who can see it. The result has these fields:

@@ -111,7 +111,7 @@ begin
     where o.ended_at is null;
     update devart_private.pull_actions a
     set state = 'unknown', error = 'The database was restored.', finished_at = now()
-    where a.action = 'merge' and a.state in ('queued', 'sent');
+    where a.action = 'merge' and a.state in ('waiting', 'queued', 'sent');
     -- A run's pause covers its tasks. Every claim searches the pauses, so they should be few.
     insert into devart.stops (scope, scope_id, project_id, reason, stopped_by)
     select p.scope::devart.stop_scope, p.id, p.project_id, devart_private.restore_reason(),

@@ -365,7 +365,8 @@ set max_parallel_workers_per_gather = 0 as $$
     from devart.task_dependencies d
     where d.task_id = p_task_id
       and (select p.status = 'CANCELLED'
-               or p.kind = 'assignment' and p.result ->> 'outcome' not in ('merged', 'not_needed')
+               or p.kind = 'assignment'
+                   and p.result ->> 'outcome' not in ('merged', 'already_merged', 'not_needed')
            from devart.tasks p where p.id = d.depends_on)
     limit 1
 $$;

@@ -510,10 +510,10 @@ declare
     v_task devart.tasks;
     v_cancelled uuid;
 begin
-    -- A run skips an assignment that was declined.
+    -- A run skips an assignment that was declined, or whose work was merged before.
     v_task := devart_private.task_in_state(retry_task.task_id, case when exists (
             select from devart.tasks t where t.id = retry_task.task_id and t.kind = 'assignment'
-              and t.result ->> 'outcome' = 'declined')
+              and t.result ->> 'outcome' in ('declined', 'already_merged'))
         then '{SKIPPED,CANCELLED}' else '{FAILED,CANCELLED}' end::devart.task_status[], 'retried');
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.refuse_without_run(retry_task.task_id);

@@ -1,5 +1,5 @@
--- Closes a campaign. Its pull requests are then closed one by one (coding/pull_actions.sql), each
--- in a transaction of its own.
+-- Closes a campaign. Maintenance then closes its pull requests one by one, as it gets their locks
+-- (coding/pull_actions.sql).
 
 -- Errors: P0002, 42501.
 create or replace function devart.close_campaign(name text)
@@ -24,9 +24,17 @@ begin
         v_runs := v_runs
             + devart_private.end_run(v_run_id, 'CANCELLED', 'its campaign was closed')::int;
     end loop;
-    insert into devart_private.abandoned_issues
-    select i.id from devart_private.conversations_named(v_project_id, name) i
-    where coalesce(i.pull_state, 'open') = 'open' order by i.id on conflict do nothing;
+    with due as (
+        insert into devart_private.abandoned_issues (issue_id, due_for)
+        select i.id, devart_private.actor()
+        from devart_private.conversations_named(v_project_id, name) i
+        where coalesce(i.pull_state, 'open') = 'open'
+           or i.pull_state = 'closed' and devart_private.is_abandoned(i.id)
+        order by i.id
+        on conflict (issue_id) do update set due_for = excluded.due_for returning issue_id
+    )
+    insert into devart_private.changed_assignments
+    select a.task_id from due d join devart_private.assignments a on a.issue_id = d.issue_id;
     insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
     values (devart_private.actor(), 'close', 'campaigns', name, jsonb_build_object('name', name),
         v_project_id);

@@ -29,8 +29,9 @@ end
 $$;
 
 -- One assignment for each key: the one that holds it, as in taken_key, or else the newest that was
--- not skipped. A dry run has no keys, and neither has a repository that the bridge does not list.
--- Such an assignment stands for its repository until a later one does.
+-- not skipped. A repository that the bridge does not list has no key, and its assignment stands for
+-- it until a later one does. A dry run has no keys either. Its result stays until there is a newer
+-- one, or until other instructions are being tried.
 create or replace function devart_private.assignments_of_runs(p_run_ids uuid[])
 returns uuid[] language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
@@ -40,10 +41,11 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             t.status = 'SKIPPED' and not exists (
                 select from devart_private.coding_turns u
                 where u.issue_id = i.id and u.subject is not null) as is_skipped,
-            lead(t.id) over (
-                partition by k.key, lower(i.name), i.base, t.payload ? 'dry_run',
-                    case when k.assign -> 'has_variable_prompt' = 'true' then t.description end
-                order by t.id) is null as is_last
+            t.status in ('DONE', 'FAILED') as has_result,
+            case when t.payload ? 'dry_run' then md5(t.payload::text) end as dry_run,
+            jsonb_build_array(k.key, lower(i.name), i.base, t.payload ? 'dry_run',
+                case when k.assign -> 'has_variable_prompt' = 'true' then t.description end
+            )::text collate "C" as place
         from devart.tasks t join devart.task_templates k on k.id = t.template_id
         join devart_private.assignments a on a.task_id = t.id
         join devart_private.coding_conversations i on i.id = a.issue_id
@@ -53,7 +55,16 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select distinct on (c.key) c.id from candidate c where c.key is not null
         order by c.key, c.has_open_pull desc, c.is_open desc, c.is_open and c.is_started desc,
             case when c.is_open then c.id end, c.is_skipped, c.id desc
-    ) || array(select c.id from candidate c where c.key is null and (c.is_last or c.is_open))
+    ) || array(
+        select c.id from (
+            select o.*, lead(o.id) over (partition by o.place order by o.id) is null as is_last
+            from candidate o where o.dry_run is null) c
+        where c.key is null and (c.is_last or c.is_open)
+    ) || array(
+        select distinct on (c.place) c.id from (
+            select o.*, bool_or(o.has_result) over (partition by o.place, o.dry_run) as is_known
+            from candidate o where o.dry_run is not null) c
+        order by c.place, c.has_result or c.is_open and not c.is_known desc, c.id desc)
 $$;
 
 -- The run that stands for a campaign: the oldest that is open, or else the newest.

@@ -1,45 +1,21 @@
 -- A campaign as users see it: one row for each assignment.
 
--- The last proposal of a conversation. Null if it has no diff, or a later turn has taken it over.
-create or replace function devart_private.shown_proposal(p_issue_id uuid)
-returns uuid language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
-            then p.id end
-        from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
-        where u.issue_id = p_issue_id and u.subject is not null
-        order by p.created_at desc limit 1);
-end
-$$;
-
--- The columns for shown_proposal.
-create or replace function devart_private.proposal_in_campaign(p_issue_id uuid)
+-- The columns for the proposal that a row shows.
+create or replace function devart_private.columns_of_proposal(p_it devart_private.proposals)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_id constant uuid := devart_private.shown_proposal(p_issue_id);
+    v constant jsonb := p_it.judgment;
 begin
-    if v_id is null then
-        return null;
-    end if;
-    return (
-        select jsonb_strip_nulls(jsonb_build_object(
-            'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
-            'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
-            'tests', v -> 'tests', 'is_flaky', v -> 'is_flaky', 'made_by', p.made_by,
-            'verdict', v -> 'verdict', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
-            'changes_workflows', devart_private.changes_workflows(p.id),
-            'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
-            'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
-            'has_preview', p.state = 'previewed',
-            'approval_id', case when p.state = 'pending' then p.approval_id end,
-            'turn_id', case when p.state = 'pending' then p.task_id end,
-            'same_change', case when p.state in ('pending', 'previewed')
-                then devart_private.digest_of_change(p, v) end))
-        from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) v
-        where p.id = v_id);
+    return jsonb_strip_nulls(jsonb_build_object(
+        'proposal_id', p_it.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
+        'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
+        'tests', v -> 'tests', 'is_flaky', v -> 'is_flaky', 'made_by', p_it.made_by,
+        'edited_tests', jsonb_array_length(v -> 'edited_tests'),
+        'changes_workflows', devart_private.changes_workflows(p_it.id),
+        'has_waiting_diff', p_it.state = 'pending', 'has_preview', p_it.state = 'previewed',
+        'same_change', case when p_it.state in ('pending', 'previewed')
+            then devart_private.digest_of_change(p_it, v) end));
 end
 $$;
 
@@ -59,68 +35,6 @@ begin
 end
 $$;
 
--- The functions that it calls are in PL/pgSQL, since Postgres plans an SQL function at each call.
--- Their plans must use indexes, because a session keeps those that it made for small tables.
-create or replace function devart_private.row_of_campaign(p_task devart.tasks)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_issue devart_private.coding_conversations;
-    v_turn record;
-    v_step jsonb;
-    v_state text;
-begin
-    select i.* into v_issue from devart_private.assignments a
-    join devart_private.coding_conversations i on i.id = a.issue_id where a.task_id = p_task.id;
-    select c.id, c.status, t.last_error, u.goal_on_base,
-        (devart_private.last_proposal(c.id)).state into v_turn
-    from devart_private.current_turn_of_issue(v_issue.id) c
-    join devart_private.coding_turns u on u.task_id = c.id join devart.tasks t on t.id = c.id;
-    if p_task.status = 'WAITING' and v_turn.status = any (devart_private.finished_statuses()) then
-        v_step := devart_private.step_of_assignment(p_task);
-    end if;
-    v_state :=
-        devart_private.state_of_issue(v_issue.pull_state, v_turn.status, v_turn.state, p_task);
-    return jsonb_build_object(
-        'id', p_task.id, 'run_id', p_task.workflow_run_id, 'repository', v_issue.name,
-        'status', p_task.status, 'state', v_state,
-        'waiting', devart_private.wait_of_assignment(p_task, v_issue, v_turn.id, v_state),
-        'why_not_needed', case when v_state = 'not_needed'
-            then devart_private.why_not_needed(v_issue.id) end,
-        'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
-        'outcome', p_task.result -> 'outcome',
-        'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
-            then devart_private.error_in_campaign(p_task.last_error, coalesce(v_turn.id, (
-                select a.screening_id from devart_private.assignments a
-                where a.task_id = p_task.id)))
-            when v_state = 'failed' and v_step ->> 'step' = 'needs_attention'
-                then devart_private.error_in_campaign(v_turn.last_error, v_turn.id) end,
-        'needs_attention', case when v_step ->> 'step' = 'needs_attention'
-            then v_step -> 'detail' end,
-        'goal', case when not devart_private.instructions_of(v_issue.id, null) ? 'goal' then null
-            when v_state = 'needed' then 'failed'
-            when v_state <> 'not_needed' then coalesce(v_turn.goal_on_base, 'not_run')
-            -- Retention can delete the turn of a finished assignment.
-            when not exists (
-                select from devart_private.coding_turns u
-                where u.issue_id = v_issue.id and u.ruled_out_by = 'only_if') then 'met'
-            else 'not_run' end,
-        'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
-        'has_no_new_failures', false, 'tests', null, 'made_by', null, 'changes_workflows', false,
-        'has_preview', false, 'verdict', null,
-        'files', null, 'additions', null, 'deletions', null,
-        'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
-        'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,
-        'approval_id', case when 'AWAITING_APPROVAL' in (p_task.status, v_turn.status) then (
-            select a.id from devart.approvals a
-            where a.subject_id in (p_task.id, v_turn.id) and a.status = 'PENDING'
-            order by a.created_at desc limit 1) end
-    ) || coalesce(devart_private.proposal_in_campaign(v_issue.id), '{}');
-end
-$$;
-
 -- The rows of these assignments, in the order of the task templates and then of the repositories.
 create or replace function devart_private.rows_of_campaign(p_task_ids uuid[])
 returns jsonb language plpgsql stable
@@ -133,18 +47,42 @@ begin
         devart.run_costs(r.workflow_run_id) c
     where c.parent_task_id is null and c.total_usd <> 0;
     return (
-        select coalesce(jsonb_agg(r || jsonb_build_object(
-            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0'),
-            'waits_for_budget', a.subject is not distinct from 'budget',
-            'has_voted', exists (
-                select from devart.approval_votes v
-                where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
-        ) order by k.position, case when k.assign ->> 'repositories' is not null
-            then lower(r ->> 'repository') end collate "C", t.id), '[]')
-        from unnest(p_task_ids) g (id) join devart.tasks t on t.id = g.id
-        join devart.task_templates k on k.id = t.template_id
-        cross join lateral devart_private.row_of_campaign(t) r
-        left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid);
+        select coalesce(jsonb_agg(v.summary || jsonb_build_object(
+            'run_id', t.workflow_run_id, 'key', k.key,
+            'cost_usd', coalesce(v_costs -> t.id::text, '0'), 'turn_id', v.turn_id,
+            'error', case when t.status in ('FAILED', 'CANCELLED', 'SKIPPED')
+                    then devart_private.error_in_campaign(t.last_error, coalesce(v.turn_id, (
+                        select a.screening_id from devart_private.assignments a
+                        where a.task_id = t.id)))
+                when v.summary @> '{"state": "failed", "shown_state": "needs_attention"}'
+                    then devart_private.error_in_campaign(
+                        (select o.last_error from devart.tasks o where o.id = v.turn_id), v.turn_id)
+                end,
+            'goal', case when not v.has_goal then null
+                when v.summary ->> 'state' = 'needed' then 'failed'
+                when v.summary ->> 'state' <> 'not_needed' then coalesce((
+                    select u.goal_on_base from devart_private.coding_turns u
+                    where u.task_id = v.turn_id), 'not_run')
+                -- Retention can delete the turn of a finished assignment.
+                when not exists (
+                    select from devart_private.coding_turns u
+                    where u.issue_id = v.issue_id and u.ruled_out_by = 'only_if') then 'met'
+                else 'not_run' end,
+            'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
+            'has_no_new_failures', false, 'tests', null, 'made_by', null,
+            'changes_workflows', false, 'has_preview', false, 'proposal_id', null,
+            'has_waiting_diff', false, 'same_change', null, 'approval_id', v.approval_id,
+            'waits_for_budget', v.summary ->> 'shown_state' = 'needs_budget',
+            'has_voted', v.approval_id is not null and exists (
+                select from devart.approval_votes o
+                where o.approval_id = v.approval_id and o.voter = (select devart.my_user_id()))
+        ) || coalesce((
+            select devart_private.columns_of_proposal(p) from devart_private.proposals p
+            where p.id = v.proposal_id), '{}')
+        order by k.position, case when k.assign ->> 'repositories' is not null
+            then lower(v.summary ->> 'repository') end collate "C", t.id), '[]')
+        from devart_private.views_of_assignments(p_task_ids) v join devart.tasks t on t.id = v.id
+        join devart.task_templates k on k.id = t.template_id);
 end
 $$;
 

@@ -185,8 +185,9 @@ set search_path = pg_catalog, pg_temp as $$
             else format('%s of %s assignments failed', c.failed, p_node.items) end
     from (
         select count(*) filter (where t.status = 'FAILED')::int as failed,
-            count(*) filter (where t.result ->> 'outcome' in ('merged', 'not_needed'))::int
-                as merged,
+            count(*) filter (
+                where t.result ->> 'outcome' in ('merged', 'already_merged', 'not_needed')
+            )::int as merged,
             min(t.last_error) as error
         from devart_private.tasks_of_node(p_node) t) c
 $$;

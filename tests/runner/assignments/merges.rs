@@ -21,9 +21,11 @@ templates:
   - key: all
     assign: {repositories: {match: [acme/r*]}, prompt: Replace old.}
 ";
-/// Lets the five minutes after each push pass.
-pub(super) const HURRY: &str =
-    "update devart_private.pull_readings set quiet_since = now() - interval '6 min'
+/// Lets the five minutes after each push and each merge pass.
+pub(super) const HURRY: &str = "with merged as (
+        update devart_private.pull_actions set finished_at = now() - interval '6 min'
+        where is_watched and state = 'done' and finished_at > now() - interval '5 min')
+    update devart_private.pull_readings set quiet_since = now() - interval '6 min'
     where quiet_since > now() - interval '5 min'";
 const MERGED: &str = "select count(*) from devart.tasks where result ->> 'outcome' = 'merged'";
 
@@ -65,7 +67,7 @@ async fn an_order_outlasts_random_kills() -> Result<()> {
     let mut runner = start_runner(&site)?;
     let (deadline, mut kills) = (Instant::now() + TIMEOUT, 0);
     while site.sql(MERGED)? != REPOSITORIES.to_string() {
-        let states = "select json_agg(devart_private.pull_status(i)) from devart_private.coding_conversations i";
+        let states = "select json_agg(w) from devart.waiting_pull_requests() w";
         ensure!(Instant::now() < deadline, "{}", site.sql(states)?);
         site.until("select true").await;
         site.approve_all()?;

@@ -8,6 +8,7 @@ mod guide;
 mod merges;
 pub mod readme;
 mod scripts;
+mod trials;
 mod verdicts;
 
 use std::path::Path;

@@ -27,7 +27,7 @@ const GOAL: &str = "--goal '! git grep -n old -- code'";
 const SECRET: &str = "npm_0123456789abcdefghij";
 
 /// A repository for each of these contents of `code`.
-async fn site(codes: &[&str], script: &str, agent: &str) -> Result<Site> {
+pub(super) async fn site(codes: &[&str], script: &str, agent: &str) -> Result<Site> {
     let home = Folder::new()?;
     home.write("agent/run", agent)?;
     home.write("script", script)?;
@@ -48,21 +48,21 @@ async fn site(codes: &[&str], script: &str, agent: &str) -> Result<Site> {
     Ok(site)
 }
 
-fn name(number: usize) -> String {
+pub(super) fn name(number: usize) -> String {
     format!("acme/r{number:02}")
 }
 
-fn push(site: &Site, number: usize, files: Value) -> Result<()> {
+pub(super) fn push(site: &Site, number: usize, files: Value) -> Result<()> {
     let push = json!({"action": "push", "repository": name(number), "files": files});
     site.github.act(push).map(drop)
 }
 
-fn start_without_agent(site: &Site) -> Result<tokio::process::Child> {
+pub(super) fn start_without_agent(site: &Site) -> Result<tokio::process::Child> {
     site.start_runner("devart agent run --capability coding --allow-untrusted >>~/scripts.log 2>&1")
 }
 
 /// Waits until the rows of a run have these states, and returns them.
-async fn until_states(site: &Site, run: &str, states: &[&str]) -> Result<Value> {
+pub(super) async fn until_states(site: &Site, run: &str, states: &[&str]) -> Result<Value> {
     let query = format!("select devart.campaign('{}') -> 'assignments'", run.trim());
     let deadline = Instant::now() + TIMEOUT;
     loop {

@@ -38,6 +38,7 @@ export const texts = {
     refused: "Refused",
     withdrawn: "Withdrawn",
     previewed: "Kept by a dry run",
+    checked: "Checked, with nothing to publish",
   } as Record<string, string>,
   download: "Download patch",
   commit: "Commit",

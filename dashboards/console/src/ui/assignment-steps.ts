@@ -1,7 +1,8 @@
 import { api } from "@/api/client";
 import { explain } from "@/api/problem";
 
-export type Step = "ready" | "update" | "merge" | "close" | "redo";
+export const STEPS = ["ready", "update", "merge", "redo", "close"] as const;
+export type Step = (typeof STEPS)[number];
 export type Method = "squash" | "merge" | "rebase";
 
 /** An assignment that a step is meant for. `isChosen`: the user picked it, so declined work is redone too. */

@@ -15,8 +15,8 @@ import { Mark } from "./mark";
 export interface StepRequest {
   step: Step;
   targets: readonly Target[];
-  /** For a step on a whole campaign: its words, and what happens first. That returns the assignments to go on with. */
-  whole?: { title: string; about: string; action: string; begin: () => Promise<readonly Target[]> };
+  /** For a step on a whole campaign: its words, and the one request with which devart does it all. */
+  whole?: { title: string; about: string; action: string; send: () => Promise<unknown> };
 }
 
 const MARKS = { accepted: "done", skipped: "off", failed: "failed" } as const;
@@ -36,9 +36,9 @@ export function StepDialog({ step, targets, whole, onClose }: StepRequest & { on
   const possible = plan?.filter((it) => it.result === "accepted") ?? [];
   const send = useAction({
     run: async () => {
-      const all = whole ? await whole.begin() : possible;
-      const sent = await sendStep(all, { step, method, isDryRun: false, onProgress: (done) => setProgress({ done, count: all.length }) });
-      return whole ? sent : [...sent, ...(plan ?? []).filter((it) => it.result !== "accepted")];
+      if (whole) return whole.send().then(() => plan ?? []);
+      const sent = await sendStep(possible, { step, method, isDryRun: false, onProgress: (done) => setProgress({ done, count: possible.length }) });
+      return [...sent, ...(plan ?? []).filter((it) => it.result !== "accepted")];
     },
     touches: ["campaigns", "assignments", "workflow-runs", "tasks", "inbox", "schedules"],
     onDone: setResults,

@@ -179,9 +179,13 @@ fn changed(hosted: &Hosted, number: u64, action: &str) -> Webhook {
     }
 }
 
-/// Gives a workflow run the worst state of its jobs.
+/// Gives a workflow run the worst state of its jobs, other than those with `continue_on_error`.
 fn update_run(hosted: &mut Hosted, suite: &Value) {
-    let jobs = hosted.jobs.iter().map(|it| &it.check_run);
+    let jobs = hosted
+        .jobs
+        .iter()
+        .filter(|it| !it.continues_on_error)
+        .map(|it| &it.check_run);
     let jobs = jobs.filter(|it| it["check_suite"]["id"] == *suite);
     let rank = |it: &&Value| match it["conclusion"].as_str() {
         None => 0,
@@ -351,6 +355,7 @@ impl Action<'_> {
             check_run: check_run.clone(),
             log,
             annotations,
+            continues_on_error: self.fields["continue_on_error"] == true,
         });
         update_run(hosted, &suite);
         if self.fields["webhook"] == "check_run" {

@@ -20,7 +20,18 @@ impl World {
             };
             let (alias, name) = (format!("pull{at}"), format!("{owner}/{name}"));
             let number = variables[format!("number{at}")].as_u64();
-            let found = self.find_pull(&name, number.unwrap_or_default(), asked);
+            let mut found = self.find_pull(&name, number.unwrap_or_default(), asked);
+            let most = self
+                .hosted
+                .get(&name)
+                .and_then(|it| it.protection.pulls_in_query);
+            if let Ok(found) = &mut found
+                && most.is_some_and(|it| at >= it)
+            {
+                found["pullRequest"]["reviewDecision"].take();
+                let message = "Resource limits for this query exceeded.";
+                errors.push(json!({"type": "RESOURCE_LIMITS_EXCEEDED", "message": message}));
+            }
             if let Err((kind, message)) = &found {
                 errors.push(json!({"type": kind, "path": [alias], "message": message}));
             }
@@ -52,7 +63,7 @@ impl World {
             return Err(("FORBIDDEN", forbidden(asked).body["message"].take()));
         }
         let hosted = self.hosted.get_mut(&name).ok_or_else(missing)?;
-        let pull = hosted.pull_node(number, &self.readers);
+        let pull = hosted.pull_node(number, &self.readers, &asked.text("query"));
         let protection = &hosted.protection;
         Ok(json!({
             "id": format!("R_{}", hosted.id), "databaseId": hosted.id, "nameWithOwner": name,
@@ -92,7 +103,7 @@ fn node_id(repository: u32, number: u64) -> String {
 }
 
 impl Hosted {
-    fn pull_node(&mut self, number: u64, readers: &[String]) -> Option<Value> {
+    fn pull_node(&mut self, number: u64, readers: &[String], query: &str) -> Option<Value> {
         let is_computed = self.merge_delay == 0;
         self.merge_delay = self.merge_delay.saturating_sub(1);
         let pull = self.issues.get(&number).filter(|it| !it.is_hidden)?;
@@ -100,13 +111,23 @@ impl Hosted {
         let range = format!("{}..{head}", pull.base);
         let commits = self.bare.git(&["rev-list", "--count", &range]).ok()?;
         let range = format!("{}...{head}", pull.base);
-        let files = self.bare.git(&["diff", "--name-only", &range]).ok()?;
+        let files = self.bare.git(&["diff", "--numstat", &range]).ok()?;
+        let lines = |column| -> u64 {
+            let counts = files
+                .lines()
+                .filter_map(|it| it.split('\t').nth(column)?.parse::<u64>().ok());
+            counts.sum()
+        };
         let merge_state = (is_open && is_computed).then(|| self.merge_state(number));
         let opinions = self.opinions(number, readers);
         let has_reviewed =
             |login: &&String| opinions.iter().any(|it| it["user"]["login"] == **login);
         let requests = pull.reviewers.iter().filter(|it| !has_reviewed(it));
-        let requests = requests.map(|it| json!({"requestedReviewer": {"login": it}}));
+        // A member of a union has only the fields that the query asks of its type.
+        let requests = requests.map(|it| match it.strip_suffix("[bot]") {
+            Some(_) if !query.contains("on Bot { login }") => json!({"requestedReviewer": {}}),
+            bot => json!({"requestedReviewer": {"login": bot.unwrap_or(it)}}),
+        });
         let reviews = opinions.iter().map(|it| {
             json!({
                 "fullDatabaseId": it["id"].to_string(), "state": it["state"], "body": it["body"],
@@ -125,7 +146,8 @@ impl Hosted {
             "isMergeQueueEnabled": self.protection.merge_queue,
             "mergeCommit": pull.merge_commit.as_ref().map(|it| json!({"oid": it})),
             "commits": {"totalCount": commits.parse::<u32>().ok()},
-            "changedFiles": files.lines().count(),
+            "changedFiles": files.lines().count(), "additions": lines(0), "deletions": lines(1),
+            "baseRef": self.bare.head(&pull.base).map(|it| json!({"target": {"oid": it}})),
             "reviewRequests": {"nodes": Value::from_iter(requests)},
             "latestOpinionatedReviews": {"nodes": Value::from_iter(reviews)},
             "timelineItems": {"nodes": Value::from_iter(events)},

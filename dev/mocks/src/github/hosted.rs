@@ -20,6 +20,7 @@ pub struct Job {
     pub check_run: Value,
     pub log: String,
     pub annotations: Vec<Value>,
+    pub continues_on_error: bool,
 }
 
 pub struct Hosted {

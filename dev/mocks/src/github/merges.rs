@@ -28,6 +28,10 @@ pub struct Protection {
     pub bypass: bool,
     /// Whether the server is too old for `merge-async`.
     pub no_merge_async: bool,
+    /// Whether it is an Enterprise Server with a pre-receive hook.
+    pub has_hooks: bool,
+    /// A query with more pull requests exceeds its resources, and returns partial data.
+    pub pulls_in_query: Option<usize>,
 }
 
 /// A request of `merge-async`. It runs when its result is first read.
@@ -95,6 +99,8 @@ impl Hosted {
             "BLOCKED"
         } else if checks.iter().any(|it| !it.1) {
             "UNSTABLE"
+        } else if self.protection.has_hooks {
+            "HAS_HOOKS"
         } else {
             "CLEAN"
         })
@@ -204,7 +210,9 @@ impl Hosted {
             "This merge method is not allowed on this repository."
         );
         ensure!(
-            bypasses || matches!(state, Some("CLEAN" | "UNSTABLE")),
+            bypasses
+                || matches!(state, Some("CLEAN" | "HAS_HOOKS" | "UNSTABLE"))
+                    && self.rulesets_allow(&pull.base, method(body)),
             "Repository rule violations found"
         );
         Ok(())

@@ -70,6 +70,8 @@ pub enum Trouble {
     Limited { status: u16, retry_after: u64 },
     /// 403, since none is left for so many seconds.
     Spent { seconds: u64 },
+    /// GraphQL's error with the status 200, since no points are left for so many seconds.
+    OutOfPoints { seconds: u64 },
     /// An answer with this status and message.
     Answer { status: u16, message: String },
     /// The repository has another name: this path is to be asked instead.
@@ -465,6 +467,7 @@ impl Trouble {
             ) => {
                 let words = "You have exceeded a secondary rate limit. Please wait a few minutes.";
                 let reply = match status {
+                    200 => graphql::failure(None, words),
                     422 => Reply::invalid("was submitted too quickly"),
                     _ => Reply::refusal(status, words),
                 };
@@ -475,6 +478,12 @@ impl Trouble {
                 let reset = now() + seconds;
                 let reply = reply.with("x-ratelimit-remaining", 0);
                 reply.with("x-ratelimit-reset", reset)
+            }
+            (Self::OutOfPoints { seconds }, _) => {
+                let words = "API rate limit already exceeded for user ID 1.";
+                let reply = graphql::failure(Some("RATE_LIMIT"), words);
+                let reply = reply.with("x-ratelimit-remaining", 0);
+                reply.with("x-ratelimit-reset", now() + seconds)
             }
             (Self::Answer { status, message }, _) => Reply::refusal(status, &message),
             (Self::Moved { to }, _) => Reply::refusal(307, "Moved").with("location", to),

@@ -14,6 +14,8 @@ pub struct Ruleset {
     prefix: String,
     /// The types of its rules.
     rules: Vec<String>,
+    /// A parameter of its rule `pull_request`.
+    allowed_merge_methods: Option<Vec<String>>,
     /// GitHub's `current_user_can_bypass`. Without it, the caller can bypass and is not told.
     bypass: Option<String>,
 }
@@ -40,6 +42,18 @@ impl Hosted {
         })
     }
 
+    pub fn rulesets_allow(&self, base: &str, method: &str) -> bool {
+        let mut all = self
+            .rulesets
+            .iter()
+            .filter(|it| base.starts_with(&it.prefix));
+        all.all(|it| {
+            let allowed = it.allowed_merge_methods.as_ref();
+            allowed.is_none_or(|all| all.iter().any(|it| it == method))
+                && (method != "merge" || it.rules.iter().all(|it| it != "required_linear_history"))
+        })
+    }
+
     pub fn rules_of_branch(&self, branch: &str, asked: &Asked) -> Reply {
         let mut rules = Vec::new();
         for (id, ruleset) in (1..).zip(&self.rulesets) {
@@ -48,10 +62,21 @@ impl Hosted {
                 .iter()
                 .filter(|_| branch.starts_with(&ruleset.prefix));
             rules.extend(types.map(|it| {
-                json!({
+                let mut rule = json!({
                     "type": it, "ruleset_id": id, "ruleset_source": self.name,
                     "ruleset_source_type": "Repository",
-                })
+                });
+                if let Some(methods) = &ruleset.allowed_merge_methods
+                    && it == "pull_request"
+                {
+                    rule["parameters"] = json!({
+                        "allowed_merge_methods": methods, "required_approving_review_count": 0,
+                        "dismiss_stale_reviews_on_push": false, "require_code_owner_review": false,
+                        "require_last_push_approval": false,
+                        "required_review_thread_resolution": false,
+                    });
+                }
+                rule
             }));
         }
         asked.page(rules)

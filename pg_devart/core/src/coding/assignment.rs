@@ -40,6 +40,8 @@ pub enum TakenKey {
     /// It is unfinished, or its pull request is open.
     Open,
     Declined,
+    /// The same instructions were merged, and no goal can tell whether they are needed again.
+    Merged,
 }
 
 /// Whether the work was done before any change.
@@ -130,7 +132,9 @@ pub enum Step {
     MissGoal,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+/// How an assignment has ended, unless it failed or a user cancelled it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = AssignmentOutcome))]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
     Merged,
@@ -139,6 +143,7 @@ pub enum Outcome {
     Replied,
     Declined,
     AlreadyOpen,
+    AlreadyMerged,
 }
 
 pub fn decide(facts: &Facts) -> Step {
@@ -154,6 +159,7 @@ pub fn decide(facts: &Facts) -> Step {
     match facts.taken_key.filter(|_| needs_key) {
         Some(TakenKey::Open) => Step::End(Outcome::AlreadyOpen),
         Some(TakenKey::Declined) => Step::End(Outcome::Declined),
+        Some(TakenKey::Merged) => Step::End(Outcome::AlreadyMerged),
         None => step,
     }
 }
@@ -404,6 +410,13 @@ mod tests {
         for (stage, pull_request, last_turn, key, expected) in [
             (New, None, None, TakenKey::Open, skipped),
             (New, None, None, TakenKey::Declined, End(Declined)),
+            (
+                New,
+                None,
+                None,
+                TakenKey::Merged,
+                End(Outcome::AlreadyMerged),
+            ),
             (Retried, None, Some(PUSHED), TakenKey::Open, skipped),
             (Retried, Some(Closed), Some(DONE), TakenKey::Open, skipped),
             (Retried, Some(Open), Some(DONE), TakenKey::Open, Follow),

@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::goal;
 
-const MAX_SCRIPT_BYTES: usize = 64 << 10;
+pub const MAX_SCRIPT_BYTES: usize = 64 << 10;
 const MAX_NAMES: usize = 15;
 
 #[derive(Debug, Clone, Default, Deserialize)]

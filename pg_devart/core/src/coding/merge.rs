@@ -1,47 +1,79 @@
 //! Decides whether devart merges a pull request, and what a standing order does next with one.
 
+#[cfg(test)]
+mod simulation;
+#[cfg(test)]
+pub(super) mod tests;
+
 use serde::{Deserialize, Serialize};
 
-use super::pull_state::{self, Method, State};
+use super::check::Check;
+use super::pull_state::{self, Method, Pull, Status};
+use super::state::State;
 use super::verification::Verdict;
 
 /// A base that moves faster than CI would otherwise be chased without end.
 const MOST_UPDATES: u32 = 3;
+
+const IN_TRIAL: &str =
+    "Its base has moved, so its tests and its goal run on the merged result first.";
+const BASE_IS_TAKEN: &str = "devart first finishes another merge into the same base.";
 
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Facts {
     pub state: pull_state::Facts,
     pub change: Change,
+    /// The last trial of its head, since the last check of that head.
+    pub trial: Option<Trial>,
+    /// Whether another of devart's merges holds its base, or has moved it since it was read.
+    pub is_base_taken: bool,
     /// The method that the user has asked for.
     pub method: Option<Method>,
     /// `None` if a user asks for this one merge.
     pub order: Option<Order>,
 }
 
-/// What devart knows about the change without asking GitHub.
-#[derive(Debug, Clone, Copy, Deserialize)]
+/// What devart knows about the head without asking GitHub.
+#[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Change {
     /// Whether the repository's rule allows merging.
     pub is_mergeable: bool,
     /// Whether the assignment is cancelled, or has ended in another way.
     pub has_ended: bool,
+    /// Whether the instructions have changed since the head's last check.
     pub has_earlier_instructions: bool,
-    pub misses_goal: bool,
+    pub has_goal: bool,
     /// Whether the pull request no longer differs from its base.
     pub is_empty: bool,
-    /// Of the last commit.
-    pub verdict: Verdict,
+    /// The check with which the head was published.
+    pub published: Check,
+    /// That of a later redo which gave the same tree.
+    pub redone: Option<Check>,
+    /// The commit of the base on which both ran.
+    pub base_commit: Option<String>,
     pub is_each_commit_approved: bool,
     pub changes_workflows: bool,
 }
 
-/// What has happened to the pull request so far, as far as it limits a standing order.
+/// A check of the head, merged with a newer commit of its base.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Trial {
+    pub is_running: bool,
+    pub base_commit: Option<String>,
+    /// `None` if it has failed to produce one, as after a conflict.
+    pub check: Option<Check>,
+    /// Whether it belongs to the open merge, and no other merge of devart has held the base since.
+    pub is_undisturbed: bool,
+}
+
+/// What has happened so far, as far as it limits a standing order.
 #[derive(Debug, Clone, Copy, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Order {
-    /// Whether it has been ready for review, or devart has tried to mark it so.
+    /// Whether the pull request has been ready for review, or devart has tried to mark it so.
     pub was_ready: bool,
     pub updates: u32,
     /// Whether an approver has rejected an update of this head.
@@ -50,12 +82,20 @@ pub struct Order {
     pub was_enqueued: bool,
     /// Whether GitHub or a policy has lately refused to merge this head.
     pub was_refused: bool,
+    /// The order's merges after which the base's checks have passed.
+    pub confirmed: u32,
+    /// Its other merges that have begun, and are not confirmed yet.
+    pub unconfirmed: u32,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "step", content = "detail", rename_all = "snake_case")]
 pub enum Step {
     Merge(Method),
+    /// It is merged if a trial confirms its check.
+    StartTrial,
+    /// A merge that was asked for goes on when this has passed.
+    Hold(String),
     MarkReady,
     Update,
     /// It is not merged now, for this reason.
@@ -64,15 +104,77 @@ pub enum Step {
     Never(String),
 }
 
-/// Without an order, the step is never `MarkReady` or `Update`.
-pub fn decide(facts: &Facts) -> Step {
+impl Change {
+    pub fn last_check(&self) -> &Check {
+        self.redone.as_ref().unwrap_or(&self.published)
+    }
+
+    pub fn misses_goal(&self) -> bool {
+        self.has_goal && !self.last_check().meets_goal()
+    }
+}
+
+impl Facts {
+    fn is_in_trial(&self) -> bool {
+        self.trial.as_ref().is_some_and(|it| it.is_running)
+    }
+
+    /// What a trial has lost. It names no test, so every member may read it.
+    fn lost_in_trial(&self) -> Option<String> {
+        let trial = self.trial.as_ref().filter(|it| !it.is_running)?;
+        Some(match &trial.check {
+            Some(it) if it.confirms(self.change.last_check()) => return None,
+            Some(it) if self.change.has_goal && !it.meets_goal() => {
+                "it does not meet the goal".to_owned()
+            }
+            Some(it) => format!("its verdict is \"{}\"", it.verdict.in_words()),
+            None => "it could not be tested".to_owned(),
+        })
+    }
+
+    /// Others' commits during a trial start no second one, or a busy base would never get its merge.
+    fn needs_trial(&self, pull: &Pull) -> bool {
+        let is_current = |base: &Option<String>| *base == pull.base_head;
+        let covers = |it: &Trial| it.is_undisturbed || is_current(&it.base_commit);
+        self.change.last_check().vouches_for_something()
+            && !is_current(&self.change.base_commit)
+            && !self.trial.as_ref().is_some_and(covers)
+    }
+}
+
+/// What the pull request waits for.
+pub fn status(facts: &Facts) -> Status {
     let status = pull_state::judge(&facts.state);
-    let by_order = facts.order.and_then(|_| unfit_for_order(facts.change));
+    match (status.state, facts.lost_in_trial()) {
+        (State::Merging, _) if facts.is_in_trial() => {
+            pull_state::status(State::Trial, IN_TRIAL, "a runner")
+        }
+        (State::Merging, _) if facts.is_base_taken => {
+            pull_state::status(State::Merging, BASE_IS_TAKEN, "devart")
+        }
+        (State::Ready, Some(loss)) => {
+            let reason = format!("Its base has moved, and in a trial on the merged result {loss}.");
+            pull_state::status(State::Behind, reason, "an update")
+        }
+        _ => status,
+    }
+}
+
+/// A merge that is open does not count against itself. Without an order, the step is never
+/// `MarkReady` or `Update`.
+pub fn decide(facts: &Facts) -> Step {
+    let mut facts = facts.clone();
+    facts.state.is_merging = false;
+    let (status, facts) = (status(&facts), &facts);
     if status.state == State::ChangedByUser {
         return Step::Never(status.reason);
     }
-    if let Some(reason) = unfit(facts.change).or(by_order) {
-        return Step::Never(reason.to_owned());
+    let by_order = facts.order.and_then(|_| unfit_for_order(&facts.change));
+    match unfit(&facts.change).or(by_order) {
+        // The turn may be the cure.
+        Some(reason) if facts.state.has_open_turn => return Step::Wait(reason.to_owned()),
+        Some(reason) => return Step::Never(reason.to_owned()),
+        None => {}
     }
     let Some(order) = facts.order.filter(|_| !facts.state.has_open_turn) else {
         return match status.state {
@@ -104,7 +206,8 @@ pub fn decide(facts: &Facts) -> Step {
     }
 }
 
-fn unfit(change: Change) -> Option<&'static str> {
+/// Why devart merges a change for nobody.
+pub(super) fn unfit(change: &Change) -> Option<&'static str> {
     Some(if !change.is_mergeable {
         "The repository's work rule does not allow merging. An admin can add --mergeable to it."
     } else if change.has_ended {
@@ -113,173 +216,58 @@ fn unfit(change: Change) -> Option<&'static str> {
         "It was made with earlier instructions."
     } else if change.is_empty {
         "It no longer changes anything. Close it."
-    } else if change.misses_goal {
+    } else if change.misses_goal() {
         "Its last commit does not meet the goal."
     } else {
         return None;
     })
 }
 
-fn unfit_for_order(change: Change) -> Option<&'static str> {
+fn unfit_for_order(change: &Change) -> Option<&'static str> {
+    let check = change.last_check();
     Some(if change.changes_workflows {
         "A standing order merges no change to workflows."
-    } else if !matches!(change.verdict, Verdict::Verified | Verdict::TestsChanged) {
+    } else if !matches!(check.verdict, Verdict::Verified | Verdict::TestsChanged) {
         "Its last commit is not verified. A standing order merges only the verdicts \"verified\" \
          and \"tests changed\"."
     } else if !change.is_each_commit_approved {
         "A commit was published without approval, and a standing order merges only approved ones."
+    } else if change.redone.is_some() && !check.is_no_worse_than(&change.published) {
+        "Its verdict is worse than the one that was approved, so a standing order leaves it."
     } else {
         return None;
     })
 }
 
+/// The step for a pull request that is ready.
 fn merge(facts: &Facts) -> Step {
-    let allowed = facts.state.pull.as_ref().map_or(&[][..], |it| &it.methods);
-    let mut methods = [Method::Squash, Method::Merge, Method::Rebase].into_iter();
-    match methods.find(|it| allowed.contains(it) && facts.method.is_none_or(|own| own == *it)) {
-        Some(method) => Step::Merge(method),
-        None => Step::Never("Its repository does not allow this merge method.".to_owned()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::{Value, json};
-
-    use super::*;
-
-    const FIT: Change = Change {
-        is_mergeable: true,
-        has_ended: false,
-        has_earlier_instructions: false,
-        misses_goal: false,
-        is_empty: false,
-        verdict: Verdict::Verified,
-        is_each_commit_approved: true,
-        changes_workflows: false,
+    let Some(pull) = facts
+        .state
+        .pull
+        .as_ref()
+        .filter(|it| it.base_head.is_some())
+    else {
+        return Step::Wait("devart has not read its base yet.".to_owned());
     };
-    const SQUASH: Step = Step::Merge(Method::Squash);
-
-    fn by_user(state: &Value) -> Facts {
-        Facts {
-            state: serde_json::from_value(pull_state::tests::facts(state)).expect("facts"),
-            change: FIT,
-            method: None,
-            order: None,
-        }
-    }
-
-    fn by_order(state: &Value, edit: fn(&mut Order)) -> Facts {
-        let mut facts = by_user(state);
-        edit(facts.order.insert(Order::default()));
-        facts
-    }
-
-    /// The steps for a user and for an order.
-    fn both(edit: fn(&mut Change)) -> [Step; 2] {
-        [by_user(&json!({})), by_order(&json!({}), |_| ())].map(|mut facts| {
-            edit(&mut facts.change);
-            decide(&facts)
-        })
-    }
-
-    #[test]
-    fn only_a_ready_pull_request_is_merged() {
-        assert_eq!(both(|_| ()), [SQUASH; 2]);
-        for state in [
-            json!({"pull": null}),
-            json!({"checks": null}),
-            json!({"checks.failed": ["CI"]}),
-            json!({"checks.running": ["CI"]}),
-            json!({"checks.problem": "403"}),
-            json!({"quiet_seconds": 60}),
-            json!({"has_open_turn": true}),
-            json!({"is_own": false}),
-            json!({"is_merging": true}),
-            json!({"pull.base": "next"}),
-            json!({"pull.is_draft": true}),
-            json!({"pull.is_queued": true}),
-            json!({"pull.objectors": ["bob"]}),
-            json!({"pull.merge_state": "UNSTABLE"}),
-            json!({"pull.merge_state": "UNKNOWN"}),
-            json!({"pull.merge_state": "BEHIND"}),
-        ] {
-            for facts in [by_user(&state), by_order(&state, |_| ())] {
-                assert!(!matches!(decide(&facts), Step::Merge(_)), "{state}");
-            }
-        }
-    }
-
-    #[test]
-    fn some_changes_are_merged_for_nobody() {
-        for steps in [
-            both(|it| it.is_mergeable = false),
-            both(|it| it.has_ended = true),
-            both(|it| it.has_earlier_instructions = true),
-            both(|it| it.misses_goal = true),
-            both(|it| it.is_empty = true),
-        ] {
-            assert!(matches!(steps, [Step::Never(_), Step::Never(_)]));
-        }
-    }
-
-    #[test]
-    fn an_order_needs_a_verified_and_approved_change_without_workflows() {
-        for steps in [
-            both(|it| it.verdict = Verdict::Unproven),
-            both(|it| it.verdict = Verdict::NoNewFailures),
-            both(|it| it.verdict = Verdict::Failed),
-            both(|it| it.verdict = Verdict::NotRun),
-            both(|it| (it.verdict, it.is_each_commit_approved) = (Verdict::TestsChanged, false)),
-            both(|it| it.is_each_commit_approved = false),
-            both(|it| it.changes_workflows = true),
-        ] {
-            assert!(matches!(steps, [Step::Merge(_), Step::Never(_)]));
-        }
-    }
-
-    #[test]
-    fn an_order_merges_changed_tests_that_were_approved() {
-        assert_eq!(
-            both(|it| it.verdict = Verdict::TestsChanged),
-            [SQUASH, SQUASH]
-        );
-    }
-
-    #[test]
-    fn an_order_marks_ready_once_updates_three_times_and_enqueues_once() {
-        let is_never = |facts| matches!(decide(&facts), Step::Never(_));
-        let draft = json!({"pull.is_draft": true});
-        assert_eq!(decide(&by_order(&draft, |_| ())), Step::MarkReady);
-        assert!(is_never(by_order(&draft, |it| it.was_ready = true)));
-        for state in ["BEHIND", "DIRTY"] {
-            let state = json!({"pull.merge_state": state});
-            assert_eq!(decide(&by_order(&state, |it| it.updates = 2)), Step::Update);
-            assert!(is_never(by_order(&state, |it| it.updates = 3)));
-            assert!(is_never(
-                by_order(&state, |it| it.was_update_rejected = true)
-            ));
-        }
-        assert!(is_never(by_order(&json!({}), |it| it.was_enqueued = true)));
-        for facts in [
-            by_order(&json!({}), |it| it.was_refused = true),
-            by_order(
-                &json!({"pull.is_draft": true, "has_open_turn": true}),
-                |_| (),
-            ),
-            by_user(&draft),
-        ] {
-            assert!(matches!(decide(&facts), Step::Wait(_)));
-        }
-    }
-
-    #[test]
-    fn it_squashes_unless_the_user_or_the_repository_says_otherwise() {
-        let mut facts = by_user(&json!({"pull.methods": ["rebase", "merge"]}));
-        assert_eq!(decide(&facts), Step::Merge(Method::Merge));
-        facts.method = Some(Method::Rebase);
-        assert_eq!(decide(&facts), Step::Merge(Method::Rebase));
-        facts.method = Some(Method::Squash);
-        assert!(matches!(decide(&facts), Step::Never(_)));
+    let is_possible =
+        |it: &Method| pull.methods.contains(it) && facts.method.is_none_or(|own| own == *it);
+    let methods = [Method::Squash, Method::Merge, Method::Rebase];
+    let Some(method) = methods.into_iter().find(is_possible) else {
+        return Step::Never("Its repository does not allow this merge method.".to_owned());
+    };
+    let hold = |reason: &str| Step::Hold(reason.to_owned());
+    if facts.is_in_trial() {
+        hold(IN_TRIAL)
+    } else if facts.order.is_some_and(|it| it.unconfirmed > it.confirmed) {
+        hold("The standing order first waits for the base's checks after its earlier merges.")
+    } else if pull.needs_queue {
+        // The queue tests the merged result itself.
+        Step::Merge(method)
+    } else if facts.is_base_taken {
+        hold(BASE_IS_TAKEN)
+    } else if facts.needs_trial(pull) {
+        Step::StartTrial
+    } else {
+        Step::Merge(method)
     }
 }

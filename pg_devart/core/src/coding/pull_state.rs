@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::state::State;
+
 /// CI can start late, and until it does GitHub calls a pull request clean.
 pub const QUIET_SECONDS: f64 = 300.0;
 
@@ -30,6 +32,10 @@ pub struct Facts {
 #[derive(Debug, Clone, Deserialize)]
 pub struct Pull {
     pub base: String,
+    /// The commit at which that branch is now.
+    pub base_head: Option<String>,
+    #[serde(default)]
+    pub needs_queue: bool,
     pub is_draft: bool,
     pub is_queued: bool,
     pub merge_state: MergeState,
@@ -46,6 +52,8 @@ pub struct Pull {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum MergeState {
+    /// An Enterprise Server with a pre-receive hook has its own name for it.
+    #[serde(alias = "HAS_HOOKS")]
     Clean,
     Behind,
     Dirty,
@@ -78,27 +86,10 @@ pub enum Method {
 pub struct Checks {
     pub failed: Vec<String>,
     pub running: Vec<String>,
+    /// The failed jobs of runs that have passed, as with `continue-on-error`.
+    pub tolerated: Vec<String>,
     /// Why some could not be read.
     pub problem: Option<String>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum State {
-    Unread,
-    Draft,
-    ChecksRunning,
-    ChecksFailed,
-    ChecksUnreadable,
-    Conflict,
-    Behind,
-    ReviewRequired,
-    ChangesRequested,
-    ChangedByUser,
-    Blocked,
-    Ready,
-    InMergeQueue,
-    Merging,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -108,7 +99,11 @@ pub struct Status {
     pub waits_for: String,
 }
 
-fn status(state: State, reason: impl Into<String>, waits_for: impl Into<String>) -> Status {
+pub(super) fn status(
+    state: State,
+    reason: impl Into<String>,
+    waits_for: impl Into<String>,
+) -> Status {
     Status {
         state,
         reason: reason.into(),
@@ -120,7 +115,7 @@ fn status(state: State, reason: impl Into<String>, waits_for: impl Into<String>)
 pub fn judge(facts: &Facts) -> Status {
     let Some(pull) = &facts.pull else {
         let reason = "devart has not read the pull request since its last commit.";
-        return status(State::Unread, reason, "the GitHub bridge");
+        return status(State::InReview, reason, "the GitHub bridge");
     };
     if pull.is_queued {
         return status(State::InMergeQueue, "It is in the merge queue.", "GitHub");
@@ -131,7 +126,7 @@ pub fn judge(facts: &Facts) -> Status {
     changed_by_user(facts, pull)
         .or_else(|| defect(facts, pull))
         .or_else(|| wait(facts, pull))
-        .unwrap_or_else(|| status(State::Ready, "It can be merged.", "merge"))
+        .unwrap_or_else(|| status(State::Ready, "It can be merged.", "a merge"))
 }
 
 fn changed_by_user(facts: &Facts, pull: &Pull) -> Option<Status> {
@@ -153,7 +148,7 @@ fn defect(facts: &Facts, pull: &Pull) -> Option<Status> {
     };
     if pull.merge_state == MergeState::Dirty {
         let reason = format!("It conflicts with {}.", pull.base);
-        return Some(status(State::Conflict, reason, agent_or("update")));
+        return Some(status(State::Conflict, reason, agent_or("an update")));
     }
     if !pull.objectors.is_empty() || pull.review_decision == Some(ReviewDecision::ChangesRequested)
     {
@@ -179,7 +174,7 @@ fn wait(facts: &Facts, pull: &Pull) -> Option<Status> {
     }
     let Some(checks) = &facts.checks else {
         let reason = "devart has not read its checks yet.";
-        return Some(status(State::Unread, reason, "the GitHub bridge"));
+        return Some(status(State::InReview, reason, "the GitHub bridge"));
     };
     Some(if !checks.running.is_empty() {
         let reason = format!("Checks are running: {}.", names(&checks.running, ""));
@@ -192,7 +187,7 @@ fn wait(facts: &Facts, pull: &Pull) -> Option<Status> {
         status(State::Blocked, "A turn is open.", "the agent")
     } else if pull.merge_state == MergeState::Behind {
         let reason = format!("It must be up to date with {}.", pull.base);
-        status(State::Behind, reason, "update")
+        status(State::Behind, reason, "an update")
     } else if facts.quiet_seconds < QUIET_SECONDS {
         let reason = "Checks can start late, so devart waits five minutes after a push and after \
             a pull request is marked ready.";
@@ -202,7 +197,15 @@ fn wait(facts: &Facts, pull: &Pull) -> Option<Status> {
             MergeState::Clean => return None,
             MergeState::Unknown => {
                 let reason = "GitHub is still computing whether it can be merged.";
-                status(State::Unread, reason, "GitHub")
+                status(State::InReview, reason, "GitHub")
+            }
+            MergeState::Unstable if !checks.tolerated.is_empty() => {
+                let reason = format!(
+                    "Jobs have failed although their workflow passed, as with continue-on-error: \
+                     {}.",
+                    names(&checks.tolerated, "")
+                );
+                status(State::Blocked, reason, "you")
             }
             MergeState::Unstable => {
                 let reason = "GitHub reports a check that has not passed, and that devart cannot \
@@ -236,7 +239,8 @@ pub(super) mod tests {
     pub fn facts(changes: &Value) -> Value {
         let mut facts = json!({
             "pull": {
-                "base": "main", "is_draft": false, "is_queued": false, "merge_state": "CLEAN",
+                "base": "main", "base_head": "tested", "is_draft": false,
+                "is_queued": false, "merge_state": "CLEAN",
                 "review_decision": null, "reviewers": [], "objectors": [],
                 "methods": ["merge", "squash"],
             },
@@ -262,9 +266,10 @@ pub(super) mod tests {
         for (changes, state) in [
             (json!({}), Ready),
             (json!({"pull.review_decision": "APPROVED"}), Ready),
-            (json!({"pull": null}), Unread),
-            (json!({"checks": null}), Unread),
-            (json!({"pull.merge_state": "UNKNOWN"}), Unread),
+            (json!({"pull.merge_state": "HAS_HOOKS"}), Ready),
+            (json!({"pull": null}), InReview),
+            (json!({"checks": null}), InReview),
+            (json!({"pull.merge_state": "UNKNOWN"}), InReview),
             (json!({"pull.is_draft": true, "checks": null}), Draft),
             (json!({"checks.running": ["CI"]}), ChecksRunning),
             (json!({"quiet_seconds": 299.9}), ChecksRunning),

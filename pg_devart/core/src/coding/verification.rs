@@ -95,18 +95,20 @@ pub struct Run {
     pub tests: Option<Tests>,
 }
 
+/// `verified`: the commands pass, the old tests pass on the new code, no test of the base is
+/// missing, and inferred commands cover the change. `tests_changed`: it passes with its own tests,
+/// but fails or drops old ones. `unproven`: the commands pass, but other evidence is missing.
+/// `no_new_failures`: only tests fail that also fail on the base. `not_run`: there is no complete
+/// record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
     Verified,
-    /// It passes with its own version of the tests, but fails or drops some of the old ones.
     TestsChanged,
-    /// Its commands pass, but other evidence is missing.
     Unproven,
-    /// It fails, but only with tests that also fail without the change.
     NoNewFailures,
     Failed,
-    /// There is no complete record.
     NotRun,
 }
 
@@ -156,7 +158,7 @@ pub struct GoalVerdict {
     pub is_required: bool,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum GoalStatus {
     Met,

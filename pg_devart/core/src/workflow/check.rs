@@ -317,6 +317,8 @@ fn reads(
     let applied = super::variables::applied(schema);
     let (variables, sample) = (Declared::by(&applied), names::sample(schema));
     let upstream = upstream(before, places);
+    let assigning = definition.templates.iter().filter(|it| it.assign.is_some());
+    let assigning = assigning.map(|it| it.key.as_str()).collect();
     let templates = definition.templates.iter().zip(upstream);
     templates
         .map(|(template, upstream)| {
@@ -324,7 +326,7 @@ fn reads(
             let tasks = tasks
                 .map(|number| definition.templates[number].key.as_str())
                 .collect();
-            check_texts(template, &variables, &tasks, &sample)
+            check_texts(template, &variables, &tasks, &assigning, &sample)
         })
         .collect()
 }
@@ -333,12 +335,14 @@ fn check_texts(
     template: &Template,
     variables: &Declared,
     tasks: &BTreeSet<&str>,
+    assigning: &BTreeSet<&str>,
     sample: &Value,
 ) -> Result<BTreeSet<String>, ArgumentError> {
     let mut read = BTreeSet::new();
     let names = |has_item| Names {
         variables,
         tasks,
+        assigning,
         has_item,
     };
     let mut check_paths = |part: &str, paths: Vec<String>, names: Names| {

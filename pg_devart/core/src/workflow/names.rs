@@ -11,6 +11,9 @@ use crate::template;
 
 /// The readable fields of a finished task.
 const OF_TASKS: [&str; 3] = ["status", "result", "items"];
+/// The fields of an assignment's result, and of its pull request.
+const OF_ASSIGNMENTS: [&str; 3] = ["outcome", "repository", "pull_request"];
+const OF_PULL_REQUESTS: [&str; 3] = ["number", "url", "state"];
 /// The readable fields of a run.
 const OF_RUNS: [&str; 5] = ["id", "workflow", "version", "started_at", "planned_at"];
 
@@ -22,6 +25,8 @@ pub struct Names<'d> {
     pub variables: &'d Declared<'d>,
     /// The keys of the templates before this one.
     pub tasks: &'d BTreeSet<&'d str>,
+    /// The keys of the templates with `assign`.
+    pub assigning: &'d BTreeSet<&'d str>,
     /// Whether there is an element of a list: `item` and `index`.
     pub has_item: bool,
 }
@@ -36,7 +41,14 @@ impl Names<'_> {
         let (root, name) = (steps.next().unwrap_or_default(), steps.next());
         match (root, name) {
             ("variables", Some(_)) => self.variables.check(&path[root.len() + 1..]),
-            ("tasks", Some(key)) => self.check_task(key, steps.next(), read),
+            ("tasks", Some(key)) => {
+                let part = steps.next();
+                self.check_task(key, part, read)?;
+                match part == Some("result") && self.assigning.contains(key) {
+                    true => check_assignment_result(path, steps),
+                    false => Ok(()),
+                }
+            }
             ("tasks", None) => Err("must name a task by its key: tasks.<key>".to_owned()),
             ("run", Some(name)) if OF_RUNS.contains(&name) => Ok(()),
             ("item" | "index", _) if self.has_item => Ok(()),
@@ -66,6 +78,24 @@ impl Names<'_> {
             }
             _ => Err(format!("must read tasks.{key}.<{}>", OF_TASKS.join("|"))),
         }
+    }
+}
+
+/// An agent chooses the fields of any other result. `steps` are those after `result`.
+fn check_assignment_result<'p>(
+    path: &str,
+    steps: impl Iterator<Item = &'p str>,
+) -> Result<(), String> {
+    let fields = Vec::from_iter(steps.skip_while(|it| it.parse::<i64>().is_ok()));
+    match fields[..] {
+        [] => Ok(()),
+        [field] if OF_ASSIGNMENTS.contains(&field) => Ok(()),
+        ["pull_request", field] if OF_PULL_REQUESTS.contains(&field) => Ok(()),
+        _ => Err(format!(
+            "reads {path}, but an assignment's result has only outcome, repository and \
+             pull_request.<{}>",
+            OF_PULL_REQUESTS.join("|")
+        )),
     }
 }
 
@@ -237,10 +267,11 @@ mod tests {
 
     fn check(path: &str) -> Result<Vec<String>, String> {
         let schema = json!({"properties": {"name": {}}});
-        let tasks = BTreeSet::from(["plan"]);
+        let tasks = BTreeSet::from(["plan", "fix"]);
         let names = Names {
             variables: &Declared::by(&schema),
             tasks: &tasks,
+            assigning: &BTreeSet::from(["fix"]),
             has_item: false,
         };
         let mut read = BTreeSet::new();
@@ -267,6 +298,26 @@ mod tests {
             "variables",
         ] {
             assert!(check(path).is_err(), "{path}");
+        }
+    }
+
+    #[test]
+    fn an_assignments_result_has_only_its_own_fields() {
+        for path in [
+            "result",
+            "result.outcome",
+            "result.0.pull_request.url",
+            "items.0.status",
+        ] {
+            assert!(check(&format!("tasks.fix.{path}")).is_ok(), "{path}");
+        }
+        for path in [
+            "result.files",
+            "result.0.files",
+            "result.pull_request.title",
+        ] {
+            let error = check(&format!("tasks.fix.{path}")).expect_err(path);
+            assert!(error.contains("has only outcome"), "{error}");
         }
     }
 

@@ -3,7 +3,6 @@
 mod assignments {
     mod data;
     pub mod model;
-    pub mod reads;
     mod revisions;
     pub mod routes;
 }

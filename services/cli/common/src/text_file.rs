@@ -1,5 +1,7 @@
 //! Text files: UTF-8, or UTF-16 with a byte order mark. An encoding is never guessed.
 
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -7,10 +9,23 @@ use encoding_rs::{Encoding, UTF_8};
 
 const ADVICE: &str = "save it as UTF-8";
 
+/// No prompt, definition or setting is this large.
+const MAX_BYTES: u64 = 64 << 20;
+
 /// Reads a file as [`decode`] does. Errors name the file.
 pub fn read(path: &Path) -> Result<String> {
-    let name = path.display();
-    let bytes = std::fs::read(path).with_context(|| format!("reading {name}"))?;
+    read_within(path, MAX_BYTES, "64 MiB")
+}
+
+/// Stops reading after `most` bytes, and then names the `limit`.
+pub fn read_within(path: &Path, most: u64, limit: &str) -> Result<String> {
+    let (name, mut bytes) = (path.display(), Vec::new());
+    let read = File::open(path).and_then(|it| it.take(most + 1).read_to_end(&mut bytes));
+    let size = read.with_context(|| format!("reading {name}"))?;
+    ensure!(
+        size as u64 <= most,
+        "{name} is too large: it may have {limit}"
+    );
     decode(&bytes, None).with_context(|| name.to_string())
 }
 

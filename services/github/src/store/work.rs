@@ -165,12 +165,14 @@ impl Store {
         id: &str,
         files: &[DiffFile],
         dropped_paths: &[String],
+        lacks_signature: bool,
     ) -> Result<(), Refusal> {
         let call = || {
-            query("select devart_private.store_proposal_diff($1::uuid, $2, $3)")
+            query("select devart_private.store_proposal_diff($1::uuid, $2, $3, $4)")
                 .bind(id)
                 .bind(Json(files))
                 .bind(dropped_paths)
+                .bind(lacks_signature)
         };
         self.call(&call).await.map(drop)
     }

@@ -1,7 +1,6 @@
 //! `github.checkout`: fixes the commit from which a turn starts, its merge and its environment.
 //! It fails if the turn's change could not be published, before the agent spends money.
 
-mod rulesets;
 pub mod write_access;
 
 use serde_json::Value;
@@ -12,6 +11,7 @@ use crate::conflicts;
 use crate::github::Identity;
 use crate::refusal::{Kind, Refusal};
 use crate::remote::Remote;
+use crate::rulesets;
 use crate::store::{Store, TurnStart};
 
 /// GitHub occasionally refuses a valid token.
@@ -69,7 +69,7 @@ impl Stage for Checkout {
             pull = remote.get(&format!("/pulls/{number}")).await?;
             let wish = conflicts::Wish {
                 inherited: work.message["inherited_merge"].as_str(),
-                is_update: work.message["kind"] == "update",
+                is_update: matches!(work.message["kind"].as_str(), Some("update" | "trial")),
                 may_change_workflows: work.message["may_change_workflows"] == true,
             };
             merge = conflicts::plan(remote, &pull, head, &base, wish, work.attempt).await?;

@@ -1,9 +1,11 @@
 //! `github.inspect`: verifies a proposal and stores its diff. It writes nothing to GitHub.
 
 use super::work::{Stage, Work};
+use crate::github::Identity;
 use crate::proposal::{Branch, diff};
 use crate::refusal::Refusal;
 use crate::remote::Remote;
+use crate::rulesets::Rules;
 use crate::store::Store;
 
 #[derive(Default)]
@@ -41,7 +43,14 @@ impl Stage for Inspect {
         }
         let files = diff::derive(remote, &proposal.verify(remote).await?).await?;
         let dropped = proposal.dropped_paths(remote).await?;
-        store.store_proposal_diff(id, &files, &dropped).await
+        let lacks_signature = remote.github.identity == Identity::Token
+            && proposal.pull_number.is_none()
+            && Rules::of(remote, &proposal.base_ref)
+                .await
+                .require_signatures();
+        store
+            .store_proposal_diff(id, &files, &dropped, lacks_signature)
+            .await
     }
 
     async fn report(&self, store: &Store, work: &Work, problem: &str) -> Result<(), Refusal> {

@@ -2,6 +2,7 @@
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
+use devart_api_base::model::budget::check_budget;
 use devart_api_base::model::scalar::{Timestamp, Usd};
 use devart_api_base::model::service::BudgetPeriod;
 use devart_api_base::model::service_account::AppRole;
@@ -116,7 +117,7 @@ impl Validate for NewProject {
         if self.period.is_some() && self.budget_usd.is_none() {
             return Err(ApiError::invalid("period", "period requires budget_usd"));
         }
-        self.budget_usd.map_or(Ok(()), Usd::check_budget)
+        self.budget_usd.map_or(Ok(()), check_budget)
     }
 }
 

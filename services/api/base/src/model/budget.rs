@@ -1,7 +1,11 @@
 //! The scope of a budget.
 
+use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use super::scalar::Usd;
+use crate::error::{ApiError, ApiResult};
 
 /// The scope of a budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
@@ -41,4 +45,14 @@ impl BudgetScope {
             Self::Customer => "customer",
         }
     }
+}
+
+/// Rejects a new budget so small that its column could round it to 0. The column does so before a
+/// trigger or a constraint sees the amount.
+pub fn check_budget(Usd(usd): Usd) -> ApiResult<()> {
+    if usd.is_zero() || usd.abs() >= Decimal::new(1, 6) {
+        return Ok(());
+    }
+    let detail = "budget_usd must be 0, or at least 0.000001";
+    Err(ApiError::invalid("budget_usd", detail))
 }

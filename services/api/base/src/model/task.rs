@@ -23,8 +23,7 @@ pub type TaskPriority = Label<status::TaskPriority>;
 /// What a task is.
 pub type TaskKind = Label<status::TaskKind>;
 
-/// The status of a task.
-pub type TaskStatus = Label<status::TaskStatus>;
+pub use devart_api_types::TaskStatus;
 
 /// Whether a task's content is trusted or comes from untrusted input.
 #[derive(
@@ -45,12 +44,6 @@ pub enum Trust {
 pub struct Cancellation {
     #[schema(max_length = 10000)]
     pub reason: Option<String>,
-}
-
-impl TaskStatus {
-    pub fn has_ended(self) -> bool {
-        matches!(self.as_str(), "DONE" | "SKIPPED" | "FAILED" | "CANCELLED")
-    }
 }
 
 impl Trust {

@@ -8,7 +8,7 @@ use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-pub use super::reads::Assignment;
+pub use devart_api_types::assignment::Assignment;
 
 /// A prompt for a coding agent.
 #[derive(Debug, Deserialize, ToSchema)]

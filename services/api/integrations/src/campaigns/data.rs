@@ -1,12 +1,13 @@
 //! Reads campaigns, and the repositories that one would select.
 
+use devart_api_types::campaign::Campaign;
 use sqlx::PgConnection;
 use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::changes::{ChangeFilter, ChangeGroups};
 use super::model::{
-    Campaign, CampaignList, RepositoryMatches, RepositorySelection, RowLimit, WaitingPullRequests,
+    CampaignList, RepositoryMatches, RepositorySelection, RowLimit, WaitingPullRequests,
 };
 
 pub async fn list(db: &mut PgConnection, limit: &RowLimit) -> sqlx::Result<CampaignList> {

@@ -8,12 +8,13 @@ use devart_api_base::intake::body::JsonBody;
 use devart_api_base::openapi::Problems;
 use devart_api_base::routes;
 use devart_api_base::state::AppState;
+use devart_api_types::campaign::Campaign;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::changes::{ChangeFilter, ChangeGroups};
 use super::data;
 use super::model::{
-    Campaign, CampaignList, RepositoryMatches, RepositorySelection, RowLimit, WaitingPullRequests,
+    CampaignList, RepositoryMatches, RepositorySelection, RowLimit, WaitingPullRequests,
 };
 
 pub fn router() -> OpenApiRouter<AppState> {

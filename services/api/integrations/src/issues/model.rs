@@ -4,6 +4,7 @@ use devart_api_base::model::Validate;
 use devart_api_base::model::json::StorableText;
 use devart_api_base::model::scalar::{Timestamp, Usd};
 use devart_api_base::model::task::TaskStatus;
+use devart_core::coding::state::ProposalState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -195,23 +196,6 @@ pub struct ProposedFile {
     #[schema(example = "100644")]
     pub mode: Option<String>,
     pub blob: Option<String>,
-}
-
-/// The first three states are open. A later turn continues a returned or outdated proposal. A dry
-/// run ends with a previewed one.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum ProposalState {
-    Inspecting,
-    Pending,
-    Publishing,
-    Published,
-    Returned,
-    Outdated,
-    Rejected,
-    Refused,
-    Withdrawn,
-    Previewed,
 }
 
 /// A stored proposal. If it is refused, its task has failed with `error`.

@@ -20,6 +20,9 @@ pub struct TurnPlan {
     pub agent: String,
     /// Whether the script starts from the base's files, although the branch has commits.
     pub replaces_change: bool,
+    /// Whether to verify and propose even without a change, so that the pull request's head gets a
+    /// verdict under revised instructions.
+    pub checks_head: bool,
     /// The title that the open pull request is to get.
     pub title: Option<String>,
     /// Whether the runner may infer commands, because the turn has none.

@@ -1,6 +1,7 @@
 //! The commands that a runner ran on a proposed tree, and their result.
 
 use devart_api_base::model::json::StorableText;
+use devart_core::coding::verification::Verdict;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -98,22 +99,6 @@ pub struct TestCounts {
     /// The tests that ran on the base, and are missing or skipped.
     pub missing: u64,
     pub new_failures: u64,
-}
-
-/// `verified`: the commands pass, the old tests pass on the new code, no test of the base is
-/// missing, and inferred commands cover the change. `tests_changed`: it passes with its own tests,
-/// but fails or drops old ones. `unproven`: the commands pass, but other evidence is missing.
-/// `no_new_failures`: only tests fail that also fail on the base. `not_run`: there is no complete
-/// record.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Verdict {
-    Verified,
-    TestsChanged,
-    Unproven,
-    NoNewFailures,
-    Failed,
-    NotRun,
 }
 
 /// How a separate run of the base's tests on the change's code has ended.

@@ -52,8 +52,8 @@ async fn order_merges(Name(name): Name, change: Change<NewMergeOrder>) -> ApiRes
 
 /// Close a campaign
 ///
-/// Ends its standing order, pauses its schedules and cancels its runs. To close its pull requests,
-/// then send the action `close` for each assignment.
+/// Ends its standing order, pauses its schedules and cancels its runs. devart then closes its pull
+/// requests.
 #[utoipa::path(
     post, path = "/api/campaigns/{name}/close", tag = "workflows", params(("name" = String, Path)),
     responses((status = 200, body = ClosedCampaign), Problems),

@@ -3,6 +3,7 @@
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
 use devart_api_base::model::budget::BudgetScope;
+use devart_api_base::model::budget::check_budget;
 use devart_api_base::model::scalar::{Timestamp, Usd, present};
 use devart_api_base::model::service::BudgetPeriod;
 use serde::{Deserialize, Serialize};
@@ -104,7 +105,7 @@ pub struct BudgetFilter {
 
 impl Validate for NewBudget {
     fn validate(&self) -> ApiResult<()> {
-        self.budget_usd.check_budget()?;
+        check_budget(self.budget_usd)?;
         match self.scope_id.is_some()
             || matches!(
                 self.scope,

@@ -3,6 +3,7 @@
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
 use devart_api_base::model::agent::check_name;
+use devart_api_base::model::budget::check_budget;
 use devart_api_base::model::scalar::{Timestamp, Usd, present};
 use devart_api_base::model::service::{BudgetPeriod, ServiceState};
 use devart_core::moment::LONGEST_DELAY_SECONDS;
@@ -243,7 +244,7 @@ pub struct ChargeOutcome {
 
 impl Validate for NewService {
     fn validate(&self) -> ApiResult<()> {
-        self.budget_usd.map_or(Ok(()), Usd::check_budget)?;
+        self.budget_usd.map_or(Ok(()), check_budget)?;
         check_name(&self.name)
     }
 }

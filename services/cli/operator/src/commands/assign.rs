@@ -137,8 +137,8 @@ pub async fn run(it: &Assign) -> Result<()> {
         let assignment = remote.get(&path).await?;
         match (it.format.json, it.follow) {
             (true, _) => table::print_json(&assignment),
-            (_, true) => follow::follow(&remote, &assignment).await?,
-            _ => follow::print_state(&remote, &assignment).await?,
+            (_, true) => follow::follow(&remote, &serde_json::from_value(assignment)?).await?,
+            _ => follow::print_state(&remote, &serde_json::from_value(assignment)?).await?,
         }
         return Ok(());
     }
@@ -175,7 +175,7 @@ pub async fn run(it: &Assign) -> Result<()> {
     }
     warn!("Its page is {}", remote.page(&format!("assignments/{id}")));
     match it.follow {
-        true => follow::follow(&remote, &assignment).await,
+        true => follow::follow(&remote, &serde_json::from_value(assignment)?).await,
         false => Ok(()),
     }
 }

@@ -6,15 +6,16 @@ pub(super) mod report;
 mod results;
 mod review;
 mod revise;
-mod row;
+pub(super) mod row;
 pub(super) mod selection;
 pub(super) mod waits;
 
 use anyhow::Result;
 use clap::Subcommand;
+use serde_json::json;
 
 use self::actions::Action;
-use self::selection::{Selected, Selection};
+use self::selection::{Selected, Selection, Whole, quoted};
 use super::assign::follow;
 use crate::remote::Remote;
 use crate::table::{self, Column, Format};
@@ -89,20 +90,16 @@ async fn list(format: Format) -> Result<()> {
 
 async fn status(it: &Selection) -> Result<()> {
     let remote = &Remote::to_read().await?;
-    let Selected {
-        whole,
-        is_assignment,
-        path,
-        ..
-    } = it.load(remote).await?;
-    if it.format.json {
-        table::print_json(&whole);
-    } else if is_assignment {
-        follow::print_state(remote, &whole).await?;
-    } else {
-        say!("{}: {}", it.shown_name(), table::plain(&whole["status"]));
-        let page = remote.page(path.trim_start_matches("/api/"));
-        serde_json::from_value::<report::Campaign>(whole)?.print(Some(&page), false);
+    let Selected { whole, path, .. } = it.load(remote).await?;
+    match (whole, it.format.json) {
+        (Whole::Assignment(one), true) => table::print_json(&json!(one)),
+        (Whole::Campaign(campaign), true) => table::print_json(&json!(campaign)),
+        (Whole::Assignment(one), false) => follow::print_state(remote, &one).await?,
+        (Whole::Campaign(campaign), false) => {
+            say!("{}: {}", quoted(&campaign.workflow), campaign.status);
+            let page = remote.page(path.trim_start_matches("/api/"));
+            report::Report(*campaign).print(Some(&page), false);
+        }
     }
     Ok(())
 }

@@ -78,7 +78,9 @@ pub(super) async fn run(
             Repair::None => break,
         }
     }
-    if turn.lacks_change(&draft) && turn.has_failed(&runs) && !draft.repairs.has_had_agent() {
+    let misses_goal = runs.iter().any(|it| it.is_goal() && !it.has_passed());
+    let is_unmet = misses_goal || turn.lacks_change(&draft) && turn.has_failed(&runs);
+    if is_unmet && turn.is_empty(&draft) && !draft.repairs.has_had_agent() {
         return Err(script::unmet_goal());
     } else if turn.lacks_change(&draft) {
         return Ok(turn.end_without_change(draft.text.summary).await?);

@@ -16,6 +16,8 @@ pub struct Plan {
     pub agent: AgentUse,
     /// Whether the script starts from the base's files, although the branch has commits.
     pub replaces_change: bool,
+    /// Whether the pull request's head is checked even if the turn changes nothing.
+    pub checks_head: bool,
     /// The title that the open pull request is to get.
     pub title: Option<String>,
     pub may_infer: bool,

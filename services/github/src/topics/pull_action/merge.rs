@@ -10,6 +10,7 @@ use crate::commit_checks::Cost;
 use crate::pull_facts::Facts;
 use crate::refusal::Refusal;
 use crate::repository::encoded;
+use crate::rulesets::Rules;
 use crate::store::Clearance;
 
 /// The waits for GitHub's background work, in milliseconds.
@@ -31,14 +32,18 @@ impl Attempt<'_> {
         let progress = {
             // The last checks come after all waiting.
             let _writing = self.remote.access.lock_writes().await;
-            let facts = self.read().await?;
+            let mut facts = self.read().await?;
             if facts.state == "merged" {
                 Progress::Merged {}
             } else if facts.is_queued {
                 Progress::Enqueued {}
             } else {
+                let rules = Rules::of(self.remote, &facts.base).await;
+                facts.methods.retain(|it| rules.allow_method(it));
                 let (reader, mut cost) = (&self.remote.github.checks, Cost::default());
-                let checks = reader.read(self.remote, &facts.head, &mut cost).await?;
+                let checks = reader
+                    .read(self.remote, &facts, &facts.head, &mut cost)
+                    .await?;
                 let clearance = self.store.begin_pull_action(self.id, &facts, Some(&checks));
                 match clearance.await? {
                     Some(clearance) => self.send(&facts, &clearance).await?,

@@ -1,10 +1,13 @@
 //! Pull requests from their states to their merges, with only a fine-grained token.
 
 mod closing;
+mod contract;
 mod crashes;
 mod orders;
 mod requests;
+mod revisions;
 mod states;
+mod trials;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
@@ -157,8 +160,13 @@ impl Work {
 
     async fn status(&self, row: &Row) -> Result<Value> {
         let issue = format!("devart_private.issue_of_assignment('{}')", row.id);
-        self.read(&format!("devart_private.pull_status({issue})"))
-            .await
+        self.read(&format!(
+            "select s || jsonb_build_object('reason',
+                 concat_ws(' ', s ->> 'reason', p ->> 'failures', p ->> 'order_problem'))
+             from devart_private.pull_in_view({issue}, null) p,
+                 devart_private.judge_pull(p -> 'merge') s"
+        ))
+        .await
     }
 
     /// Lets the five minutes after each push pass.

@@ -4,7 +4,7 @@ import { fixedList } from "@/live";
 import { texts } from "@/texts/campaigns";
 import { Button, Count, DataTable, EmptyState, idOf, Mark, useSteady } from "@/ui";
 import type { CampaignRow } from "@/ui/campaign";
-import { assignmentState, issueMark } from "@/ui/issue-state";
+import { issueMark } from "@/ui/issue-state";
 import { byState, causeOf } from "./campaign";
 import { columnsOf } from "./columns";
 
@@ -83,6 +83,6 @@ function Rows({ all, rows, bulk }: AssignmentsProps & { rows: readonly CampaignR
 }
 
 function toneOf(row: CampaignRow) {
-  const { state } = issueMark(assignmentState(row));
+  const { state } = issueMark(row.shown_state);
   return state === "person" || state === "failed" ? state : undefined;
 }

@@ -61,11 +61,6 @@ export function CampaignActions({ campaign, begin }: { campaign: Campaign; begin
 
 function closing({ workflow: name, assignments }: Campaign): StepRequest {
   const targets = rowsFor("close", assignments);
-  const begin = async () => {
-    await api.post("/api/campaigns/{name}/close", { path: { name } });
-    // A pull request may have opened since the list was read, and another may be in flight.
-    const now = await api.get("/api/campaigns/{name}", { path: { name } });
-    return [...new Map([...targets, ...rowsFor("close", now.assignments)].map((it) => [it.id, it])).values()];
-  };
-  return { step: "close", targets, whole: { title: texts.closeAllTitle(name), about: texts.closeAllBody, action: texts.closeAll, begin } };
+  const send = () => api.post("/api/campaigns/{name}/close", { path: { name } });
+  return { step: "close", targets, whole: { title: texts.closeAllTitle(name), about: texts.closeAllBody, action: texts.closeAll, send } };
 }

@@ -4,7 +4,7 @@ import { texts } from "@/texts/campaigns";
 import type { State } from "@/ui";
 import type { Step } from "@/ui/assignment-steps";
 import type { CampaignRow } from "@/ui/campaign";
-import { assignmentState, issueMark } from "@/ui/issue-state";
+import { issueMark } from "@/ui/issue-state";
 import { runMark, runWord } from "@/ui/run-mark";
 
 /** What needs a user comes first, and what needed no work last. */
@@ -26,7 +26,7 @@ function rankOf(state: string): number {
 export function byState(rows: readonly CampaignRow[]): Map<string, CampaignRow[]> {
   const groups = new Map<string, CampaignRow[]>();
   for (const row of rows) {
-    const state = assignmentState(row);
+    const state = row.shown_state;
     const group = groups.get(state);
     if (group) group.push(row);
     else groups.set(state, [row]);
@@ -38,19 +38,9 @@ export function markOfRun(status: string): { state: State; label: string } {
   return { state: runMark(status as Schemas["RunStatus"]), label: runWord(status as Schemas["RunStatus"]) };
 }
 
-export const STEPS: readonly Step[] = ["ready", "update", "merge", "redo", "close"];
-
-const IS_MEANT: Record<Step, (row: CampaignRow) => boolean> = {
-  ready: (it) => it.waiting?.state === "draft",
-  update: (it) => it.waiting?.state === "conflict" || it.waiting?.state === "behind",
-  merge: (it) => it.pull_request?.state === "open",
-  redo: (it) => it.has_earlier_instructions && it.outcome !== "declined" && it.status !== "DONE",
-  close: (it) => it.pull_request?.state === "open" || !["DONE", "FAILED", "CANCELLED", "SKIPPED"].includes(it.status),
-};
-
-/** The rows that a step on the whole campaign asks about. The database decides for each whether it is possible. */
+/** The rows that a step on the whole campaign asks about. */
 export function rowsFor(step: Step, rows: readonly CampaignRow[]): CampaignRow[] {
-  return rows.filter(IS_MEANT[step]);
+  return rows.filter((it) => it.actions[step].is_offered);
 }
 
 export function totalsOf(rows: readonly CampaignRow[]) {

@@ -2,7 +2,7 @@ import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/campaigns";
 import { Badge, type Column, cx, Mark, Money, safeUrl, Time } from "@/ui";
 import type { CampaignRow } from "@/ui/campaign";
-import { assignmentState, issueMark } from "@/ui/issue-state";
+import { issueMark } from "@/ui/issue-state";
 import { EditsTests, EditsWorkflows, GoalVerdict, Size, Verdict } from "@/ui/proposal-marks";
 import { causeOf } from "./campaign";
 
@@ -142,7 +142,7 @@ function State({ row }: { row: CampaignRow }) {
   const { line, whole } = causeOf(row);
   return (
     <>
-      <Mark {...issueMark(assignmentState(row))} className="shrink-0" />
+      <Mark {...issueMark(row.shown_state)} className="shrink-0" />
       {row.has_earlier_instructions && (
         <span className="ml-2 shrink-0 max-sm:hidden">
           <Badge tone="amber">{texts.earlier}</Badge>

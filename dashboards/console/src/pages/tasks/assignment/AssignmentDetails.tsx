@@ -9,16 +9,17 @@ import { texts as proposals } from "@/texts/proposals";
 import { texts as tasks } from "@/texts/tasks";
 import { Button, Callout, Code, devartCommand, ErrorText, KeyValues, Mark, Money, ShortId, Skeleton, Time } from "@/ui";
 import { AssignProblems } from "@/ui/assign-problems";
+import { issueMark } from "@/ui/issue-state";
 import { PullLink } from "@/ui/proposal";
+import { Verdict } from "@/ui/proposal-marks";
 import { Proposal } from "../Issue";
 import { obstacles } from "../task";
 import { useReadsCode } from "../use-issue";
 import { useTaskActions } from "../use-task-actions";
-import { type Assignment, canRetry, currentTurn, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
+import { type Assignment, canRetry, currentTurn, isActive, type Turn, turnWithDiff } from "./assignment";
 import { MessageBox } from "./MessageBox";
 import { PullActions, Wait } from "./PullActions";
 import { Turns } from "./Turns";
-import { useWaitsForBudget } from "./use-waits-for-budget";
 
 /** Charges and the state of a pull request change no task, so realtime does not report them. */
 const POLL_MS = 5_000;
@@ -29,7 +30,6 @@ export default function AssignmentDetails({ id }: DetailsProps) {
     ...apiQuery("/api/assignments/{id}", { path: { id } }),
     refetchInterval: ({ state }) => state.data !== undefined && isActive(state.data) && POLL_MS,
   });
-  const waitsForBudget = useWaitsForBudget(query.data && currentTurn(query.data));
   const change = useRef<HTMLDivElement>(null);
   const review = () => {
     change.current?.scrollIntoView();
@@ -41,10 +41,10 @@ export default function AssignmentDetails({ id }: DetailsProps) {
     <Details<Assignment>
       query={query}
       title={({ title }) => title}
-      mark={(it) => <Mark state={markOf(it, waitsForBudget).state} title={markOf(it, waitsForBudget).label} />}
+      mark={(it) => <Mark state={issueMark(it.shown_state).state} title={issueMark(it.shown_state).label} />}
       subtitle={(it) => (
         <>
-          <span>{markOf(it, waitsForBudget).label}</span>
+          <span>{issueMark(it.shown_state).label}</span>
           <ShortId id={it.id} />
           <Time at={it.created_at} />
           <EntityLink kind="task" id={it.id} className="text-accent-ink">
@@ -162,7 +162,7 @@ function Notices({ assignment }: { assignment: Assignment }) {
 }
 
 function Facts({ assignment }: { assignment: Assignment }) {
-  const { repository, base, branch, pull_request: pull, cost_usd, budget_usd, goal, dry_run } = assignment;
+  const { repository, base, branch, pull_request: pull, cost_usd, budget_usd, goal, dry_run, verdict } = assignment;
   const code = (text: string) => <code className="font-mono text-xs wrap-anywhere">{text}</code>;
   return (
     <div className="grid grid-cols-[repeat(auto-fit,minmax(min(100%,360px),1fr))] items-start gap-x-8 gap-y-2">
@@ -170,6 +170,7 @@ function Facts({ assignment }: { assignment: Assignment }) {
         items={[
           [texts.repository, repository],
           [proposals.pull, pull ? <PullLink {...pull} /> : proposals.noPull],
+          verdict && [campaigns.verdict, <Verdict verdict={verdict} />],
           [proposals.total, <Money usd={cost_usd} />],
         ]}
       />

@@ -12,7 +12,7 @@ import { type Assignment, stepsOf } from "./assignment";
 /** Moves an assignment's pull request on, as a campaign does for many. */
 export function PullActions({ assignment }: { assignment: Assignment }) {
   const [step, setStep] = useState<Step>();
-  const { id, repository, waiting } = assignment;
+  const { id, repository, next_action } = assignment;
   const steps = stepsOf(assignment).map((it) => ({
     step: it,
     title: it === "close" ? assignments.closePull : texts.steps[it].label,
@@ -22,7 +22,7 @@ export function PullActions({ assignment }: { assignment: Assignment }) {
   return (
     <>
       {steps.map(({ step, title, run }) => (
-        <Button key={step} size="sm" kind={step === "merge" && waiting?.state === "ready" ? "primary" : "plain"} needs="supervisor" onClick={run}>
+        <Button key={step} size="sm" kind={step === next_action ? "primary" : "plain"} needs="supervisor" onClick={run}>
           {title}
         </Button>
       ))}
@@ -33,7 +33,7 @@ export function PullActions({ assignment }: { assignment: Assignment }) {
 
 /** What its pull request waits for, and since when. */
 export function Wait({ assignment: { state, waiting } }: { assignment: Assignment }) {
-  if (!waiting || (state !== "in_review" && waiting.state !== "publishing")) return null;
+  if (!waiting || (state !== "in_review" && waiting.state !== "publishing" && waiting.state !== "paused")) return null;
   const mark = issueMark(waiting.state);
   return (
     <Callout tone={mark.state === "person" || mark.state === "failed" ? "person" : "info"} title={mark.label}>

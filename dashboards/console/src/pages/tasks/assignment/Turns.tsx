@@ -12,20 +12,19 @@ import { Logs } from "../Logs";
 import { isFinished } from "../task";
 import { WhyNotDone } from "../WhyNotDone";
 import { type Assignment, currentTurn, type Turn } from "./assignment";
-import { useWaitsForBudget } from "./use-waits-for-budget";
 
 const card = "flex min-w-0 flex-col gap-2 rounded border p-3";
 
 /** The whole conversation, oldest first. The prompt is the message of the assignment's first turn. */
 export function Turns({ assignment }: { assignment: Assignment }) {
-  const { id, prompt, status, turns } = assignment;
+  const { id, prompt, status, shown_state, turns } = assignment;
   const current = currentTurn(assignment);
   const firstOf = (owner: string | null) => turns.find((it) => owner && it.assignment_id === owner);
   return (
     <ol aria-label={texts.conversation} className="flex flex-col gap-3 text-sm">
       {turns.map((turn) => (
         <li key={turn.task_id} className={card}>
-          <Head turn={turn} cause={turn === firstOf(turn.assignment_id) ? texts.prompt : (texts.causes[turn.kind] ?? turn.kind)} shownId={id} />
+          <Head turn={turn} cause={turn === firstOf(turn.assignment_id) ? texts.prompt : (texts.causes[turn.kind] ?? turn.kind)} shownId={id} waitsForBudget={turn === current && shown_state === "needs_budget"} />
           {turn.message && <Message text={turn.message} />}
           {turn.reply && <LongText isMarkdown text={turn.reply} />}
           {turn.error && turn.proposal_state !== "returned" && (
@@ -47,9 +46,8 @@ export function Turns({ assignment }: { assignment: Assignment }) {
   );
 }
 
-function Head({ turn, cause, shownId }: { turn: Turn; cause: string; shownId: string }) {
+function Head({ turn, cause, shownId, waitsForBudget }: { turn: Turn; cause: string; shownId: string; waitsForBudget: boolean }) {
   const { status, proposal_state: proposal, assignment_id: owner } = turn;
-  const waitsForBudget = useWaitsForBudget(turn);
   const word = (proposal && proposal !== "withdrawn" && status !== "FAILED" && proposals.states[proposal]) || taskWord(status);
   return (
     <div className="flex flex-wrap items-center gap-x-3 gap-y-1 text-xs text-muted">

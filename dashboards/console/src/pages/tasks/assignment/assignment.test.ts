@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Assignment, canRetry, effectOfMessage, isActive, markOf, type Turn, turnWithDiff } from "./assignment";
+import { type Assignment, canRetry, effectOfMessage, isActive, type Turn, turnWithDiff } from "./assignment";
 
 const assignment = (changes: Partial<Assignment>, ...turns: Partial<Turn>[]) =>
   ({ status: "WAITING", state: "working", outcome: null, pull_request: null, can_continue: true, turns, ...changes }) as Assignment;
@@ -8,23 +8,10 @@ const returned = { task_id: "returned", status: "CANCELLED", proposal_id: "1", p
 const pending = { task_id: "pending", status: "AWAITING_APPROVAL", proposal_id: "2", proposal_state: "pending" } as const;
 const running = { task_id: "running", status: "IN_PROGRESS", proposal_id: null } as const;
 
-test("an assignment shows its own state, which can differ from its conversation's", () => {
-  const label = (changes: Partial<Assignment>) => markOf(assignment(changes)).label;
-  expect(label({})).toBe("Working");
-  expect(label({ status: "DONE", outcome: "replied" })).toBe("Replied");
-  expect(label({ status: "CANCELLED", state: "in_review" })).toBe("Cancelled");
-  expect(label({ status: "CANCELLED", outcome: "declined" })).toBe("Declined");
-  expect(label({ state: "failed", needs_attention: "The last turn failed." })).toBe("Needs attention");
-  expect(label({ status: "FAILED" })).toBe("Failed");
-  expect(label({ status: "AWAITING_APPROVAL", state: "queued" })).toBe("Needs approval");
-  expect(label({ status: "DONE", outcome: "not_needed" })).toBe("Not needed");
-  expect(label({ status: "DONE", outcome: "needed" })).toBe("Change needed");
-  expect(label({ status: "SKIPPED", outcome: "already_open" })).toBe("Already open");
-});
-
-test("of the skipped assignments, only a declined one can be retried", () => {
+test("of the skipped assignments, only a declined or a merged one can be retried", () => {
   expect(canRetry(assignment({ status: "SKIPPED", outcome: "declined" }))).toBe(true);
   expect(canRetry(assignment({ status: "SKIPPED", outcome: "already_open" }))).toBe(false);
+  expect(canRetry(assignment({ status: "SKIPPED", outcome: "already_merged" }))).toBe(true);
   expect(canRetry(assignment({ status: "FAILED" }))).toBe(true);
   expect(canRetry(assignment({}))).toBe(false);
 });
@@ -44,7 +31,7 @@ test("the box says what a message will do", () => {
 });
 
 test("a cancelled assignment is followed while its pull request is open", () => {
-  const pull = (state: string) => ({ status: "CANCELLED", pull_request: { number: 1, url: "", state } }) as const;
+  const pull = (state: "open" | "closed") => ({ status: "CANCELLED", pull_request: { number: 1, url: "", state } }) as const;
   expect(isActive(assignment(pull("open")))).toBe(true);
   expect(isActive(assignment(pull("closed"), returned))).toBe(false);
 });

@@ -1,33 +1,19 @@
 import type { Schemas } from "@/api";
 import type { texts } from "@/texts/assignments";
-import type { State } from "@/ui";
-import type { Step } from "@/ui/assignment-steps";
-import { assignmentState, issueMark } from "@/ui/issue-state";
+import { type Step, STEPS } from "@/ui/assignment-steps";
 import { isFinished, obstacles } from "../task";
 
 export type Assignment = Schemas["Assignment"];
 export type Turn = Assignment["turns"][number];
 
-export function markOf(assignment: Assignment, waitsForBudget = false): { state: State; label: string } {
-  return issueMark(assignmentState({ ...assignment, waits_for_budget: waitsForBudget }));
-}
-
-/** Whether a retry would start it again. A run skips a declined assignment instead of cancelling it. */
+/** Whether a retry would start it again. A run skips work that was declined or merged before, instead of cancelling it. */
 export function canRetry(assignment: Assignment): boolean {
-  return obstacles(assignment).retry === null || assignment.outcome === "declined";
+  return obstacles(assignment).retry === null || assignment.outcome === "declined" || assignment.outcome === "already_merged";
 }
 
-/** The steps to offer. The database decides whether one is possible, and its dialog says why not. */
-export function stepsOf({ pull_request, waiting, has_earlier_instructions, state }: Assignment): Step[] {
-  const isOpen = pull_request?.state === "open";
-  const offered: [Step, boolean][] = [
-    ["redo", has_earlier_instructions && state !== "merged"],
-    ["ready", waiting?.state === "draft"],
-    ["update", waiting?.state === "conflict" || waiting?.state === "behind"],
-    ["merge", isOpen && state === "in_review"],
-    ["close", isOpen],
-  ];
-  return offered.filter(([, isOffered]) => isOffered).map(([step]) => step);
+/** The steps to offer. Without a pull request, the page has "Cancel" in place of closing. */
+export function stepsOf({ actions, pull_request }: Assignment): Step[] {
+  return STEPS.filter((it) => actions[it].is_offered && (it !== "close" || pull_request !== null));
 }
 
 /** The turn that runs or waits. Later ones are queued behind it. */

@@ -4,16 +4,21 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
+use devart_api_types::assignment::{Assignment, AssignmentSummary, AssignmentTurn};
 use devart_common::output::one_line;
-use serde_json::Value;
+use devart_core::coding::state::{ProposalState, State};
+use devart_core::coding::view::Action;
+use devart_core::status::TaskStatus;
+use serde_json::{Value, json};
+use uuid::Uuid;
 
-use crate::api;
+use crate::commands::campaign::row::words;
 use crate::commands::campaign::selection::quoted;
-use crate::commands::campaign::waits::Wait;
+use crate::commands::campaign::waits;
 use crate::commands::proposal;
 use crate::commands::task::activity;
 use crate::remote::{Refusal, Remote};
-use crate::table::{decimal, plain};
+use crate::table::plain;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How many polls a task may spend in one waiting status before the reason is printed.
@@ -21,71 +26,58 @@ const POLLS_BEFORE_REASON: u32 = 3;
 
 /// Prints the unfinished turns until only a user can move the assignment on. Fails unless that is
 /// because of an outcome, a pull request or a diff that has not failed its verification.
-pub async fn follow(remote: &Remote, first: &Value) -> Result<()> {
-    let id = api::text(first, "id")?;
-    let mut readers: BTreeMap<String, Option<Reader>> = turns(first)
-        .filter(|it| is_finished(it))
-        .map(|it| (plain(&it["task_id"]), None))
-        .collect();
-    let (mut waiting, mut polls) = (String::new(), 0);
+pub async fn follow(remote: &Remote, first: &Assignment) -> Result<()> {
+    let path = format!("/api/assignments/{}", first.summary.id);
+    let finished = first.turns.iter().filter(|it| it.status.has_ended());
+    let mut readers = BTreeMap::from_iter(finished.map(|it| (it.task_id, None)));
+    let (mut waiting, mut polls) = (None, 0);
     let assignment = loop {
         // The state is read first, so that nothing written before the end is missed.
-        let it = remote.poll(&format!("/api/assignments/{id}")).await?;
-        for turn in turns(&it) {
-            let task_id = plain(&turn["task_id"]);
-            if !readers.contains_key(&task_id) {
-                warn!("The whole output of this turn: devart task logs {task_id}");
-            }
-            let new = Reader::new(&task_id)?;
-            let slot = readers.entry(task_id).or_insert(Some(new));
+        let it: Assignment = serde_json::from_value(remote.poll(&path).await?)?;
+        for turn in &it.turns {
+            let slot = readers.entry(turn.task_id).or_insert_with(|| {
+                warn!(
+                    "The whole output of this turn: devart task logs {}",
+                    turn.task_id
+                );
+                Some(Reader::new(turn.task_id))
+            });
             if let Some(reader) = slot {
                 reader.print(remote).await?;
                 reader.print_error(turn);
             }
-            slot.take_if(|_| is_finished(turn));
+            slot.take_if(|_| turn.status.has_ended());
         }
-        if is_at_rest(&it) || it["next_id"].is_string() {
+        if is_at_rest(&it) || it.next_id.is_some() {
             break it;
         }
-        let (task_id, status) = match open_turn(&it) {
-            Some(turn) => (plain(&turn["task_id"]), plain(&turn["status"])),
-            None => (id.clone(), plain(&it["status"])),
+        let (task_id, status) = current_task(&it);
+        polls = if waiting == Some((task_id, status)) {
+            polls + 1
+        } else {
+            0
         };
-        let now = format!("{task_id} {status}");
-        polls = if now == waiting { polls + 1 } else { 0 };
-        waiting = now;
-        if polls == POLLS_BEFORE_REASON && status != "IN_PROGRESS" {
-            print_reason(remote, &task_id).await?;
+        waiting = Some((task_id, status));
+        if polls == POLLS_BEFORE_REASON && status != TaskStatus::InProgress {
+            print_reason(remote, task_id).await?;
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     };
     say!("");
     print_state(remote, &assignment).await?;
-    let status = plain(&assignment["status"]);
-    if matches!(status.as_str(), "FAILED" | "CANCELLED") {
-        bail!("the assignment is {status}");
+    let AssignmentSummary { status, view, .. } = assignment.summary;
+    ensure!(
+        status.0 != TaskStatus::Cancelled,
+        "the assignment is CANCELLED"
+    );
+    match view.failure {
+        Some(failure) => bail!(failure),
+        None => Ok(()),
     }
-    ensure!(
-        assignment["needs_attention"].is_null(),
-        "the assignment needs attention"
-    );
-    let change = waiting_change(remote, &assignment).await?;
-    let verification = &change.unwrap_or_default()["verification"];
-    let goal = &verification["goal"];
-    let misses_goal = goal["is_required"] == true && goal["status"] != "met";
-    ensure!(!misses_goal, "the diff does not meet its goal");
-    let has_failed = verification["verdict"] == "failed";
-    ensure!(!has_failed, "the diff failed its verification");
-    let is_flaky = verification["is_flaky"] == true;
-    ensure!(
-        !is_flaky,
-        "the diff passed its verification only after it had failed"
-    );
-    Ok(())
 }
 
-pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
-    let id = api::text(it, "id")?;
+pub async fn print_state(remote: &Remote, it: &Assignment) -> Result<()> {
+    let AssignmentSummary { id, view, .. } = &it.summary;
     if let Some(change) = waiting_change(remote, it).await? {
         let approval = plain(&change["approval_id"]);
         proposal::print(&change);
@@ -99,101 +91,112 @@ pub async fn print_state(remote: &Remote, it: &Value) -> Result<()> {
         say!("To see what happens next: devart assign --show {id} --follow");
         return Ok(());
     }
-    let [repository, title, state] =
-        ["repository", "title", "state"].map(|name| one_line(&plain(&it[name])));
-    let state = it["outcome"].as_str().unwrap_or(&state).replace('_', " ");
-    let cost = decimal(&it["cost_usd"]).unwrap_or_default().normalize();
     // The title of a campaign's task already begins with its repository.
-    let prefix = format!("{repository}: ");
+    let (prefix, title) = (
+        format!("{}: ", one_line(&it.summary.repository)),
+        one_line(&it.title),
+    );
     let title = title.strip_prefix(&prefix).unwrap_or(&title);
-    say!("{prefix}{title}\n{state}, ${cost} so far");
-    if let Some(goal) = it["goal"].as_str() {
+    let state = words(it.summary.outcome.map_or(view.state, State::from));
+    say!(
+        "{prefix}{title}\n{state}, ${} so far",
+        it.summary.cost_usd.0.normalize()
+    );
+    if let Some(verdict) = view.verdict {
+        say!("verdict: {}", verdict.in_words());
+    }
+    if let Some(goal) = &it.goal {
         say!("goal: {}", one_line(goal));
     }
-    if let Some(name) = it["campaign"].as_str() {
+    if let Some(name) = &it.campaign {
         say!("campaign: devart campaign status {}", quoted(name));
     }
-    if it["has_earlier_instructions"] == true {
-        say!("It was made with earlier instructions: devart campaign revise {id} --redo");
-    }
-    let outcome = it["outcome"].as_str().and_then(meaning);
-    if let Some(meaning) = it["why_not_needed"].as_str().or(outcome) {
-        say!("\n{}", one_line(meaning));
-        if let Some(turn) = turns(it).last() {
-            say!("Its output: devart task logs {}", plain(&turn["task_id"]));
-        }
-        if turns(it).any(|it| it["proposal_state"] == "previewed") {
-            say!("Its diff: devart campaign diff {id}");
-        }
-        proposal::print_text("reason", &it["error"]);
-        return Ok(());
-    }
-    let (pull, last) = (
-        &it["pull_request"],
-        turns(it).last().unwrap_or(&Value::Null),
-    );
-    if pull.is_object() {
-        say!(
-            "pull request: {} ({})",
-            one_line(&plain(&pull["url"])),
-            plain(&pull["state"])
-        );
-    }
-    print_wait(it, &id)?;
-    if last["proposal_id"].is_null() {
-        proposal::print_text("the agent's reply", &last["reply"]);
-    }
-    proposal::print_text("error", &it["error"]);
-    if let Some(reason) = it["needs_attention"].as_str() {
-        say!("\nIt needs attention. {reason}");
-        proposal::print_text("error", &last["error"]);
-    }
-    if let Some(next) = it["next_id"].as_str() {
-        say!("\nIt was continued: devart assign --show {next}");
-    } else if !is_at_rest(it) {
-        let task_id = open_turn(it).map_or(id, |turn| plain(&turn["task_id"]));
-        print_reason(remote, &task_id).await?;
-    } else if it["can_continue"] == true {
-        if pull.is_object() && it["gets_webhooks"] == false {
-            say!("\nWithout webhooks, only failed checks and requests for changes start a turn.");
-        }
-        say!("\nTo send the agent a message: devart assign --continue {id} MESSAGE");
-        if it["status"] == "FAILED" {
-            say!("To try again: devart task retry {id}");
-            say!("To change --repo, --base or --environment, make a new assignment.");
-        }
+    let why_not_needed = it.summary.why_not_needed.as_deref();
+    match why_not_needed.or(meaning(view.shown_state)) {
+        Some(meaning) => print_outcome(it, meaning),
+        None => print_progress(remote, it).await?,
     }
     Ok(())
 }
 
-/// Prints what its pull request waits for, and the command that moves it on.
-fn print_wait(it: &Value, id: &str) -> Result<()> {
-    let wait: Option<Wait> = serde_json::from_value(it["waiting"].clone())?;
-    let Some(wait) = wait.filter(|wait| it["state"] == "in_review" || wait.state == "publishing")
-    else {
-        return Ok(());
-    };
-    say!("{}", wait.sentence());
-    match wait.state.as_str() {
-        "draft" => say!("To mark it as ready: devart campaign ready {id}"),
-        "conflict" | "behind" => say!("To update it: devart campaign update {id}"),
-        "ready" => say!("To merge it: devart campaign merge {id}"),
-        _ => (),
+fn print_outcome(it: &Assignment, meaning: &str) {
+    say!("\n{}", one_line(meaning));
+    if let Some(turn) = it.turns.last() {
+        say!("Its output: devart task logs {}", turn.task_id);
+    }
+    if it
+        .turns
+        .iter()
+        .any(|it| it.proposal_state == Some(ProposalState::Previewed))
+    {
+        say!("Its diff: devart campaign diff {}", it.summary.id);
+    }
+    proposal::print_text("reason", &json!(it.summary.error));
+}
+
+async fn print_progress(remote: &Remote, it: &Assignment) -> Result<()> {
+    let AssignmentSummary {
+        id,
+        view,
+        pull_request,
+        ..
+    } = &it.summary;
+    if let Some(pull) = pull_request {
+        let url = one_line(pull.url.as_deref().unwrap_or_default());
+        say!("pull request: {url} ({})", plain(&json!(pull.state)));
+    }
+    // `devart why` says more about the other waits.
+    let is_shown = view.state == State::InReview || view.shown_state == State::Publishing;
+    if let Some(wait) = view.waiting.as_ref().filter(|_| is_shown) {
+        say!("{}", waits::sentence(wait));
+    }
+    match view.next_action {
+        Some(Action::Redo) => {
+            say!("It was made with earlier instructions: devart campaign revise {id} --redo");
+        }
+        Some(Action::Ready) => say!("To mark it as ready: devart campaign ready {id}"),
+        Some(Action::Update) => say!("To update it: devart campaign update {id}"),
+        Some(Action::Merge) => say!("To merge it: devart campaign merge {id}"),
+        Some(Action::Close) | None => (),
+    }
+    let last = it.turns.last();
+    if let Some(turn) = last.filter(|it| it.proposal_id.is_none()) {
+        proposal::print_text("the agent's reply", &json!(turn.reply));
+    }
+    proposal::print_text("error", &json!(it.summary.error));
+    if let Some(reason) = &view.needs_attention {
+        say!("\nIt needs attention. {reason}");
+        proposal::print_text("error", &json!(last.map(|it| &it.error)));
+    }
+    if let Some(next) = it.next_id {
+        say!("\nIt was continued: devart assign --show {next}");
+    } else if !is_at_rest(it) {
+        print_reason(remote, current_task(it).0).await?;
+    } else if it.can_continue {
+        if pull_request.is_some() && !it.gets_webhooks {
+            say!("\nWithout webhooks, only failed checks and requests for changes start a turn.");
+        }
+        say!("\nTo send the agent a message: devart assign --continue {id} MESSAGE");
+    }
+    if it.summary.status.0 == TaskStatus::Failed && it.next_id.is_none() {
+        say!("To try again: devart task retry {id}");
+        say!("To change --repo, --base or --environment, make a new assignment.");
     }
     Ok(())
 }
 
 /// Explains an outcome that an assignment reaches without a pull request.
-fn meaning(outcome: &str) -> Option<&'static str> {
-    Some(match outcome {
-        "not_needed" => "The goal passes already, so no change is needed.",
-        "needed" => "The goal fails. To make the change, assign it again without --dry-run.",
-        "already_open" => "Another run has the same work open here.",
+fn meaning(state: State) -> Option<&'static str> {
+    Some(match state {
+        State::NotNeeded => "The goal passes already, so no change is needed.",
+        State::Needed => "The goal fails. To make the change, assign it again without --dry-run.",
+        State::AlreadyOpen => "Another run has the same work open here.",
+        State::AlreadyMerged => "An earlier run has merged the same work here.",
         _ => return None,
     })
 }
 
-async fn print_reason(remote: &Remote, task_id: &str) -> Result<()> {
+async fn print_reason(remote: &Remote, task_id: Uuid) -> Result<()> {
     let why = remote.poll(&format!("/api/tasks/{task_id}/why")).await?;
     say!("{}", one_line(&plain(&why["why"])));
     if let Some(approval) = why["approval_id"].as_str() {
@@ -202,64 +205,57 @@ async fn print_reason(remote: &Remote, task_id: &str) -> Result<()> {
     Ok(())
 }
 
-async fn waiting_change(remote: &Remote, assignment: &Value) -> Result<Option<Value>> {
-    let is_own = |it: &&Value| it["proposal_state"] == "pending" && assignment["next_id"].is_null();
-    match open_turn(assignment).filter(is_own) {
-        Some(turn) => {
-            let path = format!("/api/proposals/{}", plain(&turn["proposal_id"]));
-            remote.poll(&path).await.map(Some)
-        }
+async fn waiting_change(remote: &Remote, assignment: &Assignment) -> Result<Option<Value>> {
+    let turn =
+        open_turn(assignment).filter(|it| has_waiting_diff(it) && assignment.next_id.is_none());
+    match turn.and_then(|it| it.proposal_id) {
+        Some(id) => remote.poll(&format!("/api/proposals/{id}")).await.map(Some),
         None => Ok(None),
     }
 }
 
-/// Whether it has ended, or waits for a decision about a diff, for a merge or for a message.
-fn is_at_rest(it: &Value) -> bool {
+/// Whether there is nothing left to follow. A request for more budget, a pause or an approval to
+/// start only interrupts the work, so the command goes on waiting.
+fn is_at_rest(it: &Assignment) -> bool {
+    let AssignmentSummary { status, view, .. } = &it.summary;
     match open_turn(it) {
-        Some(turn) => turn["proposal_state"] == "pending",
-        None => {
-            is_finished(it)
-                || it["needs_attention"].is_string()
-                || it["status"] == "WAITING" && it["pull_request"]["state"] == "open"
-        }
+        Some(turn) => has_waiting_diff(turn),
+        None => status.has_ended() || status.0 == TaskStatus::Waiting && view.is_at_rest(),
     }
 }
 
-fn turns(assignment: &Value) -> impl Iterator<Item = &Value> {
-    assignment["turns"].as_array().into_iter().flatten()
+fn has_waiting_diff(turn: &AssignmentTurn) -> bool {
+    turn.proposal_state == Some(ProposalState::Pending)
 }
 
-fn open_turn(assignment: &Value) -> Option<&Value> {
-    turns(assignment).find(|it| !is_finished(it))
+fn open_turn(assignment: &Assignment) -> Option<&AssignmentTurn> {
+    assignment.turns.iter().find(|it| !it.status.has_ended())
 }
 
-fn is_finished(task: &Value) -> bool {
-    matches!(
-        task["status"].as_str(),
-        Some("DONE" | "FAILED" | "CANCELLED" | "SKIPPED")
-    )
+fn current_task(it: &Assignment) -> (Uuid, TaskStatus) {
+    let own = (it.summary.id, it.summary.status.0);
+    open_turn(it).map_or(own, |turn| (turn.task_id, turn.status.0))
 }
 
 /// Prints a turn's model calls, and the runner's lines about the checkout and the verification.
 struct Reader {
     activity: Option<activity::Reader>,
-    error: Value,
+    error: Option<String>,
 }
 
 impl Reader {
-    fn new(task_id: &str) -> Result<Self> {
-        let task_id = task_id.parse()?;
-        Ok(Self {
+    fn new(task_id: Uuid) -> Self {
+        Self {
             activity: Some(activity::Reader::without_prompt(task_id)),
-            error: Value::Null,
-        })
+            error: None,
+        }
     }
 
     /// Prints why an attempt has failed, while the turn waits for the next one.
-    fn print_error(&mut self, turn: &Value) {
-        if turn["status"] == "SCHEDULED" && turn["error"] != self.error {
-            self.error = turn["error"].clone();
-            proposal::print_text("the attempt failed", &self.error);
+    fn print_error(&mut self, turn: &AssignmentTurn) {
+        if turn.status.0 == TaskStatus::Scheduled && turn.error != self.error {
+            self.error.clone_from(&turn.error);
+            proposal::print_text("the attempt failed", &json!(self.error));
         }
     }
 

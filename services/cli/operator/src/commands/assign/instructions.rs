@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use clap::Args;
 use devart_common::text_file;
+use devart_core::coding::instructions::MAX_SCRIPT_BYTES;
 use serde_json::{Value, json};
 
 use crate::remote::without_nulls;
@@ -44,7 +45,7 @@ impl Instructions {
             Some(path) if path == Path::new("none") => Some("none".to_owned()),
             path => path.map(text_file::read).transpose()?,
         };
-        let script = self.script.as_deref().map(text_file::read).transpose()?;
+        let script = self.script.as_deref().map(read_script).transpose()?;
         let reviewers = Vec::from_iter(self.reviewers.iter().map(|it| it.trim_start_matches('@')));
         Ok(without_nulls(json!({
             "goal": self.goal, "only_if": self.only_if, "environment": environment,
@@ -54,6 +55,12 @@ impl Instructions {
             "reviewers": Some(reviewers).filter(|it| !it.is_empty()),
         })))
     }
+}
+
+/// The core checks the exact limit. A file in UTF-16 with CRLF can be four times as large.
+fn read_script(path: &Path) -> Result<String> {
+    let limit = format!("{} KiB", MAX_SCRIPT_BYTES >> 10);
+    text_file::read_within(path, 4 * MAX_SCRIPT_BYTES as u64 + 2, &limit)
 }
 
 /// The members of two objects.

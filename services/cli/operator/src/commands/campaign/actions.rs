@@ -1,13 +1,11 @@
 //! Marks pull requests as ready, updates, merges and closes them, each in its own request.
 
-use std::collections::BTreeSet;
-
 use anyhow::Result;
 use clap::Args;
+use devart_api_types::assignment::AssignmentSummary;
 use serde_json::{Value, json};
 
 use super::results::{self, Kind, Outcome};
-use super::row::Row;
 use super::selection::Selection;
 use crate::question::confirm;
 use crate::remote::{Remote, without_nulls};
@@ -25,18 +23,18 @@ pub struct Action {
 
 /// The request for one assignment: the end of its path, and its body without `dry_run`.
 pub struct Step<'a> {
-    pub row: &'a Row,
+    pub row: &'a AssignmentSummary,
     pub route: &'static str,
     pub body: Value,
 }
 
 impl Step<'_> {
     async fn send(&self, remote: &Remote, is_dry_run: bool) -> Result<Outcome> {
-        let Row { id, repository, .. } = self.row;
+        let AssignmentSummary { id, repository, .. } = self.row;
         let mut body = self.body.clone();
         body["dry_run"] = is_dry_run.into();
         let path = format!("/api/assignments/{id}/{}", self.route);
-        Outcome::of(id, repository, remote.post(&path, &body).await)
+        Outcome::of(&id.to_string(), repository, remote.post(&path, &body).await)
     }
 }
 
@@ -82,7 +80,7 @@ pub fn ask(question: &str) -> Result<()> {
 }
 
 fn steps<'a>(
-    rows: impl Iterator<Item = &'a Row>,
+    rows: impl Iterator<Item = &'a AssignmentSummary>,
     action: &str,
     method: Option<&str>,
 ) -> Vec<Step<'a>> {
@@ -99,8 +97,8 @@ fn steps<'a>(
 pub async fn on_pull_requests(it: &Action, action: &str, method: Option<&str>) -> Result<()> {
     let remote = &Remote::to_change().await?;
     let found = it.selection.load(remote).await?;
-    let is_meant = |row: &&Row| {
-        row.has_open_pull() || found.is_assignment || it.selection.names(&row.repository)
+    let is_meant = |row: &&AssignmentSummary| {
+        row.has_open_pull() || found.is_assignment() || it.selection.names(&row.repository)
     };
     let steps = steps(found.rows.iter().filter(is_meant), action, method);
     let verb = match action {
@@ -116,17 +114,17 @@ pub async fn on_pull_requests(it: &Action, action: &str, method: Option<&str>) -
     results::require_success(&outcomes)
 }
 
-/// Closes the selected rows. Without a filter, it first ends the campaign itself.
+/// Closes the selected rows. Without a filter, one request closes the whole campaign.
 pub async fn close(it: &Action) -> Result<()> {
     let remote = &Remote::to_change().await?;
     let (selection, format) = (&it.selection, it.selection.format);
     let found = selection.load(remote).await?;
-    let is_open = |row: &&Row| row.has_open_pull() || !row.is_finished();
-    if found.is_assignment || selection.is_filtered() {
+    let is_open = |row: &&AssignmentSummary| row.view.actions.close.is_offered;
+    if found.is_assignment() || selection.is_filtered() {
         let rows = found
             .rows
             .iter()
-            .filter(|it| found.is_assignment || is_open(it));
+            .filter(|it| found.is_assignment() || is_open(it));
         let outcomes = ask_and_send(remote, &steps(rows, "close", None), it.yes, "Close").await?;
         if outcomes.is_empty() {
             warn!("No selected repository has open work.");
@@ -135,9 +133,11 @@ pub async fn close(it: &Action) -> Result<()> {
         return results::require_success(&outcomes);
     }
     let open = steps(found.rows.iter().filter(is_open), "close", None);
+    let outcomes = send_all(remote, &open, true).await?;
     if !it.yes {
-        let plan = send_all(remote, &open, true).await?;
-        results::lines(&plan).iter().for_each(|it| warn!("{it}"));
+        results::lines(&outcomes)
+            .iter()
+            .for_each(|it| warn!("{it}"));
         let pulls = open.iter().filter(|it| it.row.has_open_pull()).count();
         ask(&format!(
             "Cancel the campaign {}, pause its schedules and close {}?",
@@ -145,15 +145,7 @@ pub async fn close(it: &Action) -> Result<()> {
             counted(pulls, "pull request", "pull requests")
         ))?;
     }
-    let path = format!("{}/close", found.path);
-    let closed = remote.post_empty(&path).await?;
-    // A pull request may have opened since the list was read, and another may be in flight.
-    let listed = BTreeSet::from_iter(open.iter().map(|it| &it.row.id));
-    let rows = selection.load(remote).await?.rows;
-    let rows = rows
-        .iter()
-        .filter(|it| is_open(it) || listed.contains(&it.id));
-    let outcomes = send_all(remote, &steps(rows, "close", None), false).await?;
+    let closed = remote.post_empty(&format!("{}/close", found.path)).await?;
     results::print(format, json!({"campaign": closed}), &outcomes);
     if !format.json {
         say!("The campaign is closed, and its schedules are paused.");

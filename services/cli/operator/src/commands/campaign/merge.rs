@@ -34,7 +34,7 @@ pub async fn run(it: &Merge) -> Result<()> {
     let selection = &it.action.selection;
     let (found, name) = (selection.load(remote).await?, selection.shown_name());
     ensure!(
-        !found.is_assignment,
+        !found.is_assignment(),
         "--when-ready and --stop need a campaign's name. To merge this assignment now: devart \
          campaign merge {name}"
     );

@@ -3,14 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
+use devart_api_types::assignment::AssignmentSummary;
+use devart_api_types::campaign::{Campaign, CampaignRun};
+use devart_api_types::scalar::Usd;
 use devart_common::output::one_line;
-use serde::Deserialize;
-use serde_json::Value;
+use devart_core::coding::state::State;
+use devart_core::coding::view::{Action, View};
+use uuid::Uuid;
 
-use super::row::{FINISHED, Row, size, words};
+use super::row::{cells, size, words};
 use super::selection::quoted;
 use super::waits;
-use crate::table::{Column, Format, counted, decimal};
+use crate::table::{Column, Format, counted};
 
 const COLUMNS: [Column; 11] = [
     ("TEMPLATE", "key"),
@@ -32,67 +36,63 @@ const MOST_LISTED_DIFFS: usize = 5;
 /// In characters. `devart assign --show` prints the whole cause.
 const LONGEST_CAUSE: usize = 400;
 
-/// As `devart.campaign` returns it.
-#[derive(Clone, PartialEq, Deserialize)]
-pub struct Campaign {
-    run_id: String,
-    workflow: String,
-    budget_usd: Value,
-    cost_usd: Value,
-    advice: Option<String>,
-    #[serde(default)]
-    merge_order: Value,
-    runs: Vec<Run>,
-    pub(super) assignments: Vec<Row>,
-}
+/// What the commands say about a campaign.
+#[derive(Clone, PartialEq)]
+pub struct Report(pub Campaign);
 
-#[derive(Clone, PartialEq, Deserialize)]
-struct Run {
-    id: String,
-    budget_requests: usize,
-    can_retry: bool,
-}
+impl Report {
+    fn summaries(&self) -> impl Iterator<Item = &AssignmentSummary> + Clone {
+        self.0.assignments.iter().map(|it| &it.summary)
+    }
 
-impl Campaign {
+    fn views(&self) -> impl Iterator<Item = &View> + Clone {
+        self.summaries().map(|it| &it.view)
+    }
+
     /// Whether this template has assignments.
     pub fn has(&self, key: &str) -> bool {
-        self.assignments.iter().any(|it| it.key == key)
+        self.0.assignments.iter().any(|it| it.key == key)
     }
 
     /// Whether only users can move it on. `others` are the statuses of the remaining templates.
     pub fn waits_for_users(&self, others: &[&str]) -> bool {
-        let is_still =
-            |it: &&str| FINISHED.contains(it) || matches!(*it, "BLOCKED" | "AWAITING_APPROVAL");
-        let mut rows = self.assignments.iter();
+        let is_still = |it: &&str| {
+            matches!(
+                *it,
+                "DONE" | "FAILED" | "CANCELLED" | "SKIPPED" | "BLOCKED" | "AWAITING_APPROVAL"
+            )
+        };
         others.iter().all(is_still)
-            && !rows.clone().any(Row::is_moving)
-            && (rows.any(Row::waits_for_user) || others.contains(&"AWAITING_APPROVAL"))
+            && !self.views().any(View::is_moving)
+            && (self.views().any(View::is_at_rest) || others.contains(&"AWAITING_APPROVAL"))
     }
 
     /// A task that waits for an agent while none works.
-    pub fn stalled(&self) -> Option<&str> {
-        let mut rows = self.assignments.iter();
-        if rows.clone().any(|it| it.state == "working") {
+    pub fn stalled(&self) -> Option<Uuid> {
+        if self.views().any(|it| it.state == State::Working) {
             return None;
         }
-        let row = rows.find(|it| it.is_moving())?;
-        Some(row.turn_id.as_deref().unwrap_or(&row.id))
+        let mut rows = self.0.assignments.iter();
+        let row = rows.find(|it| it.summary.view.is_moving())?;
+        let turn = row
+            .turn_id
+            .filter(|_| row.summary.view.shown_state != State::Trial);
+        Some(turn.unwrap_or(row.summary.id))
     }
 
     /// The names and states to show while following: the counts, and the running assignments.
     pub fn progress(&self) -> Vec<(String, String)> {
         let states = self.states().into_iter();
         let counts = states.map(|(state, count)| (format!("    {state}"), count.to_string()));
-        let working = self.assignments.iter().filter(|it| it.state == "working");
-        let working = working.map(|it| (one_line(&it.repository), words(&it.state)));
+        let working = self
+            .summaries()
+            .filter(|it| it.view.state == State::Working);
+        let working = working.map(|it| (one_line(&it.repository), words(it.view.state)));
         counts.chain(working).collect()
     }
 
     pub fn require_no_failure(&self) -> Result<()> {
-        let has_failed = |it: &&Row| {
-            it.status == "FAILED" || it.needs_attention.is_some() || it.has_failing_diff()
-        };
-        let count = self.assignments.iter().filter(has_failed).count();
+        let count = self.views().filter(|it| it.failure.is_some()).count();
         ensure!(
             count == 0,
             "{} failed, failed verification, missed the goal or needed attention",
@@ -102,8 +102,8 @@ impl Campaign {
     }
 
     pub fn print(&self, page: Option<&str>, waits_for_users: bool) {
-        let keys = BTreeSet::from_iter(self.assignments.iter().map(|it| &it.key));
-        let rows = Vec::from_iter(self.assignments.iter().map(Row::cells));
+        let keys = BTreeSet::from_iter(self.0.assignments.iter().map(|it| &it.key));
+        let rows = Vec::from_iter(self.0.assignments.iter().map(cells));
         let is_shown = |(_, member): &Column| match *member {
             "key" => keys.len() > 1,
             _ => !OPTIONAL.contains(member) || rows.iter().any(|it| !it[member].is_null()),
@@ -112,16 +112,16 @@ impl Campaign {
         say!("");
         Format::default().list(rows, &columns, "It has no assignments.");
         let mut paragraphs = vec![self.totals(), self.causes(), self.waits()];
-        paragraphs.extend(self.advice.as_deref().map(one_line));
+        paragraphs.extend(self.0.advice.as_deref().map(one_line));
         paragraphs.extend(self.decisions(page));
         paragraphs.push(self.next_steps());
-        paragraphs.extend(self.runs.iter().filter_map(Run::budget_advice));
-        for Run { id, .. } in self.runs.iter().filter(|it| it.can_retry) {
+        paragraphs.extend(self.0.runs.iter().filter_map(budget_advice));
+        for CampaignRun { id, .. } in self.0.runs.iter().filter(|it| it.can_retry) {
             paragraphs.push(format!(
                 "To retry what failed or was cancelled: devart workflow retry {id}"
             ));
         }
-        let id = &self.run_id;
+        let id = &self.0.run_id;
         if waits_for_users {
             paragraphs.push(format!(
                 "Only users can move this campaign on. Afterwards: devart workflow status {id} \
@@ -135,43 +135,45 @@ impl Campaign {
 
     /// What is stuck, on whom, and since when.
     fn waits(&self) -> String {
-        let rows = self.assignments.iter();
-        waits::describe(rows.filter_map(|it| Some((it.repository.clone(), it.waiting.as_ref()?))))
+        let rows = self.summaries();
+        waits::describe(
+            rows.filter_map(|it| Some((it.repository.clone(), it.view.waiting.as_ref()?))),
+        )
     }
 
     /// The commands that would move rows on.
     fn next_steps(&self) -> String {
-        let name = quoted(&self.workflow);
-        let count = |is_meant: &dyn Fn(&Row) -> bool| {
-            self.assignments.iter().filter(|it| is_meant(it)).count()
+        let name = quoted(&self.0.workflow);
+        let next = |action| {
+            self.views()
+                .filter(|it| it.next_action == Some(action))
+                .count()
         };
-        let is_in = |states: &[&str]| count(&|it| states.contains(&it.shown_state()));
-        let is_ordered = self.merge_order.is_object();
-        let by_hand = |count| if is_ordered { 0 } else { count };
+        let previews = self
+            .0
+            .assignments
+            .iter()
+            .filter(|it| it.has_preview)
+            .count();
+        let is_ordered = self.0.merge_order.is_some();
         let steps = [
+            (previews, "read", "of the dry run", "diff", ""),
             (
-                count(&|it| it.has_preview),
-                "read",
-                "of the dry run",
-                "diff",
-                "",
-            ),
-            (
-                count(&Row::can_be_redone),
+                next(Action::Redo),
                 "redo",
                 "with earlier instructions",
                 "revise",
                 " --redo",
             ),
-            (by_hand(is_in(&["draft"])), "mark", "as ready", "ready", ""),
+            (next(Action::Ready), "mark", "as ready", "ready", ""),
             (
-                is_in(&["conflict", "behind"]),
+                next(Action::Update),
                 "update",
                 "from the base",
                 "update",
                 "",
             ),
-            (by_hand(is_in(&["ready"])), "merge", "now", "merge", ""),
+            (next(Action::Merge), "merge", "now", "merge", ""),
         ];
         let steps = steps.into_iter().filter(|it| it.0 > 0);
         let mut lines = Vec::from_iter(steps.map(|(count, verb, rest, command, option)| {
@@ -189,24 +191,24 @@ impl Campaign {
 
     fn states(&self) -> BTreeMap<String, usize> {
         let mut counts = BTreeMap::new();
-        for row in &self.assignments {
-            *counts.entry(words(row.shown_state())).or_default() += 1;
+        for view in self.views() {
+            *counts.entry(words(view.shown_state)).or_default() += 1;
         }
         counts
     }
 
     fn totals(&self) -> String {
-        let usd = |it| decimal(it).map(|it| format!("${}", it.normalize()));
+        let usd = |it: Usd| format!("${}", it.0.normalize());
         let states = self.states().into_iter();
         let states = Vec::from_iter(states.map(|(state, count)| format!("{count} {state}")));
-        let count = counted(self.assignments.len(), "assignment", "assignments");
+        let count = counted(self.0.assignments.len(), "assignment", "assignments");
         let mut parts = vec![match states.is_empty() {
             true => count,
             false => format!("{count}: {}", states.join(", ")),
         }];
-        parts.extend(size(&self.assignments));
-        let cost = usd(&self.cost_usd).unwrap_or_default();
-        parts.push(match usd(&self.budget_usd) {
+        parts.extend(size(self.views()));
+        let cost = usd(self.0.cost_usd);
+        parts.push(match self.0.budget_usd.map(usd) {
             Some(budget) => format!("{cost} of {budget} spent"),
             None => format!("{cost} spent"),
         });
@@ -216,8 +218,8 @@ impl Campaign {
     /// Each cause once, below the repositories that have it.
     fn causes(&self) -> String {
         let mut causes = BTreeMap::<String, Vec<&str>>::new();
-        for row in &self.assignments {
-            let cause = row.error.as_ref().or(row.needs_attention.as_ref());
+        for row in self.summaries() {
+            let cause = row.error.as_ref().or(row.view.needs_attention.as_ref());
             if let Some(cause) = cause.or(row.why_not_needed.as_ref()) {
                 let mut short: String = cause.trim().chars().take(LONGEST_CAUSE).collect();
                 if short.len() < cause.trim().len() {
@@ -237,13 +239,13 @@ impl Campaign {
     fn decisions(&self, page: Option<&str>) -> [String; 2] {
         let commands = |is_diff: bool| {
             let mut seen = BTreeSet::new();
-            let rows = self.assignments.iter();
+            let rows = self.0.assignments.iter();
             let rows = rows.filter(|it| it.has_waiting_diff == is_diff);
             Vec::from_iter(rows.filter_map(|it| {
                 let id = it.approval_id.as_ref().filter(|id| seen.insert(*id))?;
                 Some(one_line(&format!(
                     "    devart inbox {id}  # {}",
-                    it.repository
+                    it.summary.repository
                 )))
             }))
         };
@@ -259,7 +261,7 @@ impl Campaign {
             } else {
                 MOST_LISTED_DIFFS
             });
-            let name = quoted(&self.workflow);
+            let name = quoted(&self.0.workflow);
             diffs.insert(
                 0,
                 format!("    devart campaign diff {name}  # each distinct change once"),
@@ -275,42 +277,45 @@ impl Campaign {
     }
 }
 
-impl Run {
-    fn budget_advice(&self) -> Option<String> {
-        let count = counted(self.budget_requests, "assignment waits", "assignments wait");
-        (self.budget_requests > 0).then(|| {
-            format!(
-                "{count} because the run's budget is too low for the next model call. To raise it \
-                 for all: devart budget set run {} USD",
-                self.id
-            )
-        })
-    }
+fn budget_advice(run: &CampaignRun) -> Option<String> {
+    let waiting = usize::try_from(run.budget_requests)
+        .ok()
+        .filter(|it| *it > 0)?;
+    Some(format!(
+        "{} because the run's budget is too low for the next model call. To raise it for all: \
+         devart budget set run {} USD",
+        counted(waiting, "assignment waits", "assignments wait"),
+        run.id
+    ))
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
+    use super::super::row::tests::row;
     use super::*;
 
-    fn campaign(rows: &[&Value]) -> Campaign {
-        let whole = json!({
-            "run_id": "r", "budget_usd": 100, "cost_usd": 0.250, "workflow": "w",
-            "runs": [{"id": "r", "can_retry": false, "budget_requests": 0}], "assignments": rows,
-        });
-        serde_json::from_value(whole).expect("a campaign")
-    }
+    const ID: Uuid = Uuid::nil();
 
-    fn row(status: &str, state: &str) -> Value {
-        json!({"id": "i", "repository": format!("a/{state}"), "status": status, "state": state})
+    fn campaign(rows: &[&Value]) -> Report {
+        let run = json!({
+            "id": ID, "status": "RUNNING", "started_at": "2027-01-01T00:00:00Z", "cost_usd": 0,
+            "can_retry": false, "budget_requests": 0,
+        });
+        let rows = Vec::from_iter(rows.iter().map(|it| row((*it).clone())));
+        let whole = json!({
+            "run_id": ID, "budget_usd": 100, "cost_usd": 0.250, "workflow": "w", "runs": [run],
+            "status": "RUNNING", "budget_requests": 0, "can_retry": false, "assignments": rows,
+        });
+        Report(serde_json::from_value(whole).expect("a campaign"))
     }
 
     #[test]
     fn it_waits_for_users_only_when_nothing_else_can_move() {
-        let (review, blocked) = (row("WAITING", "in_review"), row("BLOCKED", "queued"));
-        let (done, ending) = (row("DONE", "not_needed"), row("WAITING", "no_change"));
-        let queued = row("WAITING", "queued");
+        let [review, blocked, ending, queued] =
+            ["user", "other_work", "devart", "agent"].map(|it| json!({"mover": it}));
+        let done = json!({"status": "DONE"});
         for (rows, others, expected) in [
             (&[&review, &blocked, &done][..], &["BLOCKED"][..], true),
             (&[&done], &["AWAITING_APPROVAL"], true),
@@ -322,21 +327,21 @@ mod tests {
             let found = campaign(rows).waits_for_users(others);
             assert_eq!(found, expected, "{rows:?} {others:?}");
         }
-        assert_eq!(campaign(&[&review, &queued]).stalled(), Some("i"));
-        assert_eq!(
-            campaign(&[&row("WAITING", "working"), &queued]).stalled(),
-            None
-        );
+        assert_eq!(campaign(&[&review, &queued]).stalled(), Some(ID));
+        let working = json!({"state": "working", "mover": "agent"});
+        assert_eq!(campaign(&[&working, &queued]).stalled(), None);
     }
 
     #[test]
     fn totals_causes_and_decisions_summarize_the_rows() {
         let diff = json!({
-            "repository": "a/b", "status": "WAITING", "state": "needs_approval", "files": 1,
-            "additions": 2, "deletions": 3, "approval_id": "p", "has_waiting_diff": true,
+            "shown_state": "needs_approval", "files": 1, "additions": 2, "deletions": 3,
+            "approval_id": ID, "has_waiting_diff": true,
         });
-        let mut failed = row("FAILED", "failed");
-        failed["error"] = json!("setup\nfailed");
+        let failed = json!({
+            "repository": "a/failed", "shown_state": "failed", "error": "setup\nfailed",
+            "failure": "the assignment is FAILED",
+        });
         let it = campaign(&[&diff, &failed, &failed]);
         assert_eq!(
             it.totals(),
@@ -344,55 +349,39 @@ mod tests {
         );
         assert_eq!(it.causes(), "a/failed, a/failed:\n    setup\n    failed");
         let [diffs, others] = it.decisions(None);
-        assert!(diffs.ends_with("\n    devart inbox p  # a/b"), "{diffs}");
+        assert!(
+            diffs.ends_with(&format!("\n    devart inbox {ID}  # a/b")),
+            "{diffs}"
+        );
         assert_eq!(others, "");
         assert!(it.require_no_failure().is_err());
         assert!(campaign(&[&diff]).require_no_failure().is_ok());
     }
 
     #[test]
-    fn a_diff_that_misses_its_goal_is_a_failure_until_it_has_a_pull_request() {
-        let (none, pull) = (Value::Null, json!({"url": "u"}));
-        for (goal, pull, is_ok) in [
-            ("met", &none, true),
-            ("failed", &none, false),
-            ("not_run", &none, false),
-            ("failed", &pull, true),
-        ] {
-            let diff = json!({
-                "has_waiting_diff": true, "verdict": "not_run", "goal": goal,
-                "pull_request": pull,
-            });
-            let found = campaign(&[&diff]).require_no_failure();
-            assert_eq!(found.is_ok(), is_ok, "{diff}");
-        }
-    }
-
-    #[test]
-    fn each_state_of_a_pull_request_names_its_next_command() {
-        let waiting = |state: &str| {
-            let mut it = row("WAITING", "in_review");
-            it["waiting"] = json!({"state": state});
-            it
-        };
-        let mut it = campaign(&[&waiting("conflict"), &waiting("behind"), &waiting("ready")]);
+    fn each_next_action_names_its_command() {
+        let [update, merge] = ["update", "merge"].map(|it| json!({"next_action": it}));
+        let mut it = campaign(&[&update, &update, &merge]);
         assert_eq!(
             it.next_steps(),
             "To update 2 changes from the base: devart campaign update w\n\
              To merge 1 change now: devart campaign merge w"
         );
-        it.merge_order = json!({"method": "squash"});
-        assert!(!it.next_steps().contains("To merge"));
+        let order = json!({"ordered_by": "ada", "since": "2027-01-01T00:00:00Z"});
+        it.0.merge_order = serde_json::from_value(order).expect("an order");
         assert!(it.next_steps().ends_with("merge w --stop"));
     }
 
     #[test]
     fn a_spent_budget_names_the_command_that_raises_it() {
-        let mut it = campaign(&[]).runs.remove(0);
-        assert_eq!(it.budget_advice(), None);
+        let mut it = campaign(&[]).0.runs.remove(0);
+        assert_eq!(budget_advice(&it), None);
         it.budget_requests = 2;
-        let advice = it.budget_advice().expect("advice");
+        let advice = budget_advice(&it).expect("advice");
         assert!(advice.starts_with("2 assignments wait"), "{advice}");
-        assert!(advice.ends_with("devart budget set run r USD"), "{advice}");
+        assert!(
+            advice.ends_with(&format!("devart budget set run {ID} USD")),
+            "{advice}"
+        );
     }
 }

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
+use devart_api_types::assignment::AssignmentSummary;
 use devart_common::output::one_line;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::results::{self, Outcome};
-use super::row::Row;
 use super::selection::{Selected, Selection, quoted};
 use super::waits::some_of;
 use crate::commands::proposal;
@@ -30,6 +30,9 @@ pub struct Approve {
     comment: Option<String>,
     #[command(flatten)]
     voter: Voter,
+    /// Accepted as by the other commands; a group's id needs no confirmation
+    #[arg(short, long)]
+    yes: bool,
 }
 
 /// The arguments of `devart campaign reject`.
@@ -44,6 +47,9 @@ pub struct Reject {
     why: String,
     #[command(flatten)]
     voter: Voter,
+    /// Accepted as by the other commands; a group's id needs no confirmation
+    #[arg(short, long)]
+    yes: bool,
 }
 
 /// The user who votes.
@@ -102,8 +108,8 @@ async fn find(
     let path = format!("{}/changes", found.path);
     let mut response = remote.get_filtered(&path, &filter).await?;
     let mut groups: Vec<Value> = serde_json::from_value(response["items"].take())?;
-    let selected = BTreeSet::from_iter(found.rows.iter().map(|it| it.id.as_str()));
-    let is_selected = |it: &Value| selected.contains(plain(&it["assignment_id"]).as_str());
+    let selected = BTreeSet::from_iter(found.rows.iter().map(|it| it.id.to_string()));
+    let is_selected = |it: &Value| selected.contains(&plain(&it["assignment_id"]));
     groups.retain(|group| {
         it.states.is_empty()
             || group["members"]
@@ -140,7 +146,10 @@ pub async fn diff(it: &Selection) -> Result<()> {
         if !it.format.json {
             group.print(&first);
             group.print_earlier(&found.rows);
-            group.print_commands(it, found.whole["merge_order"].is_object());
+            group.print_commands(
+                it,
+                found.campaign().is_some_and(|it| it.merge_order.is_some()),
+            );
         }
         shown["files"] = first["files"].take();
         shown["verification"] = first["verification"].take();
@@ -253,9 +262,13 @@ impl Group {
         proposal::print_files(first);
     }
 
-    fn print_earlier(&self, rows: &[Row]) {
-        let is_member = |row: &&Row| self.members.iter().any(|it| it.assignment_id == row.id);
-        let earlier = rows.iter().filter(|it| it.has_earlier_instructions);
+    fn print_earlier(&self, rows: &[AssignmentSummary]) {
+        let is_member = |row: &&AssignmentSummary| {
+            self.members
+                .iter()
+                .any(|it| it.assignment_id == row.id.to_string())
+        };
+        let earlier = rows.iter().filter(|it| it.view.has_earlier_instructions);
         let names = Vec::from_iter(earlier.filter(is_member).map(|it| it.repository.clone()));
         if !names.is_empty() {
             let names = some_of(&names);

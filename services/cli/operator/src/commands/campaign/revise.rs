@@ -4,14 +4,15 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
+use devart_api_types::assignment::AssignmentSummary;
 use devart_common::output::one_line;
 use devart_common::text_file;
+use devart_core::status::TaskStatus;
 use serde_json::{Value, json};
 
 use super::actions::{self, Action, Step};
 use super::results::{self, Kind, Outcome};
 use super::review::{self, Voter};
-use super::row::Row;
 use super::selection::Selected;
 use crate::commands::assign::instructions::{Instructions, joined};
 use crate::remote::{Remote, without_nulls};
@@ -96,7 +97,7 @@ pub async fn run(it: &Revise) -> Result<()> {
     // A revision without a change lets a campaign continue after its failures.
     if let Some(body) = body.or((!it.redo).then(|| json!({}))) {
         ensure!(
-            !found.is_assignment,
+            !found.is_assignment(),
             "only a campaign takes new instructions. To send this assignment a message: devart \
              assign --continue {name} MESSAGE"
         );
@@ -107,16 +108,19 @@ pub async fn run(it: &Revise) -> Result<()> {
         }
         found = selection.load(remote).await?;
     }
-    let is_named = |row: &Row| found.is_assignment || selection.names(&row.repository);
+    let is_named =
+        |row: &AssignmentSummary| found.is_assignment() || selection.names(&row.repository);
     let rows = found.rows.iter();
-    let takes_all = it.redo && !selection.is_filtered() && !found.is_assignment;
+    let takes_all = it.redo && !selection.is_filtered() && !found.is_assignment();
     let retried = match takes_all {
         true => retry_failed_runs(remote, &found).await?,
         false => Vec::new(),
     };
     let rows = rows
-        .filter(|it| it.has_earlier_instructions && it.status != "DONE" || is_named(it))
-        .filter(|row| retried.iter().all(|it| it.id != row.id));
+        .filter(|it| {
+            it.view.has_earlier_instructions && it.status.0 != TaskStatus::Done || is_named(it)
+        })
+        .filter(|row| retried.iter().all(|it| it.id != row.id.to_string()));
     let steps = Vec::from_iter(rows.map(|row| Step {
         row,
         route: "redo",
@@ -124,7 +128,10 @@ pub async fn run(it: &Revise) -> Result<()> {
     }));
     if !it.redo {
         results::print(selection.format, revision, &[]);
-        let count = steps.iter().filter(|it| it.row.can_be_redone()).count();
+        let count = steps
+            .iter()
+            .filter(|it| it.row.view.actions.redo.is_offered)
+            .count();
         if count > 0 {
             let count = counted(count, "repository has", "repositories have");
             warn!(
@@ -148,15 +155,18 @@ pub async fn run(it: &Revise) -> Result<()> {
 /// A run that has failed takes its assignments back only as a whole.
 async fn retry_failed_runs(remote: &Remote, found: &Selected) -> Result<Vec<Outcome>> {
     let mut outcomes = Vec::new();
-    let runs = found.whole["runs"].as_array().into_iter().flatten();
-    for run in runs.filter(|it| it["status"] == "FAILED") {
-        let rows = found.rows.iter().filter(|it| run["id"] == it.run_id);
-        let failed = Vec::from_iter(rows.filter(|it| it.status == "FAILED"));
-        if failed.iter().any(|it| it.has_earlier_instructions) {
-            let path = format!("/api/workflow-runs/{}/retry", plain(&run["id"]));
+    let Some(campaign) = found.campaign() else {
+        return Ok(outcomes);
+    };
+    for run in campaign.runs.iter().filter(|it| it.status == "FAILED") {
+        let rows = campaign.assignments.iter().filter(|it| it.run_id == run.id);
+        let rows = rows.map(|it| &it.summary);
+        let failed = Vec::from_iter(rows.filter(|it| it.status.0 == TaskStatus::Failed));
+        if failed.iter().any(|it| it.view.has_earlier_instructions) {
+            let path = format!("/api/workflow-runs/{}/retry", run.id);
             remote.post(&path, &json!({})).await?;
             outcomes.extend(failed.into_iter().map(|row| Outcome {
-                id: row.id.clone(),
+                id: row.id.to_string(),
                 repository: row.repository.clone(),
                 kind: Kind::Accepted,
                 message: "It starts again with its run.".to_owned(),

@@ -2,56 +2,22 @@
 
 use anyhow::{Result, ensure};
 use clap::Args;
+use devart_api_types::assignment::{Assignment, AssignmentSummary};
+use devart_api_types::campaign::Campaign;
 use devart_common::output::one_line;
-use serde::Deserialize;
-use serde_json::Value;
+use devart_core::coding::state::State;
 use url::form_urlencoded::byte_serialize;
 
-use super::row::Row;
+use super::row::words;
 use crate::ids::GivenId;
 use crate::names;
 use crate::remote::{Refusal, Remote};
 use crate::table::Format;
 
-const STATES: [&str; 32] = [
-    "screening",
-    "waiting",
-    "queued",
-    "working",
-    "needs_approval",
-    "needs_budget",
-    "publishing",
-    "in_review",
-    "draft",
-    "checks_running",
-    "checks_failed",
-    "checks_unreadable",
-    "conflict",
-    "behind",
-    "review_required",
-    "changes_requested",
-    "changed_by_user",
-    "blocked",
-    "ready",
-    "in_merge_queue",
-    "merging",
-    "merged",
-    "closed",
-    "needed",
-    "not_needed",
-    "no_change",
-    "already_open",
-    "rejected",
-    "declined",
-    "failed",
-    "cancelled",
-    "needs_attention",
-];
-
 /// A campaign, and which of its rows.
 #[derive(Debug, Args)]
 pub struct Selection {
-    /// The campaign's name, or the id of one assignment
+    /// The campaign's name, the id of one of its runs, or the id of one assignment
     #[arg(value_parser = names::name)]
     name: String,
     /// Only this repository, or those that match a pattern with *; may be repeated
@@ -59,7 +25,7 @@ pub struct Selection {
     pub repositories: Vec<String>,
     /// Only rows in this state, such as conflict or checks_failed; may be repeated
     #[arg(long = "state", value_name = "STATE", value_parser = state)]
-    pub states: Vec<String>,
+    pub states: Vec<State>,
     #[command(flatten)]
     pub format: Format,
 }
@@ -68,10 +34,27 @@ pub struct Selection {
 pub struct Selected {
     /// The API's path of the campaign, in which an assignment's id can stand for the name.
     pub path: String,
-    pub is_assignment: bool,
-    /// The campaign with only the selected rows, or the assignment.
-    pub whole: Value,
-    pub rows: Vec<Row>,
+    pub whole: Whole,
+    pub rows: Vec<AssignmentSummary>,
+}
+
+pub enum Whole {
+    /// It has only the selected rows.
+    Campaign(Box<Campaign>),
+    Assignment(Box<Assignment>),
+}
+
+impl Selected {
+    pub fn campaign(&self) -> Option<&Campaign> {
+        match &self.whole {
+            Whole::Campaign(it) => Some(it),
+            Whole::Assignment(_) => None,
+        }
+    }
+
+    pub fn is_assignment(&self) -> bool {
+        self.campaign().is_none()
+    }
 }
 
 impl Selection {
@@ -91,61 +74,68 @@ impl Selection {
     }
 
     pub async fn load(&self, remote: &Remote) -> Result<Selected> {
-        let path = path_of(&self.name);
-        let error = match remote.get(&path).await {
-            Ok(campaign) => return self.narrow(path, campaign),
+        let error = match remote.get(&path_of(&self.name)).await {
+            Ok(campaign) => return self.narrow(serde_json::from_value(campaign)?),
             Err(error) => error,
         };
         let given = self.name.parse::<GivenId>().ok();
         let Some(given) = given.filter(|_| Refusal::status_of(&error) == Some(404)) else {
             return Err(error);
         };
-        let id = remote.resolve(&given, &["task"]).await?;
-        let whole = remote.get(&format!("/api/assignments/{id}")).await?;
-        let mut rows = vec![Row::deserialize(&whole)?];
-        rows.retain(|it| self.takes(it));
-        Ok(Selected {
-            path: path_of(&id.to_string()),
-            is_assignment: true,
-            whole,
-            rows,
-        })
+        let id = remote.resolve(&given, &["task", "run"]).await?;
+        let error = match remote.get(&format!("/api/assignments/{id}")).await {
+            Ok(assignment) => return Ok(self.only(serde_json::from_value(assignment)?)),
+            Err(error) => error,
+        };
+        let Ok(run) = remote
+            .get(&format!("/api/workflow-runs/{id}/campaign"))
+            .await
+        else {
+            return Err(error.context(format!("{given} is no assignment, and no campaign's run")));
+        };
+        let Campaign { workflow, .. } = serde_json::from_value(run)?;
+        self.narrow(serde_json::from_value(
+            remote.get(&path_of(&workflow)).await?,
+        )?)
     }
 
-    fn narrow(&self, path: String, mut whole: Value) -> Result<Selected> {
-        let all: Vec<Value> = serde_json::from_value(whole["assignments"].take())?;
-        let mut rows = Vec::new();
-        for it in all {
-            rows.push((Row::deserialize(&it)?, it));
+    fn only(&self, assignment: Assignment) -> Selected {
+        let row = Some(assignment.summary.clone()).filter(|it| self.takes(it));
+        Selected {
+            path: path_of(&assignment.summary.id.to_string()),
+            whole: Whole::Assignment(Box::new(assignment)),
+            rows: Vec::from_iter(row),
         }
+    }
+
+    fn narrow(&self, mut campaign: Campaign) -> Result<Selected> {
+        let rows = &mut campaign.assignments;
         for pattern in &self.repositories {
             ensure!(
-                rows.iter().any(|(it, _)| matches(pattern, &it.repository)),
+                rows.iter()
+                    .any(|it| matches(pattern, &it.summary.repository)),
                 "no repository of the campaign {} matches --repo {pattern}",
                 self.shown_name()
             );
         }
-        let (rows, kept): (_, Vec<_>) = rows.into_iter().filter(|(it, _)| self.takes(it)).unzip();
-        whole["assignments"] = kept.into();
+        rows.retain(|it| self.takes(&it.summary));
         Ok(Selected {
-            path,
-            is_assignment: false,
-            whole,
-            rows,
+            rows: rows.iter().map(|it| it.summary.clone()).collect(),
+            path: path_of(&campaign.workflow),
+            whole: Whole::Campaign(Box::new(campaign)),
         })
     }
 
-    fn takes(&self, row: &Row) -> bool {
-        let attention = row.needs_attention.as_ref().map(|_| "needs_attention");
+    fn takes(&self, row: &AssignmentSummary) -> bool {
+        let view = &row.view;
         let states = [
-            Some(row.shown_state()),
-            Some(&row.state),
-            row.outcome.as_deref(),
-            attention,
+            Some(view.shown_state),
+            Some(view.state),
+            view.waiting.as_ref().map(|it| it.state),
         ];
         let (patterns, wanted) = (&self.repositories, &self.states);
         (patterns.is_empty() || patterns.iter().any(|it| matches(it, &row.repository)))
-            && (wanted.is_empty() || wanted.iter().any(|it| states.contains(&Some(it))))
+            && (wanted.is_empty() || wanted.iter().any(|it| states.contains(&Some(*it))))
     }
 }
 
@@ -155,13 +145,13 @@ fn path_of(name: &str) -> String {
 }
 
 /// A clap parser that also takes a state as the table prints it.
-fn state(text: &str) -> Result<String, String> {
-    let name = text.to_lowercase().replace([' ', '-'], "_");
-    match name.as_str() {
-        "waiting_to_be_published" => Ok("publishing".to_owned()),
-        known if STATES.contains(&known) => Ok(name),
-        _ => Err(format!("it must be one of {}", STATES.join(", "))),
-    }
+fn state(text: &str) -> Result<State, String> {
+    let given = text.to_lowercase().replace(['_', '-'], " ");
+    let is_meant = |it: &State| given == words(*it) || given == it.as_str();
+    State::ALL.iter().copied().find(is_meant).ok_or_else(|| {
+        let names = Vec::from_iter(State::ALL.iter().map(|it| it.as_str()));
+        format!("it must be one of {}", names.join(", "))
+    })
 }
 
 /// `*` matches any characters, and case is ignored.

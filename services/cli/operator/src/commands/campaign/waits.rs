@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use devart_common::output::one_line;
-use serde::Deserialize;
+use devart_core::coding::view::Wait;
 use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
 
 use super::row::words;
 use crate::table::counted;
@@ -13,35 +12,21 @@ use crate::table::counted;
 /// A longer list of repositories ends with the number of the others.
 const MOST_NAMES: usize = 10;
 
-/// The field `waiting` of an assignment.
-#[derive(Clone, PartialEq, Deserialize)]
-pub struct Wait {
-    pub state: String,
-    reason: Option<String>,
-    waits_for: Option<String>,
-    since: Option<String>,
-}
-
-impl Wait {
-    fn since(&self) -> Option<OffsetDateTime> {
-        OffsetDateTime::parse(self.since.as_deref()?, &Rfc3339).ok()
+/// Such as "conflict: waits for an update (3 hours so far).", and then the reason.
+pub fn sentence(wait: &Wait) -> String {
+    let mut text = words(wait.state);
+    if let Some(whom) = &wait.waits_for {
+        text += &format!(": waits for {}", one_line(whom));
     }
-
-    /// Such as "conflict: waits for an update (3 hours so far).", and then the reason.
-    pub fn sentence(&self) -> String {
-        let mut text = words(&self.state);
-        if let Some(whom) = &self.waits_for {
-            text += &format!(": waits for {}", one_line(whom));
-        }
-        if let Some(since) = self.since() {
-            text += &format!(" ({})", age(OffsetDateTime::now_utc() - since));
-        }
-        text += ".";
-        if let Some(reason) = &self.reason {
-            text += &format!(" {}", one_line(reason));
-        }
-        text
+    if let Some(since) = wait.since {
+        let seconds = OffsetDateTime::now_utc().unix_timestamp() - since.timestamp();
+        text += &format!(" ({})", age(time::Duration::seconds(seconds)));
     }
+    text += ".";
+    if let Some(reason) = &wait.reason {
+        text += &format!(" {}", one_line(reason));
+    }
+    text
 }
 
 /// Each distinct wait once, below the names that have it, with the time of the longest.
@@ -51,12 +36,12 @@ pub fn describe<'a>(waits: impl Iterator<Item = (String, &'a Wait)>) -> String {
         let key = (&wait.state, &wait.waits_for, &wait.reason);
         let (names, oldest) = groups.entry(key).or_insert((Vec::new(), wait));
         names.push(name);
-        if wait.since() < oldest.since() {
+        if wait.since < oldest.since {
             *oldest = wait;
         }
     }
     let lines = groups.values();
-    let lines = lines.map(|(names, wait)| format!("{}:\n    {}", some_of(names), wait.sentence()));
+    let lines = lines.map(|(names, wait)| format!("{}:\n    {}", some_of(names), sentence(wait)));
     Vec::from_iter(lines).join("\n")
 }
 
@@ -81,17 +66,21 @@ fn age(time: time::Duration) -> String {
 
 #[cfg(test)]
 mod tests {
+    use devart_core::coding::state::State;
+    use time::format_description::well_known::Rfc3339;
+
     use super::*;
 
     #[test]
     fn equal_waits_are_described_once_with_the_longest_time() {
         let wait = |hours: i64| Wait {
-            state: "review_required".to_owned(),
+            state: State::ReviewRequired,
             reason: None,
             waits_for: Some("ada\u{1b}".to_owned()),
             since: (OffsetDateTime::now_utc() - time::Duration::hours(hours))
                 .format(&Rfc3339)
-                .ok(),
+                .ok()
+                .and_then(|it| it.parse().ok()),
         };
         let waits = [wait(3), wait(80)];
         let names = ["a/x", "a/y"].map(str::to_owned);

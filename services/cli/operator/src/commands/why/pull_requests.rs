@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use devart_core::coding::view::Wait;
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::commands::campaign::selection::quoted;
-use crate::commands::campaign::waits::{self, Wait};
+use crate::commands::campaign::waits;
 use crate::remote::Remote;
 use crate::table::{counted, plain};
 

@@ -14,7 +14,7 @@ use time::format_description::well_known::Rfc3339;
 use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
-use crate::commands::campaign::report::Campaign;
+use crate::commands::campaign::report::Report;
 use crate::remote::{Refusal, Remote};
 use crate::table::{decimal, plain};
 
@@ -57,7 +57,7 @@ struct Line {
 struct View {
     run: Run,
     templates: Vec<Template>,
-    campaign: Option<Campaign>,
+    campaign: Option<Report>,
 }
 
 /// Prints a run. With `follow`, waits until it ends or a campaign waits only for users, redrawing
@@ -75,7 +75,7 @@ pub async fn show(remote: &Remote, run_id: Uuid, follow: bool) -> Result<()> {
         if with_campaign {
             view.campaign = match get(format!("/api/workflow-runs/{run_id}/campaign")).await {
                 Err(error) if matches!(Refusal::status_of(&error), Some(403 | 404)) => None,
-                response => Some(serde_json::from_value(response?)?),
+                response => Some(Report(serde_json::from_value(response?)?)),
             };
         }
         Ok(view)

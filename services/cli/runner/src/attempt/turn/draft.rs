@@ -73,12 +73,13 @@ impl Repairs {
 
 impl Turn<'_, '_> {
     /// Completes the turn if there is nothing to propose, unless the agent only claims to have met
-    /// a goal. That draft is verified and repaired like any other.
+    /// a goal or revised instructions. That draft is verified and repaired like any other.
     pub(super) async fn collect(&mut self, summary: String) -> Result<Draft, Outcome> {
         let draft = self.read_draft(summary).await?;
-        let claims_goal =
-            self.repository.checkout.requires_goal() && !summary::has_reply(&draft.text.summary);
-        if claims_goal || !self.is_empty(&draft) {
+        let checkout = self.repository.checkout;
+        let is_claim = (checkout.requires_goal() || checkout.plan.checks_head)
+            && !summary::has_reply(&draft.text.summary);
+        if is_claim || !self.is_empty(&draft) {
             return Ok(draft);
         }
         let text = draft.text;
@@ -117,7 +118,8 @@ impl Turn<'_, '_> {
 
     /// Whether the draft only claims to have met the goal.
     pub(super) fn lacks_change(&self, draft: &Draft) -> bool {
-        self.repository.checkout.requires_goal() && self.is_empty(draft)
+        let checkout = self.repository.checkout;
+        checkout.requires_goal() && !checkout.plan.checks_head && self.is_empty(draft)
     }
 
     pub(super) async fn end_without_change(&self, summary: String) -> Result<Outcome> {

@@ -58,8 +58,8 @@ impl Turn<'_, '_> {
                 self.attempt.report_on_base(&run).await?;
                 Err(self.end_without_change(String::new()).await?)
             }
-            // The branch already has the change, which must meet a revised goal.
-            None if checkout.requires_goal() => Ok(Some(draft)),
+            // The branch already has the change, which must pass the revised tests and goal.
+            None if checkout.requires_goal() || checkout.plan.checks_head => Ok(Some(draft)),
             None => Err(self.end_without_change(String::new()).await?),
         }
     }

@@ -14,25 +14,11 @@ use sqlx::{Decode, Encode, Postgres};
 use time::{OffsetDateTime, UtcOffset};
 use utoipa::ToSchema;
 
-use crate::error::{ApiError, ApiResult};
-
 /// US dollars, exact: a JSON number with as many digits as the database holds, never a float.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, sqlx::Type, ToSchema)]
 #[sqlx(transparent)]
 #[schema(value_type = f64, example = 0.012)]
 pub struct Usd(pub Decimal);
-
-impl Usd {
-    /// Rejects a new budget so small that its column could round it to 0. The column does so before
-    /// a trigger or a constraint sees the amount.
-    pub fn check_budget(self) -> ApiResult<()> {
-        if self.0.is_zero() || self.0.abs() >= Decimal::new(1, 6) {
-            return Ok(());
-        }
-        let detail = "budget_usd must be 0, or at least 0.000001";
-        Err(ApiError::invalid("budget_usd", detail))
-    }
-}
 
 impl Serialize for Usd {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

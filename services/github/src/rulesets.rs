@@ -1,5 +1,5 @@
-//! Finds a ruleset that would refuse a turn's branch. A response that cannot be read stops nothing:
-//! free plans answer 403, and older servers 404.
+//! Finds the rulesets that would refuse a turn's branch or its merge. A response that cannot be read
+//! stops nothing: free plans answer 403, and older servers 404.
 
 use regex::Regex;
 use serde_json::Value;
@@ -9,6 +9,28 @@ use crate::refusal::Refusal;
 use crate::remote::Remote;
 use crate::repository::encoded;
 
+/// The rules of all rulesets that apply to a branch.
+pub struct Rules(Vec<Value>);
+
+impl Rules {
+    pub async fn of(remote: &Remote<'_>, branch: &str) -> Self {
+        let path = format!("/rules/branches/{}", encoded(branch));
+        Self(remote.list(&path).await.unwrap_or_default())
+    }
+
+    pub fn allow_method(&self, method: &str) -> bool {
+        self.0.iter().all(|rule| {
+            let allowed = rule["parameters"]["allowed_merge_methods"].as_array();
+            allowed.is_none_or(|all| all.iter().any(|it| it == method))
+                && (method != "merge" || rule["type"] != "required_linear_history")
+        })
+    }
+
+    pub fn require_signatures(&self) -> bool {
+        self.0.iter().any(|it| it["type"] == "required_signatures")
+    }
+}
+
 /// Only the write that this turn needs counts: a branch that may not be updated can still be
 /// created, and become a pull request.
 pub async fn require_none_forbids(
@@ -16,8 +38,7 @@ pub async fn require_none_forbids(
     branch: &str,
     exists: bool,
 ) -> Result<(), Refusal> {
-    let path = format!("/rules/branches/{}", encoded(branch));
-    let rules: Vec<Value> = remote.list(&path).await.unwrap_or_default();
+    let Rules(rules) = Rules::of(remote, branch).await;
     let is_signed = remote.github.identity != Identity::Token;
     let refuses = |it: &&Value| forbids(it, branch, exists, is_signed);
     for rule in rules.iter().filter(refuses) {
