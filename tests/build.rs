@@ -17,6 +17,8 @@ fn main() {
     let list = root.expect("the package is in the workspace").join(LIST);
     println!("cargo::rerun-if-changed={}", list.display());
     println!("cargo::rerun-if-env-changed=DEVART_KUBERNETES");
+    // The core's sources are compiled into the test program `core`.
+    println!("cargo::rustc-check-cfg=cfg(feature, values(\"openapi\"))");
     let lacking = std::fs::read_to_string(list).unwrap_or_default();
     for (name, variable) in GIVEN {
         println!("cargo::rustc-check-cfg=cfg(no_{name})");

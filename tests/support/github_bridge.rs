@@ -17,6 +17,12 @@ use super::wait::{eventually, within};
 /// A token of the tests. Nothing that we write may contain it.
 pub const TOKEN: &str = "github_pat_of-the-tests";
 
+/// Lets the five minutes after each push and each merge pass.
+pub const HURRY: &str = "with merged as (
+        update devart_private.pull_actions set finished_at = now() - interval '6 min'
+        where is_watched and state = 'done' and finished_at > now() - interval '5 min')
+    update devart_private.pull_readings set quiet_since = now() - interval '6 min'
+    where quiet_since > now() - interval '5 min'";
 /// The settings of a bridge that has only [`TOKEN`].
 pub const ONLY_TOKEN: [(&str, &str); 3] = [
     ("GITHUB_APP_ID", ""),

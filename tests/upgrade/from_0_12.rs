@@ -8,7 +8,7 @@ use serde_json::json;
 use super::campaigns::{CURRENT, campaign, rebuild_github, resume, until_states};
 use super::{keeps_each_value, value};
 use crate::support::Database;
-use crate::support::github_bridge::GithubBridge;
+use crate::support::github_bridge::{GithubBridge, HURRY};
 use crate::support::statements::sql;
 use crate::support::wait::eventually;
 
@@ -23,9 +23,6 @@ committer GitHub <noreply@github.example> 1799425614 +0000
 
 Stop using datetime.utcnow()
 ";
-/// Lets the five minutes after each push pass.
-const HURRY: &str = "update devart_private.pull_readings set quiet_since = now() - interval '6 min'
-    where quiet_since > now() - interval '5 min'";
 
 #[tokio::test]
 async fn a_standing_order_merges_the_open_pull_request_and_the_waiting_diffs() -> Result<()> {

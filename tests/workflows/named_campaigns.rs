@@ -326,3 +326,43 @@ async fn a_new_label_holds_no_merge_but_a_new_condition_and_an_empty_change_do()
     assert!(!merge()?.contains("will merge"));
     Ok(())
 }
+
+#[tokio::test]
+async fn an_agents_later_commit_does_not_stand_for_a_script_that_has_not_run() -> Result<()> {
+    let it = Lead::with("a").await?;
+    it.sql("select stage.propose('a')").await?;
+    it.sql("select devart.decide_approval(id, 'approve') from devart.approvals")
+        .await?;
+    it.sql("select stage.publish('a')").await?;
+    let start = |turn: &str| {
+        format!(
+            "{turn};
+             select devart_private.set_turn_commit(u.task_id, repeat('d', 40), 'main', true, null,
+                 false, base_commit => repeat('a', 40), repository_id => 501,
+                 repository_name => 'acme/a')
+             from devart_private.open_turns((stage.issue('a')).id) u"
+        )
+    };
+    it.sql(&start(
+        r#"select devart.revise_campaign('ioutil', '{"script": "false"}');
+           select devart.redo_assignment(id) from devart.tasks where kind = 'assignment'"#,
+    ))
+    .await?;
+    it.sql(
+        r#"select devart.complete_task(u.task_id, s.lease_token, '{"comment": {"body": "Where?"}}'::jsonb)
+           from devart_private.open_turns((stage.issue('a')).id) u, devart.agents a,
+               devart.start_task(u.task_id, a.id) s
+           where a.name = 'stage'
+             and devart.task_checkout(u.task_id, s.lease_token, true, '{scripts}') is not null"#,
+    )
+    .await?;
+    it.sql(&start(
+        "select devart.message_assignment(id, 'Fix the typo') from devart.tasks
+         where kind = 'assignment'",
+    ))
+    .await?;
+    let revisions = "select array_agg(coalesce(revision, 0) order by created_at)
+        from devart_private.coding_turns";
+    assert_eq!(it.read(revisions).await?, json!([0, 2, 0]));
+    Ok(())
+}

@@ -21,6 +21,8 @@ use crate::remote::Remote;
 const MOST_LISTS: usize = 20_000;
 const MOST_PAGES: usize = 10;
 const LONGEST_NAME: usize = 100;
+/// The events of the runs that a push starts, itself or through another run.
+const AFTER_PUSH: [&str; 4] = ["push", "workflow_run", "deployment", "deployment_status"];
 
 #[derive(Default, Serialize)]
 pub struct Checks {
@@ -109,7 +111,8 @@ impl Reader {
         }
         // A schedule or a user can start a run on the base's head too.
         newest.retain(|_, it| {
-            pull.state != "merged" || it.event.as_ref().is_none_or(|it| it == "push")
+            pull.state != "merged"
+                || (it.event.as_deref()).is_none_or(|it| AFTER_PUSH.contains(&it))
         });
         let runs = newest.values().filter(|it| it.event.is_some());
         let runs = Vec::from_iter(runs.map(|it| it.id));

@@ -99,7 +99,8 @@ begin
         select from devart.tasks t join devart.workflow_runs r on r.id = t.workflow_run_id,
             devart_private.instructions_of(p_assignment.issue_id, null) n,
             devart_private.instructions_of(p_done_id, devart_private.revision_of_work(p_done_id)) o
-        where t.id = p_assignment.task_id and r.schedule_id is null and not n ? 'goal'
+        where t.id = p_assignment.task_id and r.schedule_id is null
+          and not n ?| '{goal,only_if}'
           and (n -> 'prompt', n -> 'script', n -> 'variables')
               is not distinct from (o -> 'prompt', o -> 'script', o -> 'variables'));
 end

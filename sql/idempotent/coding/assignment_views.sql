@@ -55,13 +55,15 @@ end
 $$;
 
 -- The core's view::Instructions, and has_goal.
-create or replace function devart_private.revised_instructions_in_view(p_issue_id uuid)
+create or replace function devart_private.revised_instructions_in_view(
+    p_issue_id uuid, p_has_turn boolean
+)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_now constant jsonb := devart_private.instructions_of(p_issue_id, null);
-    v_revised constant jsonb :=
-        devart_private.revised_since(p_issue_id, devart_private.revision_of_work(p_issue_id));
+    v_revised constant jsonb := case when p_has_turn then
+        devart_private.revised_since(p_issue_id, devart_private.revision_of_work(p_issue_id)) end;
 begin
     return jsonb_build_object(
         'has_goal', v_now ? 'goal', 'has_prompt', v_now ? 'prompt',
@@ -186,7 +188,8 @@ begin
         from (select devart_private.shown_proposal(i.id) where c.id is not null offset 0) s (id)
         join devart_private.proposals o on o.id = s.id where o.judgment is not null) p on true
     cross join lateral (
-        select case when run.is_revised then devart_private.revised_instructions_in_view(i.id)
+        select case when run.is_revised then devart_private.revised_instructions_in_view(
+                i.id, c.id is not null or a.screening_id is not null)
             else jsonb_build_object(
                 'has_goal', t.payload ? 'goal', 'has_prompt', t.description is not null,
                 'are_earlier', false, 'has_new_condition', false, 'is_sent_back', false) end

@@ -311,10 +311,13 @@ begin
     elsif commit_id is null or problem is not null then
         perform devart_private.fail_turn(
             task_id, concat('The checkout failed: ', problem), cause, line);
+    elsif v_turn.kind = 'trial' and v_turn.checked_commit = commit_id and merge_problem is not null
+    then
+        perform devart_private.fail_turn(
+            task_id, format('The base cannot be merged, because %s.', merge_problem), null, null);
     elsif v_turn.kind = 'trial' and (v_turn.checked_commit <> commit_id or merge_commit is null)
     then
-        perform devart_private.cancel_turns(array[task_id], concat('The base cannot be merged, '
-            'because ', coalesce(merge_problem, 'the branch or the base has changed'), '.'));
+        perform devart_private.cancel_turns(array[task_id], 'The branch or the base has changed.');
     elsif v_turn.checked_commit <> commit_id then
         perform devart_private.cancel_turns(
             array[task_id], 'The commit whose checks failed is no longer the head.');

@@ -101,7 +101,7 @@ begin
             'was_refused', bool_or(a.action = 'merge' and a.is_attempted
                 and a.state in ('refused', 'unknown') and a.head = p_head
                 and a.finished_at > now() - interval '1 hour') is true,
-            'confirmed', 0, 'unconfirmed', 0)
+            'confirmed', 0, 'unconfirmed', '[]'::jsonb)
         from devart_private.pull_actions a where a.issue_id = p_conversation_id);
 end
 $$;
@@ -139,20 +139,20 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'confirmed', count(*) filter (where a.is_confirmed and a.order_id = p_order_id),
-        'unconfirmed', count(*) filter (where a.issue_id <> p_except_id and case
+        'unconfirmed', coalesce(jsonb_agg(concat(i.name, '#', i.pull_number) order by a.held_at)
+            filter (where a.issue_id <> p_except_id and case
             when a.state in ('waiting', 'queued', 'sent')
                 then a.held_at > now() - devart_private.hold_lifetime()
-            when a.is_confirmed or not a.is_watched then false
+            when not a.is_watched then false
             when a.state = 'done' then a.finished_at > now() - interval '1 day'
             when a.state = 'unknown' then a.finished_at > now() - interval '5 minutes'
-            else exists (
+            else i.pull_state <> 'closed' and exists (
                 select from devart_private.pull_readings r
-                join devart_private.coding_conversations i on i.id = r.issue_id
-                where r.issue_id = a.issue_id and r.pull -> 'is_queued' = 'true'
-                  and i.pull_state <> 'closed') end))
+                where r.issue_id = a.issue_id and r.pull -> 'is_queued' = 'true') end), '[]'))
     from devart_private.merge_orders own
     join devart_private.merge_orders o on (o.project_id, o.name) = (own.project_id, own.name)
     join devart_private.pull_actions a on a.order_id = o.id and a.action = 'merge'
+    join devart_private.coding_conversations i on i.id = a.issue_id
     where own.id = p_order_id
 $$;
 

@@ -24,7 +24,7 @@ begin
         select i.id from devart_private.merge_orders o,
             devart_private.conversations_named(o.project_id, o.name) i
         join devart_private.pull_readings r on r.issue_id = i.id
-        where o.id = p_merge.order_id and (p_merge.is_confirmed or not p_merge.is_watched)
+        where o.id = p_merge.order_id and not p_merge.is_watched
           and i.pull_state = 'open' and r.state = 'ready' and r.order_problem is not null
         order by r.read_at limit 50));
 end

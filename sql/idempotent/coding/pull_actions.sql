@@ -121,6 +121,12 @@ declare
     v_problem text;
 begin
     perform devart_private.end_lost_actions(p_issue.id);
+    -- A merge that will be refused cannot stand for this one.
+    perform devart_private.end_pull_action(a.id, 'refused', why)
+    from devart_private.last_pull_action(p_issue.id, 'merge') a,
+        coalesce(case when a.state in ('waiting', 'queued')
+            then devart_private.why_request_has_lapsed(a, p_issue) end) why
+    where why is not null;
     if (devart_private.last_pull_action(p_issue.id, p_request.action)).state
        in ('waiting', 'queued', 'sent') then
         return null;
@@ -213,7 +219,11 @@ begin
     for no key update;
     if found then
         update devart_private.abandoned_issues a set due_for = null where a.issue_id = v_issue.id;
-        perform devart_private.try_pull_action(v_issue, v_close, false);
+        insert into devart_private.pull_actions (
+            id, issue_id, action, state, requested_by, error, finished_at)
+        select devart.uuid_v7(), v_issue.id, 'close', 'refused', v_close.requested_by, why, now()
+        from devart_private.try_pull_action(v_issue, v_close, false) why
+        where why is not null;
     end if;
     perform devart_private.advance_merge(v_issue) where v_issue.pull_number is not null;
 end

@@ -174,12 +174,11 @@ declare
     v_merge devart_private.pull_actions;
 begin
     update devart_private.pull_actions a
-    set is_watched = v_problem is null and a.finished_at > now() - interval '5 minutes',
-        is_confirmed = v_problem is null and p_checks -> 'failed' = '[]'
+    set is_watched = false, is_confirmed = v_problem is null and p_checks -> 'failed' = '[]'
     where a.issue_id = p_issue.id and a.is_watched and a.merge_commit = p_commit
-      and (v_problem is not null or p_checks -> 'running' = '[]' and (
-          a.finished_at <= now() - interval '5 minutes'
-          or p_checks -> 'passed' > '0' and not a.is_confirmed))
+      -- A fast check can pass before the others have started.
+      and (v_problem is not null
+          or p_checks -> 'running' = '[]' and a.finished_at <= now() - interval '5 minutes')
     returning a.* into v_merge;
     if found and v_problem is not null then
         perform devart_private.end_merge_order(o.project_id, o.name, v_problem)

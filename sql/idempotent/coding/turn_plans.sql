@@ -40,15 +40,18 @@ declare
         where u.issue_id = v_turn.issue_id and u.subject is not null and u.commit_id is not null
           and u.created_at < v_turn.created_at and (t.status = 'DONE' or t.id = v_turn.continues)
         order by u.created_at desc limit 1);
+    v_committed constant int :=
+        devart_private.revision_of_commit(v_turn.issue_id, v_turn.commit_id);
     v_instructions jsonb;
 begin
     v_turn.revision := case when v_turn.is_afresh or v_earlier.task_id is null
             then devart_private.newest_revision(v_turn.issue_id)
-        -- These do not carry out a redo that has ended with a question.
-        else coalesce(case when v_turn.kind in ('update', 'checks', 'trial')
-            and v_turn.continues is null
-            then devart_private.revision_of_commit(v_turn.issue_id, v_turn.commit_id) end,
-            v_earlier.revision, 0) end;
+        -- These do not carry out a redo that has ended with a question, and no agent's work on the
+        -- branch stands for a script that has not run there.
+        else coalesce(case when v_turn.continues is null and (
+                v_turn.kind in ('update', 'checks', 'trial') or v_turn.kind <> 'redo'
+                and devart_private.revised_since(v_turn.issue_id, v_committed) ? 'script')
+            then v_committed end, v_earlier.revision, 0) end;
     v_instructions := devart_private.instructions_of_turn(v_turn);
     v_turn.runs_script := v_instructions ? 'script' and v_turn.kind <> 'screening' and (
         v_turn.kind = 'redo'

@@ -288,7 +288,7 @@ async fn no_run_proposes_open_or_declined_work_again() -> Result<()> {
     let last = it.launch(&definition, "").await?;
     assert_eq!(
         it.states(last).await?,
-        "RUNNING already_open declined queued declined"
+        "COMPLETED already_open declined already_merged declined"
     );
     definition["templates"][0]["assign"]["base"] = json!("release");
     let other = it.launch(&definition, "").await?;
@@ -637,6 +637,7 @@ async fn a_reopened_pull_request_is_followed_again_and_its_merge_counts() -> Res
 
     // The run has ended before the merge, and its assignment needed an approval to start.
     let mut definition = workflow(&["acme/a"], 1);
+    definition["name"] = json!("other");
     definition["templates"][0]["needs_approval"] = json!(true);
     let run = it.launch(&definition, "").await?;
     let approval = id_of(&it.row(run, 0).await?["approval_id"])?;

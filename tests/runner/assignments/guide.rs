@@ -3,7 +3,6 @@
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::merges::HURRY;
 use super::{Site, assert_has};
 use crate::support::cli::Folder;
 use crate::support::guides::blocks;
@@ -56,11 +55,10 @@ async fn follow(repositories: usize) -> Result<()> {
         site.until(&format!("select ({count}) >= {opened}")).await;
     }
     for merged in 1..=repositories {
-        site.until(&format!(
-            "with hurried as ({HURRY}) select count(*) >= {merged} from devart.tasks
-             where result ->> 'outcome' = 'merged'"
-        ))
-        .await;
+        let is_merged = format!(
+            "select count(*) >= {merged} from devart.tasks where result ->> 'outcome' = 'merged'"
+        );
+        site.hurry_until(&is_merged).await;
     }
     for name in &names {
         let merged = site.github.git(name, &["show", "--format=%s", "main"])?;

@@ -11,6 +11,7 @@ use super::Site;
 use super::crashes::{ALL, kill};
 use crate::support::cli::Folder;
 use crate::support::dice::{self, Dice};
+use crate::support::github_bridge::HURRY;
 
 const REPOSITORIES: usize = 30;
 const KILLS: usize = 20;
@@ -21,12 +22,6 @@ templates:
   - key: all
     assign: {repositories: {match: [acme/r*]}, prompt: Replace old.}
 ";
-/// Lets the five minutes after each push and each merge pass.
-pub(super) const HURRY: &str = "with merged as (
-        update devart_private.pull_actions set finished_at = now() - interval '6 min'
-        where is_watched and state = 'done' and finished_at > now() - interval '5 min')
-    update devart_private.pull_readings set quiet_since = now() - interval '6 min'
-    where quiet_since > now() - interval '5 min'";
 const MERGED: &str = "select count(*) from devart.tasks where result ->> 'outcome' = 'merged'";
 
 fn name(number: usize) -> String {

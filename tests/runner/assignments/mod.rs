@@ -23,7 +23,7 @@ use crate::support::api::Api;
 use crate::support::cli::{self, Folder, Ran};
 use crate::support::cluster::{self, DATABASE, Own};
 use crate::support::gateway::{Gateway, MockProvider, PROVIDER_KEY};
-use crate::support::github_bridge::{GithubBridge, ONLY_TOKEN};
+use crate::support::github_bridge::{GithubBridge, HURRY, ONLY_TOKEN};
 use crate::support::program;
 use crate::support::wait::eventually;
 
@@ -213,6 +213,16 @@ impl Site {
         let due = "update devart.tasks set run_at = now() where status = 'SCHEDULED'";
         eventually(condition, async || {
             let _ = self.sql(due);
+            (self.sql(condition).ok()? == "t").then_some(())
+        })
+        .await;
+    }
+
+    /// Like [`Self::until`], and skips the five minutes after each push and each merge too.
+    async fn hurry_until(&self, condition: &str) {
+        eventually(condition, async || {
+            self.sql(HURRY).ok()?;
+            self.until("select true").await;
             (self.sql(condition).ok()? == "t").then_some(())
         })
         .await;

@@ -3,9 +3,9 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::merges::HURRY;
 use super::scripts::{name, push, site, start_without_agent};
 use super::{Site, assert_has};
+use crate::support::github_bridge::HURRY;
 use crate::support::wait::eventually;
 
 /// Each line of the files `*.calls` must be a line of `code`.

@@ -70,7 +70,7 @@ pub struct Trial {
 }
 
 /// What has happened so far, as far as it limits a standing order.
-#[derive(Debug, Clone, Copy, Default, Deserialize)]
+#[derive(Debug, Clone, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Order {
     /// Whether the pull request has been ready for review, or devart has tried to mark it so.
@@ -83,9 +83,9 @@ pub struct Order {
     /// Whether GitHub or a policy has lately refused to merge this head.
     pub was_refused: bool,
     /// The order's merges after which the base's checks have passed.
-    pub confirmed: u32,
-    /// Its other merges that have begun, and are not confirmed yet.
-    pub unconfirmed: u32,
+    pub confirmed: usize,
+    /// The pull requests of its other merges that have begun and are not confirmed, oldest first.
+    pub unconfirmed: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -102,6 +102,14 @@ pub enum Step {
     Wait(String),
     /// It is not merged until a user does something about this reason.
     Never(String),
+}
+
+impl Order {
+    /// The oldest merge that keeps it from beginning another.
+    fn waits_for(&self) -> Option<&String> {
+        let is_full = self.unconfirmed.len() > self.confirmed;
+        self.unconfirmed.first().filter(|_| is_full)
+    }
 }
 
 impl Change {
@@ -169,14 +177,19 @@ pub fn decide(facts: &Facts) -> Step {
     if status.state == State::ChangedByUser {
         return Step::Never(status.reason);
     }
-    let by_order = facts.order.and_then(|_| unfit_for_order(&facts.change));
+    let by_order = (facts.order.as_ref()).and_then(|_| unfit_for_order(&facts.change));
     match unfit(&facts.change).or(by_order) {
         // The turn may be the cure.
         Some(reason) if facts.state.has_open_turn => return Step::Wait(reason.to_owned()),
         Some(reason) => return Step::Never(reason.to_owned()),
         None => {}
     }
-    let Some(order) = facts.order.filter(|_| !facts.state.has_open_turn) else {
+    let is_tried = |it: &Trial| it.is_running || it.is_undisturbed;
+    if status.state == State::ChecksRunning && facts.trial.as_ref().is_some_and(is_tried) {
+        // A check that starts during a trial, such as a labeler, does not waste that trial.
+        return Step::Hold(status.reason);
+    }
+    let Some(order) = facts.order.as_ref().filter(|_| !facts.state.has_open_turn) else {
         return match status.state {
             State::Ready => merge(facts),
             _ => Step::Wait(status.reason),
@@ -258,8 +271,11 @@ fn merge(facts: &Facts) -> Step {
     let hold = |reason: &str| Step::Hold(reason.to_owned());
     if facts.is_in_trial() {
         hold(IN_TRIAL)
-    } else if facts.order.is_some_and(|it| it.unconfirmed > it.confirmed) {
-        hold("The standing order first waits for the base's checks after its earlier merges.")
+    } else if let Some(earlier) = facts.order.as_ref().and_then(Order::waits_for) {
+        Step::Hold(format!(
+            "The standing order first waits for the merge of {earlier}, and for the base's checks \
+             after it."
+        ))
     } else if pull.needs_queue {
         // The queue tests the merged result itself.
         Step::Merge(method)

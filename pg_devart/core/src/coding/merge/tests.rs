@@ -190,11 +190,12 @@ fn an_order_doubles_its_merges_and_a_base_takes_one_at_a_time() {
     let mut waves = Vec::new();
     for _ in 0..4 {
         while decide(&facts) == SQUASH {
-            facts.order.as_mut().expect("an order").unconfirmed += 1;
+            let order = facts.order.as_mut().expect("an order");
+            order.unconfirmed.push("acme/app#1".to_owned());
         }
         let order = facts.order.as_mut().expect("an order");
-        waves.push(order.unconfirmed);
-        order.confirmed += std::mem::take(&mut order.unconfirmed);
+        waves.push(order.unconfirmed.len());
+        order.confirmed += std::mem::take(&mut order.unconfirmed).len();
     }
     assert_eq!(waves, [1, 2, 4, 8]);
     facts.is_base_taken = true;

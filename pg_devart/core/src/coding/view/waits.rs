@@ -41,8 +41,10 @@ pub(super) fn of(facts: &Facts, state: State) -> (Option<Mover>, Option<Wait>) {
     if facts.status.is_final() {
         return (None, waiting);
     }
+    let is_ready = waiting.as_ref().is_some_and(|it| it.state == State::Ready);
+    let is_by_order = is_ready && mover == Mover::Host;
     match &facts.stop {
-        Some(stop) if matches!(mover, Mover::Agent | Mover::Devart) => {
+        Some(stop) if is_by_order || matches!(mover, Mover::Agent | Mover::Devart) => {
             let since = waiting.and_then(|it| it.since);
             let paused = Wait {
                 reason: Some(stop.clone()),

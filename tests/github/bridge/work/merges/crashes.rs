@@ -30,8 +30,12 @@ impl Work {
 #[tokio::test]
 async fn the_bridge_is_killed_before_and_after_github_merges() -> Result<()> {
     let mut work = Work::for_merges("needs_approval => false, ready => true").await?;
-    let (rows, commits) = (work.campaign_with_pulls(2).await?, work.commits()?);
-    for (row, request) in rows.iter().zip([MERGE, "/merge-async/"]) {
+    let (mut rows, commits) = (Vec::new(), work.commits()?);
+    for request in [MERGE, "/merge-async/"] {
+        // Each starts from the merge before it, so that it needs no trial.
+        let assign = format!("devart.assign('Greet {}', 'acme/app') -> 'id'", rows.len());
+        let id = serde_json::from_value(work.read(&assign).await?)?;
+        let row = &*rows.push_mut(work.publish_turn(id, 0).await?);
         work.until_state(row, "ready", "").await;
         let before = work.requests(request);
         work.github.plan(request, [Trouble::Unanswered]);

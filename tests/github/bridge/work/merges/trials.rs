@@ -4,6 +4,7 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::{MERGE, ORDER, Row, Work, assert_has};
+use crate::support::github_bridge::HURRY;
 
 const OPTIONS: &str = "needs_approval => true, ready => true";
 const TRIALS: &str = "array(select t.status from devart_private.coding_turns u
@@ -25,7 +26,7 @@ impl Work {
 
     async fn until_held(&self, rows: &[Row]) {
         for row in rows {
-            self.until_state(row, "ready", "first waits for the base's checks")
+            self.until_state(row, "ready", "first waits for the merge of acme/app#")
                 .await;
         }
     }
@@ -49,19 +50,45 @@ async fn an_order_widens_after_its_first_merge_has_passed_on_the_base() -> Resul
     work.until_held(&rows[1..]).await;
     assert_eq!(work.read(BEGUN).await?, 1);
 
-    // Two may follow, but they have one base. The first holds it for its trial.
+    // Other checks may still start.
     work.act("check", json!({"conclusion": "success"}))?;
+    work.look().await;
+    assert_eq!(work.read(BEGUN).await?, 1);
+
+    // Two may follow, but they have one base. The first holds it for its trial.
+    sqlx::query(HURRY).execute(&work.pool).await?;
     work.until(&format!("select {TRIALS} = '{{TODO}}'")).await;
     work.look().await;
     assert_eq!(work.read(TRIALS).await?, json!(["TODO"]));
     assert_eq!(work.requests(MERGE), 1);
 
-    work.act("check", json!({}))?;
-    work.until(&format!("select {TRIALS} = '{{CANCELLED}}'"))
-        .await;
+    // A user's merge does not rest on that of an order which has ended.
+    work.read("devart.order_merges('w', stop => true)").await?;
+    let waiting = "select a.task_id from devart_private.pull_actions m
+        join devart_private.assignments a using (issue_id) where m.trial_id is not null";
+    let waiting = serde_json::from_value(work.read(waiting).await?)?;
+    work.accept(waiting, "merge").await?;
+    work.look().await;
+    assert_eq!(work.read(TRIALS).await?, json!(["CANCELLED", "TODO"]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_deploy_that_fails_on_the_base_ends_the_order_with_an_alert() -> Result<()> {
+    let work = Work::for_merges(OPTIONS).await?;
+    let rows = work.campaign_with_pulls(2).await?;
+    work.check(&rows[1], json!({"running": true}))?;
+    work.read(&format!("devart.{ORDER}")).await?;
+    work.until_merged(&rows[0]).await;
+    work.act("check", json!({"conclusion": "success"}))?;
+    work.check(&rows[1], json!({"conclusion": "success"}))?;
+    work.until_held(&rows[1..]).await;
+
+    work.act("check", json!({"event": "workflow_run", "workflow": 2}))?;
     let alert = "select payload from devart.alerts where kind = 'merge_order_ended'";
+    work.until(&format!("select exists ({alert})")).await;
     assert_has(work.read(alert).await?, "Checks failed on the base");
-    assert_eq!(work.requests(MERGE), 1);
+    assert_eq!(work.read(BEGUN).await?, 1);
     Ok(())
 }
 
